@@ -20,9 +20,9 @@ let common: [SwiftSetting] = [
 /// Settings of the modules that read untrusted bytes and keep state: the source marks every use of unsafe memory.
 let pure: [SwiftSetting] = common + [.strictMemorySafety()] + (isFuzzing ? [.unsafeFlags(instrumentation)] : [])
 
-/// Settings of those pure modules in which the tests spend most of their time: optimised for the tests too, with all checks.
-/// The property tests run four times as fast; for other modules, compiling would take longer than the tests save.
-let busy: [SwiftSetting] = pure + [.unsafeFlags(["-O", "-assert-config", "Debug"], .when(configuration: .debug))]
+/// In addition, for modules in which the tests spend most of their time: optimised for the tests too, with all checks. The
+/// property tests run four times as fast; for other modules, compiling would take longer than the tests save.
+let busy: [SwiftSetting] = [.unsafeFlags(["-O", "-assert-config", "Debug"], .when(configuration: .debug))]
 
 /// In addition, for modules in which the program spends little time: settings, and what passes on to clients what others have
 /// computed. They are not optimised, which saves a sixth of a first build.
@@ -55,37 +55,42 @@ let package = Package(
     targets: [
         // Pure modules: their input is bytes and times, their output is state and answers.
         .target(name: "CPrefetch"),
-        .target(name: "TextInput", swiftSettings: pure),
-        .target(name: "Bytes", dependencies: ["CPrefetch"], swiftSettings: busy),
-        .target(name: "SFlow", dependencies: ["Bytes"], swiftSettings: busy),
-        .target(name: "Wire", dependencies: ["Bytes"], swiftSettings: busy),
-        .target(name: "Packets", dependencies: ["Bytes"], swiftSettings: busy),
-        .target(name: "ExactStatistics", dependencies: ["Wire"], swiftSettings: busy),
-        .target(name: "BGP", dependencies: ["Bytes"], swiftSettings: busy),
-        .target(name: "Protection", dependencies: ["Bytes"], exclude: ["README.md"], swiftSettings: pure),
-        .target(name: "FlowLanguage", dependencies: ["BGP", "Bytes", "Packets", "Protection", "SFlow", "TextInput"], swiftSettings: busy),
+        .target(name: "Ordering", swiftSettings: pure + busy),
+        .target(name: "TextInput", swiftSettings: pure + busy),
+        .target(name: "Bytes", dependencies: ["CPrefetch"], swiftSettings: pure + busy),
+        .target(name: "SFlow", dependencies: ["Bytes", "Ordering"], swiftSettings: pure + busy),
+        .target(name: "Wire", dependencies: ["Bytes"], swiftSettings: pure + busy),
+        .target(name: "Packets", dependencies: ["Bytes"], swiftSettings: pure + busy),
+        .target(name: "ExactStatistics", dependencies: ["Wire"], swiftSettings: pure + busy),
+        .target(name: "BGP", dependencies: ["Bytes", "Ordering"], swiftSettings: pure + busy),
+        .target(name: "Protection", dependencies: ["Bytes", "Ordering"], exclude: ["README.md"], swiftSettings: pure),
+        .target(
+            name: "FlowLanguage", dependencies: ["BGP", "Bytes", "Ordering", "Packets", "Protection", "SFlow", "TextInput"],
+            swiftSettings: pure + busy),
         .target(name: "JSON", dependencies: ["TextInput"], swiftSettings: pure),
-        .target(name: "NetworkTopology", dependencies: ["Bytes", "JSON"], swiftSettings: pure),
+        .target(name: "NetworkTopology", dependencies: ["Bytes", "JSON", "Ordering"], swiftSettings: pure),
         .target(
             name: "Definitions",
-            dependencies: ["BGP", "Bytes", "FlowLanguage", "JSON", "NetworkTopology", "Protection", "TextInput"],
+            dependencies: ["BGP", "Bytes", "FlowLanguage", "JSON", "NetworkTopology", "Ordering", "Protection", "TextInput"],
             swiftSettings: pure + requests),
         .target(name: "Diagnosis", dependencies: ["JSON"], swiftSettings: pure + light),
         .target(
-            name: "ShardEngine", dependencies: ["BGP", "Bytes", "CPrefetch", "FlowLanguage", "NetworkTopology", "SFlow", "Wire"],
-            swiftSettings: busy),
+            name: "ShardEngine",
+            dependencies: ["BGP", "Bytes", "CPrefetch", "FlowLanguage", "NetworkTopology", "Ordering", "SFlow", "Wire"],
+            swiftSettings: pure + busy),
         .target(
-            name: "Queries", dependencies: ["Bytes", "ExactStatistics", "JSON", "NetworkTopology", "SFlow", "ShardEngine", "Wire"],
+            name: "Queries",
+            dependencies: ["Bytes", "ExactStatistics", "JSON", "NetworkTopology", "Ordering", "SFlow", "ShardEngine", "Wire"],
             swiftSettings: pure),
-        .target(name: "Cluster", dependencies: ["Wire"], exclude: ["README.md"], swiftSettings: pure + requests),
+        .target(name: "Cluster", dependencies: ["Ordering", "Wire"], exclude: ["README.md"], swiftSettings: pure + requests),
         .target(name: "DataFiles", swiftSettings: pure),
         .target(name: "Settings", dependencies: ["DataFiles", "TextInput"], swiftSettings: pure + light),
-        .target(name: "Capture", dependencies: ["Bytes", "DataFiles"], swiftSettings: pure),
+        .target(name: "Capture", dependencies: ["Bytes", "DataFiles", "Ordering"], swiftSettings: pure),
 
         .systemLibrary(name: "CMaxMindDB", pkgConfig: "libmaxminddb", providers: [.apt(["libmaxminddb-dev"])]),
         .target(name: "AddressDatabases", dependencies: ["Bytes", "CMaxMindDB", "DataFiles"], swiftSettings: pure),
         .target(
-            name: "FlowExport", dependencies: ["Bytes", "DataFiles", "Datagrams", "FlowLanguage", "ShardEngine"],
+            name: "FlowExport", dependencies: ["Bytes", "DataFiles", "Datagrams", "FlowLanguage", "Ordering", "ShardEngine"],
             swiftSettings: pure),
 
         // Modules with threads, sockets and files.
@@ -108,7 +113,7 @@ let package = Package(
         .target(
             name: "Worker",
             dependencies: [
-                "BGP", "Bytes", "Cluster", "ClusterMember", "Datagrams", "ExactStatistics", "NetworkTopology", "Queries",
+                "BGP", "Bytes", "Cluster", "ClusterMember", "Datagrams", "ExactStatistics", "NetworkTopology", "Ordering", "Queries",
                 "ShardEngine", "Transport", "Wire", nioCore, logging,
             ],
             swiftSettings: common),
@@ -116,8 +121,8 @@ let package = Package(
             name: "Coordinator",
             dependencies: [
                 "ActiveDefinitions", "BGP", "BGPSpeaker", "Cluster", "ClusterMember", "ClusterStore", "DataFiles", "Datagrams",
-                "Definitions", "ExactStatistics", "FlowExport", "JSON", "NetworkTopology", "Queries", "ShardEngine", "Transport",
-                "Wire", nioCore, logging,
+                "Definitions", "ExactStatistics", "FlowExport", "JSON", "NetworkTopology", "Ordering", "Queries", "ShardEngine",
+                "Transport", "Wire", nioCore, logging,
             ],
             swiftSettings: common + requests),
 
@@ -139,7 +144,8 @@ let package = Package(
         .target(
             name: "ClusterMember",
             dependencies: [
-                "BGP", "Bytes", "Cluster", "Datagrams", "ExactStatistics", "Queries", "ShardEngine", "Transport", "Wire", nioCore, logging,
+                "BGP", "Bytes", "Cluster", "Datagrams", "ExactStatistics", "Ordering", "Queries", "ShardEngine", "Transport", "Wire",
+                nioCore, logging,
             ],
             swiftSettings: common),
         .target(
@@ -150,7 +156,7 @@ let package = Package(
             ],
             swiftSettings: common + light),
         .target(
-            name: "Routing", dependencies: ["JSON", "Queries", "TextInput", "Transport", nioCore, logging],
+            name: "Routing", dependencies: ["JSON", "Ordering", "Queries", "TextInput", "Transport", nioCore, logging],
             swiftSettings: common + requests),
         .target(
             name: "RestAPI",
@@ -207,6 +213,7 @@ let package = Package(
             swiftSettings: common),
         .testTarget(name: "BGPTests", dependencies: ["BGP", "Bytes", "SeededRandom"], swiftSettings: common),
         .testTarget(name: "ProtectionTests", dependencies: ["Bytes", "Protection", "SeededRandom"], swiftSettings: common),
+        .testTarget(name: "OrderingTests", dependencies: ["Ordering", "SeededRandom"], swiftSettings: common),
         .testTarget(name: "BytesTests", dependencies: ["Bytes"], swiftSettings: common),
         .testTarget(name: "WireTests", dependencies: ["Bytes", "SeededRandom", "Wire"], swiftSettings: common),
         .testTarget(name: "DatagramsTests", dependencies: ["Bytes", "Datagrams"], swiftSettings: common),
@@ -221,7 +228,7 @@ let package = Package(
         .testTarget(name: "ExactStatisticsTests", dependencies: ["ExactStatistics", "SeededRandom"], swiftSettings: common),
         .testTarget(
             name: "FlowLanguageTests",
-            dependencies: ["BGP", "Bytes", "Capture", "FlowLanguage", "PacketBuilding", "SeededRandom", "SFlow"],
+            dependencies: ["BGP", "Bytes", "Capture", "DatagramBuilding", "FlowLanguage", "PacketBuilding", "SeededRandom", "SFlow"],
             swiftSettings: common),
         .testTarget(
             name: "IngestTests",
@@ -239,8 +246,9 @@ let package = Package(
             ],
             swiftSettings: common),
         .testTarget(
-            name: "PacketsTests", dependencies: ["Bytes", "PacketBuilding", "Packets", "SeededRandom"], swiftSettings: common),
-        .testTarget(name: "SFlowTests", dependencies: ["Bytes", "SeededRandom", "SFlow"], swiftSettings: common),
+            name: "PacketsTests", dependencies: ["Bytes", "DatagramBuilding", "PacketBuilding", "Packets", "SeededRandom"],
+            swiftSettings: common),
+        .testTarget(name: "SFlowTests", dependencies: ["Bytes", "DatagramBuilding", "SeededRandom", "SFlow"], swiftSettings: common),
         .testTarget(
             name: "TransportTests",
             dependencies: ["COpenSSL", "FairWaiting", "SeededRandom", "Transport", nioCore, nioEmbedded, nioPosix, logging],
@@ -248,11 +256,11 @@ let package = Package(
         // Code shared by several test targets: waiting, reproducible random numbers, packets and datagrams built field by
         // field, and the location of the captures.
         .target(name: "FairWaiting", path: "Tests/FairWaiting", swiftSettings: common),
-        .target(name: "SeededRandom", path: "Tests/SeededRandom", swiftSettings: common),
-        .target(name: "PacketBuilding", path: "Tests/PacketBuilding", swiftSettings: common),
+        .target(name: "SeededRandom", path: "Tests/SeededRandom", swiftSettings: common + busy),
+        .target(name: "PacketBuilding", path: "Tests/PacketBuilding", swiftSettings: common + busy),
         .target(
             name: "DatagramBuilding", dependencies: ["Bytes", "SFlow"], path: "Tests/DatagramBuilding",
-            swiftSettings: common),
+            swiftSettings: common + busy),
         .testTarget(
             name: "ShardEngineTests",
             dependencies: [

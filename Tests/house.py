@@ -17,7 +17,7 @@ from typing import NamedTuple
 # The layers from bottom to top. A module may import any module of the rows above its own, and of its own row only those in
 # BESIDE.
 LAYERS = [
-    {"CPrefetch", "TextInput"},
+    {"CPrefetch", "Ordering", "TextInput"},
     {"Bytes", "DataFiles", "JSON", "CJavaScript", "CMaxMindDB", "CNghttp2", "COpenSSL", "CPages", "CSocket", "CZlib"},
     {"Settings", "Wire", "Packets", "SFlow", "Capture", "Datagrams", "AddressDatabases", "BGP", "NetworkTopology", "Protection"},
     {"FlowLanguage"},
@@ -33,12 +33,12 @@ BESIDE = {"Prometheus": {"RestAPI"}}
 # Modules without side effects: their input is bytes and times, their output is state and answers. They import only each other.
 PURE = {
     "BGP", "Bytes", "JSON", "Wire", "SFlow", "Packets", "ExactStatistics", "FlowLanguage", "Definitions", "Diagnosis", "ShardEngine", "Queries",
-    "Cluster", "NetworkTopology", "Protection", "TextInput",
+    "Cluster", "NetworkTopology", "Ordering", "Protection", "TextInput",
 }
 PURE_IMPORTS = PURE | {"CPrefetch", "Synchronization"}
 PURE_SCOPED_IMPORTS = {"Glibc.exp", "Glibc.log", "Glibc.sqrt"}
 # Types of the standard library that have files with extensions here.
-STANDARD_TYPES = {"Array", "RawSpan"}
+STANDARD_TYPES = {"Array", "RawSpan", "Sequence"}
 CLOCKS = r"\b(ContinuousClock|SuspendingClock|clock_gettime|gettimeofday)\b|\bDate\("
 
 TOP_LEVEL = {"Package.swift", "Sources", "Tests", "cluster", "deploy", "k8s", "README.md"}

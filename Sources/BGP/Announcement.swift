@@ -1,6 +1,7 @@
 // What neighbours are told: a destination, or a rule that selects packets, and what is said of it.
 
 package import Bytes
+internal import Ordering
 
 package struct Announcement: Hashable, Sendable {
     /// What identifies it: of two with the same, the later replaces the earlier.
@@ -121,10 +122,10 @@ extension RouteAttributes {
             add(Flags.wellKnown, Code.localPreference, localPreference ?? RouteAttributes.localPreferenceStandard)
         }
         var value: [UInt8] = []
-        for community in communities.sorted() { value.append(bigEndian: community) }
+        for community in communities.ordered() { value.append(bigEndian: community) }
         if !value.isEmpty { add(Flags.optionalTransitive, Code.communities, value) }
         value = []
-        for community in extendedCommunities.sorted() { value.append(bigEndian: community) }
+        for community in extendedCommunities.ordered() { value.append(bigEndian: community) }
         if !value.isEmpty { add(Flags.optionalTransitive, Code.extendedCommunities, value) }
         if !audience.hasFourOctetNumbers, path.contains(where: { $0 > UInt32(UInt16.max) }) {
             add(Flags.optionalTransitive, Code.fourOctetPath, RouteAttributes.segments(path, fourOctets: true))
@@ -135,7 +136,7 @@ extension RouteAttributes {
             add(Flags.optionalTransitive, Code.ipv6ExtendedCommunities, value + [0, 0])
         }
         value = []
-        for community in largeCommunities.sorted() { for part in community.parts { value.append(bigEndian: part) } }
+        for community in largeCommunities.ordered() { for part in community.parts { value.append(bigEndian: part) } }
         if !value.isEmpty { add(Flags.optionalTransitive, Code.largeCommunities, value) }
         return bytes
     }

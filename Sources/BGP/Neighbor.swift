@@ -2,6 +2,7 @@
 // Pure: the owner of the sockets says what happens to them, and does what `takeActions` gives it.
 
 package import Bytes
+internal import Ordering
 
 package struct Neighbor: Sendable {
     /// The owner's number of a connection.
@@ -117,7 +118,7 @@ package struct Neighbor: Sendable {
 
     /// Time has passed.
     package mutating func tick(now: Double) {
-        for id in connections.keys.sorted() {
+        for id in connections.keys.ordered() {
             if let since = connections[id]?.blockedSince, now - since >= Neighbor.blockedSecondsMax {
                 connections[id]?.session.close(.sendHoldTimerExpired)
             }
@@ -169,7 +170,7 @@ package struct Neighbor: Sendable {
 
     /// Ends all sessions: with a reason, or so that the neighbour keeps what it was told for a while, if it has agreed to.
     package mutating func end(_ notification: Notification?) {
-        for id in connections.keys.sorted() {
+        for id in connections.keys.ordered() {
             guard var session = connections.removeValue(forKey: id)?.session else { continue }
             if notification != nil || !canRestart(session) {
                 session.close(notification ?? .shutdown)

@@ -2,6 +2,7 @@
 // people write for them, which are those of sFlow-RT.
 
 internal import Bytes
+internal import Ordering
 
 /// What is wrong with a text, for whoever wrote it.
 package struct RuleError: Error, Hashable, Sendable {
@@ -135,7 +136,7 @@ package struct PacketMatch: Hashable, Sendable {
             let found = (isBits ? bitOperators : operators).first { text.hasPrefix($0.text) }
             let rest = text.dropFirst(found?.text.count ?? 0)
             guard let value = Condition.value(rest, component), value <= component.valueMax else {
-                let expected = component.letters.map { "letters of \(String($0.keys.sorted()))" } ?? "a number up to \(component.valueMax)"
+                let expected = component.letters.map { "letters of \(String($0.keys.ordered()))" } ?? "a number up to \(component.valueMax)"
                 throw RuleError(
                     "\"\(text.prefix(40))\": expected \(expected), after one of \((isBits ? bitOperators : operators).map(\.text))")
             }

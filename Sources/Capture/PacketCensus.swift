@@ -1,6 +1,7 @@
 // Summarises the contents of a capture, for a user who looked for something that is not in it.
 
 import Bytes
+internal import Ordering
 
 /// Counts frames by kind. Memory is limited: kinds after the first thousand are counted together.
 package struct PacketCensus: Sendable, CustomStringConvertible {
@@ -21,7 +22,7 @@ package struct PacketCensus: Sendable, CustomStringConvertible {
     /// The most frequent kinds, in words: "12 NetFlow version 9 to UDP port 2055, 3 ARP and 1 other".
     package var description: String {
         let sorted = counts.map { (text: $0.key.description, count: $0.value) }
-            .sorted { ($1.count, $0.text) < ($0.count, $1.text) }
+            .ordered { ($1.count, $0.text) < ($0.count, $1.text) }
         let shown = sorted.prefix(PacketCensus.shownMax)
         let others = frames - shown.reduce(0) { $0 + $1.count }
         let list = shown.map { "\($0.count) \($0.text)" }.joined(separator: ", ")

@@ -1,6 +1,8 @@
 // Computes the next map: the owners of each shard after workers that are gone have been removed, arrived copies have been
 // accepted, and new copies have been started where they are needed.
 
+internal import Ordering
+
 struct MapPlan {
     /// Everything that the next map depends on.
     struct Inputs: Hashable {
@@ -76,7 +78,7 @@ struct MapPlan {
         if holders.isEmpty { holders = beginAnew(shard, &owners) }
         // Keep the order of complete copies unless the placement prefers another.
         holders = holders.enumerated()
-            .sorted { (rank($0.element, shard), $0.offset) < (rank($1.element, shard), $1.offset) }
+            .ordered { (rank($0.element, shard), $0.offset) < (rank($1.element, shard), $1.offset) }
             .map(\.element)
         owners.primary = holders.first
         owners.replica = old.replicas > 1 ? holders.dropFirst().first : nil
@@ -139,7 +141,7 @@ struct MapPlan {
             let lacks = old.replicas > 1 && owners.replica == nil
             return (leaves ? 0 : lacks ? 1 : 2, shard, place)
         }
-        for next in missing.sorted(by: { ($0.urgency, $0.shard) < ($1.urgency, $1.shard) }) where room > 0 {
+        for next in missing.ordered(by: { ($0.urgency, $0.shard) < ($1.urgency, $1.shard) }) where room > 0 {
             map.owners[next.shard].incoming = next.place
             map.owners[next.shard].incomingSince = epoch
             room -= 1

@@ -2,6 +2,8 @@
 // datagrams and fetches its state (`Owners.incoming`); once it has that, the second map makes it an owner. So every datagram is
 // counted exactly once, and queries are answered all the time.
 
+internal import Ordering
+
 extension Membership {
     /// Number of shards that may move at the same time: their datagrams are stored in the new workers' memory until the state
     /// has arrived.
@@ -102,7 +104,7 @@ extension Membership {
         if now - start < configuration.takeoverGrace {
             present += map.workers.filter { worker in members[worker.name] == nil }
         }
-        return present.sorted { $0.name < $1.name }
+        return present.ordered { $0.name < $1.name }
     }
 
     /// Whether nothing depends on a draining worker any more: it has no shards, or no other worker could take them; and ingest

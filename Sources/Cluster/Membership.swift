@@ -1,6 +1,8 @@
 // The members of the cluster, as its leading coordinator sees them. Pure: times and messages go in, refusals come out.
 // `Membership+Map.swift` derives the shard map.
 
+internal import Ordering
+
 package struct Membership: Sendable {
     package struct Configuration: Sendable {
         package var shardCount: Int
@@ -190,6 +192,6 @@ package struct Membership: Sendable {
 
     /// Members that are alive and so get the cluster's settings, by name.
     package func alive(_ role: MemberRole, now: Int64) -> [Member] {
-        members.values.filter { $0.join.role == role && isAlive($0, now) }.sorted { $0.join.name < $1.join.name }
+        members.values.filter { $0.join.role == role && isAlive($0, now) }.ordered { $0.join.name < $1.join.name }
     }
 }

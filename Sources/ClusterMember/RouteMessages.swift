@@ -2,6 +2,7 @@
 
 package import BGP
 package import Bytes
+internal import Ordering
 package import Wire
 
 extension ClusterPath {
@@ -99,7 +100,7 @@ extension MACAddress: WireCodable {
 
 extension RoutingPlan.Source: WireCodable {
     package func encode(into writer: inout WireWriter) {
-        writer.write(agents.sorted())
+        writer.write(agents.ordered())
         writer.write(neighbor)
         writer.write(neighbor6)
     }

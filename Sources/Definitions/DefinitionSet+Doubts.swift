@@ -1,6 +1,7 @@
 // Names in a definition that do not exist so far: metrics, groups, maps. They may appear later, so most are only reported.
 
 internal import FlowLanguage
+internal import Ordering
 internal import TextInput
 
 extension DefinitionSet {
@@ -14,14 +15,14 @@ extension DefinitionSet {
                 [("metric", threshold.metric)] + threshold.filter.prefix(Doubt.countMax).map { (memberPlace("filter", $0.name), $0.name) }
             return names.filter { flows[$0.1] == nil && !isCounter($0.1) }.map { place, name in
                 // Prefer counters: a flow with a similar name means little, since `http` and `https` are different flows.
-                let counter = slip(of: name, among: counters), meant = counter ?? slip(of: name, among: flows.keys.sorted())
+                let counter = slip(of: name, among: counters), meant = counter ?? slip(of: name, among: flows.keys.ordered())
                 return Doubt(
                     DefinitionError(.badValue, at: place, "there is no metric \(shown(name)) yet\(didYouMean(meant.map { [$0] } ?? []))"),
                     isRefusal: counter != nil, missing: name)
             }
         case .flow(let flow):
             guard let compiled = try? CompiledFlow(flow, environment: FlowEnvironment(seed: 0)) else { return [] }
-            return absent(compiled.tables.groups, groups.keys.sorted(), "group") + absent(compiled.tables.maps, maps.keys.sorted(), "map")
+            return absent(compiled.tables.groups, groups.keys.ordered(), "group") + absent(compiled.tables.maps, maps.keys.ordered(), "map")
                 + compiled.comparedLabels.compactMap(doubt(about:))
         case .route(let route): return absentNeighbors(route.terms.neighbors)
         case .rule(let rule): return absentNeighbors(rule.terms.neighbors)
@@ -37,8 +38,8 @@ extension DefinitionSet {
             doubts(about: definition, counters: counters, isCounter: isCounter).filter { $0.isRefusal || kind == .flow }
                 .map { $0.error.inside("\(kind.rawValue) \(shown(name))") }
         }
-        return flows.sorted { $0.key < $1.key }.flatMap { named(.flow, $0.key, .flow($0.value)) }
-            + thresholds.sorted { $0.key < $1.key }.flatMap { named(.threshold, $0.key, .threshold($0.value)) }
+        return flows.ordered { $0.key < $1.key }.flatMap { named(.flow, $0.key, .flow($0.value)) }
+            + thresholds.ordered { $0.key < $1.key }.flatMap { named(.threshold, $0.key, .threshold($0.value)) }
     }
 
     /// Whether no group or map of a comparison has its label. Those that do not exist are reported themselves.
@@ -56,7 +57,7 @@ extension DefinitionSet {
 
     private func absentNeighbors(_ names: [String]) -> [Doubt] {
         names.filter { neighbors[neighborName($0)] == nil }.prefix(Doubt.countMax).map { name in
-            let hint = didYouMean(closest(to: name, among: neighbors.keys.sorted()))
+            let hint = didYouMean(closest(to: name, among: neighbors.keys.ordered()))
             return Doubt(
                 DefinitionError(.badValue, at: "neighbors", "there is no neighbour \(shown(name)) yet\(hint)"), isRefusal: false)
         }

@@ -6,6 +6,7 @@
 package import BGP
 package import FlowLanguage
 package import NetworkTopology
+internal import Ordering
 package import Protection
 
 package struct DefinitionSet: Sendable {
@@ -36,15 +37,15 @@ package struct DefinitionSet: Sendable {
 
     package func names(of kind: DefinitionKind) -> [String] {
         switch kind {
-        case .flow: flows.keys.sorted()
-        case .threshold: thresholds.keys.sorted()
-        case .group: groups.keys.sorted()
-        case .map: maps.keys.sorted()
+        case .flow: flows.keys.ordered()
+        case .threshold: thresholds.keys.ordered()
+        case .group: groups.keys.ordered()
+        case .map: maps.keys.ordered()
         case .topology, .nextHops, .protection, .baseline: []
-        case .neighbor: neighbors.keys.sorted()
-        case .route: routes.keys.sorted()
-        case .rule: rules.keys.sorted()
-        case .source: sources.keys.sorted()
+        case .neighbor: neighbors.keys.ordered()
+        case .route: routes.keys.ordered()
+        case .rule: rules.keys.ordered()
+        case .source: sources.keys.ordered()
         }
     }
 

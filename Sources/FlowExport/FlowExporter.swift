@@ -1,6 +1,7 @@
 // Sends records to their collectors and counts the results. A value, used by one thread at a time; it never blocks.
 
 package import FlowLanguage
+internal import Ordering
 package import ShardEngine
 
 package struct FlowExporter {
@@ -55,7 +56,7 @@ package struct FlowExporter {
         let before = exports
         exports = [:]
         var domains: Set<UInt32> = []
-        for (name, definition) in definitions.sorted(by: { $0.key < $1.key }) {
+        for (name, definition) in definitions.ordered(by: { $0.key < $1.key }) {
             // Definitions that cannot be exported were refused before.
             guard let plan = try? FlowExportPlan(definition) else { continue }
             var domain = plan.observationDomain(named: name)
@@ -125,7 +126,7 @@ package struct FlowExporter {
             }
             fitting[record.name, default: []].append(fit)
         }
-        for (name, records) in fitting.sorted(by: { $0.key < $1.key }) {
+        for (name, records) in fitting.ordered(by: { $0.key < $1.key }) {
             guard let batch = exports[name]?.encoder.encode(records, nowMilliseconds: nowMilliseconds) else { continue }
             counters.recordsUnfit &+= UInt64(batch.refusedCount)
             counters.recordsEncoded &+= UInt64(records.count - batch.refusedCount)

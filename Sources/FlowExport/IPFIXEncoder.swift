@@ -8,6 +8,7 @@
 //     set 256   256 | length | records, without padding: the shortest record is longer than any padding
 
 internal import Bytes
+internal import Ordering
 
 /// Settings for messages and templates.
 package struct IPFIXPolicy: Hashable, Sendable {
@@ -98,7 +99,7 @@ package struct IPFIXEncoder: Sendable {
             domain: observationDomain)
         if templatesAreDue(nowMilliseconds) {
             message.append(
-                templates: layouts.sorted { $0.key.rawValue < $1.key.rawValue }.map {
+                templates: layouts.ordered { $0.key.rawValue < $1.key.rawValue }.map {
                     ($0.key.templateID, $0.value.map(\.element))
                 })
             messagesSinceTemplates = 0

@@ -1,6 +1,7 @@
 // A compiled flow definition, which evaluates samples.
 
 internal import Bytes
+internal import Ordering
 internal import Packets
 internal import SFlow
 
@@ -94,7 +95,7 @@ package final class CompiledFlow: Sendable {
             needsHeader: needsHeader,
             records: program.layouts.compactMap { index in
                 Int(index) < FlowLayouts.all.count ? FlowLayouts.all[Int(index)].tag : nil
-            }.sorted())
+            }.ordered())
     }
 
     /// Evaluates a sample; returns whether it counts for this definition.

@@ -1,5 +1,6 @@
 // Key functions: names, numbers of arguments, and what each argument may be.
 
+internal import Ordering
 internal import Packets
 internal import SFlow
 internal import TextInput
@@ -183,9 +184,9 @@ extension Compiler {
         // `null` matches absent values.
         if text == "null" { return [text] }
         let spellings = Set(subject.readings.flatMap { $0.spellings(of: text) })
-        guard spellings.isEmpty else { return spellings.sorted() }
+        guard spellings.isEmpty else { return spellings.ordered() }
         doubt(at: position, reader) {
-            "\(Set(subject.readings.map(\.expected)).sorted().joined(separator: ", or ")), found \(shownWord(text))"
+            "\(Set(subject.readings.map(\.expected)).ordered().joined(separator: ", or ")), found \(shownWord(text))"
         }
         return [text]
     }

@@ -56,6 +56,7 @@ package struct FlowKey: Sendable {
 
 /// All keys, in one table.
 package enum FlowKeys {
+    /// The parts are made once, here, and are not optimised: that would only make the build longer.
     package static let all: [FlowKey] =
         sample + link + network + transport + overlay + forwarding + tunnels + routing + applications
 

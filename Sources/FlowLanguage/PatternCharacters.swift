@@ -3,6 +3,8 @@
 // An automaton over bytes would need several states for a character beyond ASCII, and more for ranges of them. Here the text is
 // decoded during matching, which costs one comparison for ASCII, and each step is a whole character.
 
+internal import Ordering
+
 /// A set of Unicode scalars as ascending ranges that do not touch.
 struct CharacterSet: Hashable, Sendable {
     private static let end: UInt32 = 0x11_0000
@@ -12,7 +14,7 @@ struct CharacterSet: Hashable, Sendable {
     /// - Parameter parts: may overlap, be empty, and have any order.
     init(_ parts: [Range<UInt32>]) {
         var merged: [Range<UInt32>] = []
-        for part in parts.sorted(by: { $0.lowerBound < $1.lowerBound }) where !part.isEmpty {
+        for part in parts.ordered(by: { $0.lowerBound < $1.lowerBound }) where !part.isEmpty {
             if let last = merged.last, part.lowerBound <= last.upperBound {
                 merged[merged.count - 1] = last.lowerBound..<max(last.upperBound, part.upperBound)
             } else {
@@ -76,7 +78,7 @@ struct PatternAlphabet: Sendable {
 
     init(_ characterSets: [CharacterSet]) throws(Pattern.SyntaxError) {
         let bounds = characterSets.flatMap { $0.ranges.flatMap { [$0.lowerBound, $0.upperBound] } }
-        runStarts = Set(bounds + [0]).sorted()
+        runStarts = Set(bounds + [0]).ordered()
         sets = Array(repeating: ClassSet(), count: characterSets.count)
         var classes: [[Int]: UInt8] = [:]
         for start in runStarts {

@@ -1,5 +1,7 @@
 // Patterns as tables: the deterministic automaton of a small pattern, built once, with one look-up per character.
 
+internal import Ordering
+
 /// The transitions between sets of a pattern's states, by character class.
 struct PatternTable: Sendable {
     /// Larger patterns take too long to convert, and larger tables too much memory; they are matched without a table.
@@ -15,9 +17,21 @@ struct PatternTable: Sendable {
         init() {}
 
         init(_ scratch: borrowing PatternScratch) {
-            states = scratch.next[..<scratch.nextCount].sorted()
+            states = scratch.next[..<scratch.nextCount].ordered()
             // Irrelevant without states; cleared so that these situations compare as equal.
             isBehindWord = scratch.isBehindWord && !states.isEmpty
+        }
+
+        /// The situation after a character of this class. Inlined, this and `isMatch` would take the optimiser seconds.
+        @inline(never) func after(_ number: UInt8, in pattern: Pattern, _ scratch: inout PatternScratch) -> Situation {
+            scratch.resume(states, isBehindWord: isBehindWord)
+            pattern.step(number, &scratch)
+            return Situation(scratch)
+        }
+
+        @inline(never) func isMatch(of pattern: Pattern, _ scratch: inout PatternScratch) -> Bool {
+            scratch.resume(states, isBehindWord: isBehindWord)
+            return pattern.isMatch(&scratch)
         }
     }
 
@@ -36,11 +50,9 @@ struct PatternTable: Sendable {
         var numbers: [Situation: UInt8] = [situations[0]: 0, situations[1]: 1]
         var index = 0
         while index < situations.count {
-            let (states, isBehindWord) = (situations[index].states, situations[index].isBehindWord)
+            let situation = situations[index]
             for number in 0..<classCount {
-                scratch.resume(states, isBehindWord: isBehindWord)
-                pattern.step(UInt8(number), &scratch)
-                let reached = Situation(scratch)
+                let reached = situation.after(UInt8(number), in: pattern, &scratch)
                 if numbers[reached] == nil {
                     guard situations.count < PatternTable.tableStatesMax else { return nil }
                     numbers[reached] = UInt8(situations.count)
@@ -48,8 +60,7 @@ struct PatternTable: Sendable {
                 }
                 transitions.append(numbers[reached] ?? 0)
             }
-            scratch.resume(states, isBehindWord: isBehindWord)
-            accepts.append(pattern.isMatch(&scratch))
+            accepts.append(situation.isMatch(of: pattern, &scratch))
             index += 1
         }
     }

@@ -1,5 +1,7 @@
 // Ways through the topology. All links count the same.
 
+internal import Ordering
+
 package struct TopologyGraph: Sendable {
     /// A link from one node to another; both as indices in the topology.
     private struct Step: Sendable, BitwiseCopyable {
@@ -146,6 +148,6 @@ package struct TopologyGraph: Sendable {
                 if part.back[node].link >= 0 { links.append(part.back[node].link) }
             }
         }
-        return links.sorted().map { topology.links[$0].name }
+        return links.ordered().map { topology.links[$0].name }
     }
 }

@@ -1,6 +1,8 @@
 // Kinds of floods: what their packets have in common. The same tells a flood from other traffic to its target, and a router which packets
 // to stop.
 
+internal import Ordering
+
 package enum FloodKind: Hashable, Sendable {
     /// Answers of a UDP service that somebody has asked for in the target's name. The port is one of ``amplifiers``.
     case amplification(port: UInt16)
@@ -68,7 +70,7 @@ package enum FloodKind: Hashable, Sendable {
     }
 
     /// All names except those of protocols by number.
-    package static var names: [String] { (Array(ports.keys) + named.keys).sorted() }
+    package static var names: [String] { (Array(ports.keys) + named.keys).ordered() }
 }
 
 extension FloodKind {

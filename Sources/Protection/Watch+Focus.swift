@@ -1,6 +1,7 @@
 // Narrows attacks down to a few senders or a port, so that rules stop less of other traffic.
 
 package import Bytes
+internal import Ordering
 
 extension Watch {
     /// How an attack is divided: shares of its packets, from 0 to 1.
@@ -35,7 +36,7 @@ extension Watch {
     }
 
     private static func focus(_ shares: Shares, hasPorts: Bool) -> Focus {
-        let largest = shares.sources.sorted { $0.value != $1.value ? $0.value > $1.value : $0.key.description < $1.key.description }
+        let largest = shares.sources.ordered { $0.value != $1.value ? $0.value > $1.value : $0.key.description < $1.key.description }
         var sources: [AddressPrefix] = [], sum = 0.0
         for (source, share) in largest.prefix(sourcesMax) where sum < shareMin {
             sources.append(source)

@@ -1,5 +1,7 @@
 // What is done against attacks: who decides it, and which of the possible actions it is.
 
+internal import Ordering
+
 extension Watch {
     /// Takes the action that an attack needs now.
     /// - Returns: whether that is another one than before.
@@ -47,7 +49,7 @@ extension Watch {
     /// What routers are to be told, the oldest attack first; never more than is allowed.
     package var measures: [Measure] {
         var wanted: [Measure] = []
-        for attack in attacks.values.sorted(by: { ($0.began, $0.subject.name) < ($1.began, $1.subject.name) }) where isActedOn(attack) {
+        for attack in attacks.values.ordered(by: { ($0.began, $0.subject.name) < ($1.began, $1.subject.name) }) where isActedOn(attack) {
             guard case .success(let measures) = policy.measures(against: attack), !measures.isEmpty else { continue }
             let all = (policy.passes(to: attack.subject.target) + measures).filter { !wanted.contains($0) }
             // Without the exceptions for partners a rule would stop them, too.
@@ -62,7 +64,7 @@ extension Watch {
     /// Goes on with what another process has begun.
     /// - Parameter measures: those in force by name, with what their rules select.
     package mutating func resume(measures: [String: [RuleMember]], at now: Double) {
-        for (name, match) in measures.sorted(by: { $0.key < $1.key }) {
+        for (name, match) in measures.ordered(by: { $0.key < $1.key }) {
             guard let (step, subject) = Measure.parts(of: name), let group = policy.group(of: subject.target) else { continue }
             var attack =
                 attacks[subject] ?? Attack(subject, group: group.name, limits: limits(of: subject, in: group), load: Load(), began: now)

@@ -2,6 +2,7 @@
 // kind, a few times a second; it has no clock and asks nobody, so that any process that gets the same flows comes to the same result.
 
 package import Bytes
+internal import Ordering
 
 package struct Watch: Sendable {
     /// A flow as it is just now.
@@ -48,7 +49,7 @@ package struct Watch: Sendable {
     package init(_ policy: Policy) { self.policy = policy }
 
     /// Addresses and prefixes that are attacked.
-    package var targets: [AddressPrefix] { Set(attacks.keys.map(\.target)).sorted { $0.description < $1.description } }
+    package var targets: [AddressPrefix] { Set(attacks.keys.map(\.target)).ordered { $0.description < $1.description } }
 
     // MARK: Watching
 
@@ -115,7 +116,7 @@ package struct Watch: Sendable {
         let suspects = tracks.filter { subject, track in
             guard attacks[subject] == nil, let group = track.group else { return false }
             return track.averages.isSurelyAbove(limits(of: subject, in: group), window: Watch.window)
-        }.keys.sorted { ($0.breadth, $0.name) < ($1.breadth, $1.name) }
+        }.keys.ordered { ($0.breadth, $0.name) < ($1.breadth, $1.name) }
         for subject in suspects {
             guard let track = tracks[subject], let group = track.group else { continue }
             let limits = limits(of: subject, in: group)
@@ -134,7 +135,7 @@ package struct Watch: Sendable {
 
     private mutating func goOn(at now: Double, begun: Set<Subject>) -> [Event] {
         var events: [Event] = []
-        for subject in attacks.keys.sorted(by: { $0.name < $1.name }) {
+        for subject in attacks.keys.ordered(by: { $0.name < $1.name }) {
             guard var attack = attacks[subject] else { continue }
             let track = tracks[subject], load = track?.averages.newest ?? Load()
             attack.load = load

@@ -1,6 +1,7 @@
 // The query for agents and their statistics (`/agents`).
 
 package import Bytes
+internal import Ordering
 internal import SFlow
 package import ShardEngine
 
@@ -65,5 +66,5 @@ package struct AgentQuery: GatheredQuery {
     }
 
     /// Sorted by address.
-    package func sorted(_ answer: [AgentSummary]) -> [AgentSummary] { answer.sorted { $0.address < $1.address } }
+    package func sorted(_ answer: [AgentSummary]) -> [AgentSummary] { answer.ordered { $0.address < $1.address } }
 }

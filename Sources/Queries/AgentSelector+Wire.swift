@@ -1,6 +1,7 @@
 // Agent selectors in messages between nodes.
 
 internal import Bytes
+internal import Ordering
 package import Wire
 
 extension AgentSelector: WireCodable {
@@ -13,8 +14,8 @@ extension AgentSelector: WireCodable {
         case .all: writer.write(Kind.all)
         case .listed(let addresses, let names):
             writer.write(Kind.listed)
-            writer.write(addresses.sorted())
-            writer.write(names.sorted())
+            writer.write(addresses.ordered())
+            writer.write(names.ordered())
         case .topology: writer.write(Kind.topology)
         case .edge: writer.write(Kind.edge)
         case .core: writer.write(Kind.core)

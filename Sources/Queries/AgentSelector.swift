@@ -1,6 +1,7 @@
 // The `{agents}` part of a query: selects agents, and some of their rows.
 
 package import Bytes
+internal import Ordering
 package import ShardEngine
 
 package enum AgentSelector: Hashable, Sendable {
@@ -84,7 +85,7 @@ extension [Shard] {
         guard case .listed(let addresses, let names) = selector, names.isEmpty else {
             return forEachView(at: instant, reading: parts) { if selector.selects($0) { body($0) } }
         }
-        for address in addresses.sorted() {
+        for address in addresses.ordered() {
             for shard in self {
                 guard let agent = shard.agents[address] else { continue }
                 let view = AgentView(agent, at: instant, of: shard)

@@ -1,6 +1,7 @@
 // The query for agent addresses that several devices share (`/agents`).
 
 package import Bytes
+internal import Ordering
 package import ShardEngine
 package import Wire
 
@@ -30,7 +31,7 @@ package struct AgentSharingQuery: GatheredQuery {
     }
 
     /// Sorted by address.
-    package func sorted(_ answer: [AgentSharing]) -> [AgentSharing] { answer.sorted { $0.agent < $1.agent } }
+    package func sorted(_ answer: [AgentSharing]) -> [AgentSharing] { answer.ordered { $0.agent < $1.agent } }
 }
 
 extension AgentSharingQuery: WireCodable {

@@ -1,6 +1,7 @@
 // The query for the flow sampling of data sources (`/datasources`).
 
 package import Bytes
+internal import Ordering
 package import SFlow
 package import ShardEngine
 
@@ -24,7 +25,7 @@ package struct DataSourceQuery: GatheredQuery {
     package func answer(of shards: [Shard], at instant: Instant) -> [DataSourceSummary] {
         shards.views(of: agents, at: instant).flatMap { view in
             view.agent.instances.filter { $0.key.kind == .flow && agents.selects(view, source: $0.source) }
-                .sorted { $0.key.dataSource < $1.key.dataSource }
+                .ordered { $0.key.dataSource < $1.key.dataSource }
                 .map { instance in
                     DataSourceSummary(
                         agent: view.agent.address, source: instance.key.dataSource,
@@ -38,6 +39,6 @@ package struct DataSourceQuery: GatheredQuery {
 
     /// Sorted by agent and data source.
     package func sorted(_ answer: [DataSourceSummary]) -> [DataSourceSummary] {
-        answer.sorted { ($0.agent, $0.source) < ($1.agent, $1.source) }
+        answer.ordered { ($0.agent, $0.source) < ($1.agent, $1.source) }
     }
 }

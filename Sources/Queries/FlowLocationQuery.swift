@@ -1,5 +1,6 @@
 // The query for the locations of a flow (`/flowlocations`).
 
+internal import Ordering
 package import ShardEngine
 
 /// A data source that has the flow.
@@ -41,5 +42,5 @@ package struct FlowLocationQuery: GatheredQuery {
     }
 
     /// Sorted by agent and data source.
-    package func sorted(_ answer: [FlowLocation]?) -> [FlowLocation]? { answer?.sorted { $0.place < $1.place } }
+    package func sorted(_ answer: [FlowLocation]?) -> [FlowLocation]? { answer?.ordered { $0.place < $1.place } }
 }

@@ -2,6 +2,7 @@
 
 package import Bytes
 internal import NetworkTopology
+internal import Ordering
 package import ShardEngine
 
 /// Selects the hosts to find.
@@ -71,7 +72,7 @@ extension HostQuery: GatheredQuery {
 
     /// The first `hostsMax` of all locations, in the order of answers.
     package func merge(_ answers: [[HostLocation]]) -> [HostLocation] {
-        Array(answers.joined().sorted(by: HostLocation.isBefore).prefix(hostsMax))
+        Array(answers.joined().ordered(by: HostLocation.isBefore).prefix(hostsMax))
     }
 }
 

@@ -1,6 +1,7 @@
 // The query for the counter samples of data sources (`/datasource`).
 
 package import Bytes
+internal import Ordering
 package import SFlow
 package import ShardEngine
 package import Wire
@@ -36,7 +37,7 @@ package struct PollingQuery: GatheredQuery {
 
     /// Sorted by agent and data source.
     package func sorted(_ answer: [PollingSummary]) -> [PollingSummary] {
-        answer.sorted { ($0.agent, $0.source) < ($1.agent, $1.source) }
+        answer.ordered { ($0.agent, $0.source) < ($1.agent, $1.source) }
     }
 }
 

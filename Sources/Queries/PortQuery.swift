@@ -3,6 +3,7 @@
 
 package import Bytes
 internal import NetworkTopology
+internal import Ordering
 package import ShardEngine
 internal import SFlow
 
@@ -49,7 +50,7 @@ package struct PortQuery: GatheredQuery {
 
     /// Sorted by agent and ifIndex.
     package func sorted(_ answer: [PortSummary]) -> [PortSummary] {
-        answer.sorted { ($0.agent, $0.ifIndex) < ($1.agent, $1.ifIndex) }
+        answer.ordered { ($0.agent, $0.ifIndex) < ($1.agent, $1.ifIndex) }
     }
 }
 

@@ -1,6 +1,7 @@
 // The shards' side of a row query: pages of rows in the query's order.
 
 internal import Bytes
+internal import Ordering
 package import ShardEngine
 
 /// The position of one executor's shards in a row query. Unsorted rows are read agent by agent when they are requested, so only
@@ -39,7 +40,7 @@ package struct RowCursor: Sendable {
     }
 
     private mutating func nextInPlaceOrder(in shards: [Shard]) -> [Row] {
-        let agents = agents ?? shards.views(of: query.agents, at: instant).map(\.agent.address).sorted()
+        let agents = agents ?? shards.views(of: query.agents, at: instant).map(\.agent.address).ordered()
         self.agents = agents
         var rows: [Row] = [], size = 0
         while size < RowCursor.pageRows, doneCount < agents.count {

@@ -1,6 +1,7 @@
 // The query for thresholds that are exceeded at the moment (`/triggered`).
 
 internal import Bytes
+internal import Ordering
 package import ShardEngine
 package import Wire
 
@@ -40,7 +41,7 @@ package struct TriggeredQuery: GatheredQuery {
 
     /// Sorted by threshold, place and flow.
     package func sorted(_ answer: [TriggeredPlace]) -> [TriggeredPlace] {
-        answer.sorted { ($0.threshold, $0.place, $0.flowKey ?? "") < ($1.threshold, $1.place, $1.flowKey ?? "") }
+        answer.ordered { ($0.threshold, $0.place, $0.flowKey ?? "") < ($1.threshold, $1.place, $1.flowKey ?? "") }
     }
 }
 

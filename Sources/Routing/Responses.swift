@@ -66,7 +66,7 @@ package struct StaticDocument: Sendable {
 
     /// FNV-1a, 64 bits (draft-eastlake-fnv): tells versions of our own documents apart.
     private static func fingerprint(_ body: ByteBuffer) -> String {
-        let hash = body.readableBytesView.reduce(0xCBF2_9CE4_8422_2325 as UInt64) { ($0 ^ UInt64($1)) &* 0x0000_0100_0000_01B3 }
+        let hash = Array(buffer: body).reduce(0xCBF2_9CE4_8422_2325 as UInt64) { ($0 ^ UInt64($1)) &* 0x0000_0100_0000_01B3 }
         return String(hash, radix: 16)
     }
 }

@@ -2,6 +2,7 @@
 // segment and prefers a fixed name to a parameter.
 
 package import Logging
+internal import Ordering
 internal import Queries
 package import Transport
 internal import NIOCore
@@ -133,7 +134,7 @@ package struct Router: HTTPResponder {
     }
 
     private static func methods(of node: Node) -> String {
-        var methods = node.routes.keys.sorted()
+        var methods = node.routes.keys.ordered()
         if methods.contains("GET") { methods.append("HEAD") }
         return (methods + ["OPTIONS"]).joined(separator: ", ")
     }

@@ -2,6 +2,7 @@
 // datagrams and their order, and any distribution of agents over shards gives the same answers.
 
 package import Bytes
+internal import Ordering
 
 package final class Agent {
     package let address: IPAddress
@@ -65,7 +66,7 @@ package final class Agent {
     /// Indices into `sources`, sorted by data source.
     package var sortedSources: [Int] {
         if sortedPlaces.count != sources.count {
-            sortedPlaces = sources.indices.sorted { sources[$0] < sources[$1] }
+            sortedPlaces = sources.indices.ordered { sources[$0] < sources[$1] }
         }
         return sortedPlaces
     }
@@ -166,7 +167,7 @@ package final class Agent {
     }
 
     private func removeExpiredCustom(asOf: Int64, expiry: Expiry) {
-        for source in custom.keys.sorted() {
+        for source in custom.keys.ordered() {
             custom[source]?.removeExpired(asOf: asOf, expiry: expiry)
             if custom[source]?.isEmpty == true { custom[source] = nil }
         }

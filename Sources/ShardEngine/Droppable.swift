@@ -1,5 +1,7 @@
 // What shards drop when the process is short of memory, the least useful state first.
 
+internal import Ordering
+
 /// Kinds of state to drop, in this order.
 package enum Droppable: CaseIterable, Sendable {
     /// Agents that have sent a single datagram, as forged ones do.
@@ -26,7 +28,7 @@ extension [Shard] {
         case .agentsSilentForAMinute: return dropAgents { instant - $0.lastArrival > minute }
         case .smallFlows: return dropSmallFlows(at: instant)
         case .newestAgents:
-            let agents = flatMap { $0.agents.values }.sorted { ($0.firstArrival, $0.address) < ($1.firstArrival, $1.address) }
+            let agents = flatMap { $0.agents.values }.ordered { ($0.firstArrival, $0.address) < ($1.firstArrival, $1.address) }
             let newest = Set(agents.suffix((agents.count + 9) / 10).map(\.address))
             return dropAgents { newest.contains($0.address) }
         }
@@ -39,7 +41,7 @@ extension [Shard] {
     private func dropSmallFlows(at instant: Int64) -> Dropped {
         var dropped = Dropped()
         for flow in 0..<(first?.flows.count ?? 0) {
-            let largest = flatMap { $0.agents.values.compactMap { $0.flow(flow)?.largest(at: instant) } }.sorted()
+            let largest = flatMap { $0.agents.values.compactMap { $0.flow(flow)?.largest(at: instant) } }.ordered()
             guard !largest.isEmpty else { continue }
             let median = largest[largest.count / 2]
             for shard in self { dropped.add(shard.dropFlows(flow) { $0.largest(at: instant) <= median }) }

@@ -3,6 +3,7 @@
 
 package import Bytes
 internal import FlowLanguage
+internal import Ordering
 internal import SFlow
 package import NetworkTopology
 
@@ -108,7 +109,7 @@ package final class Shard {
     /// The agents by address. Sorted after changes only, not for each query: there are many shards, most with few agents.
     var agentsInOrder: [Uncounted<Agent>] {
         if let sortedAgents { return sortedAgents }
-        let sorted = agents.values.sorted { $0.address < $1.address }.map(Uncounted.init)
+        let sorted = agents.values.ordered { $0.address < $1.address }.map(Uncounted.init)
         sortedAgents = sorted
         return sorted
     }

@@ -3,6 +3,7 @@
 
 package import BGP
 package import NetworkTopology
+internal import Ordering
 package import ShardEngine
 
 extension ExecutorPool {
@@ -27,7 +28,7 @@ extension ExecutorPool {
 
     /// Activates thresholds in all shards, in the order of their names.
     package func setThresholds(_ thresholds: [ActiveThreshold]) async {
-        let thresholds = thresholds.sorted { $0.name < $1.name }
+        let thresholds = thresholds.ordered { $0.name < $1.name }
         for executor in executors {
             await executor.run { $0.setThresholds(thresholds) }
         }

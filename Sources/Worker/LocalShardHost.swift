@@ -2,6 +2,7 @@
 
 internal import Cluster
 internal import ExactStatistics
+internal import Ordering
 package import Queries
 package import ShardEngine
 private import Synchronization
@@ -39,7 +40,7 @@ package struct LocalShardHost: ShardHost {
             for executor in executors { group.addTask { (executor.index, await executor.run(on: wanted, body)) } }
             var parts: [(Int, Part)] = []
             for await part in group { parts.append(part) }
-            return parts.sorted { $0.0 < $1.0 }.map(\.1)
+            return parts.ordered { $0.0 < $1.0 }.map(\.1)
         }
     }
 }

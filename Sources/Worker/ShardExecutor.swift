@@ -3,6 +3,7 @@
 
 package import Cluster
 package import Datagrams
+internal import Ordering
 package import ShardEngine
 internal import Bytes
 internal import Synchronization
@@ -243,7 +244,7 @@ package final class ShardExecutor: Sendable {
             let shard = batch.envelopes[place].shard / executorCount
             if owned.shards[shard].hasReports { shards.append(shard) }
         }
-        return shards.isEmpty ? [] : Set(shards).sorted()
+        return shards.isEmpty ? [] : Set(shards).ordered()
     }
 
     private func advance(_ owned: Owned, to instant: Int64) {

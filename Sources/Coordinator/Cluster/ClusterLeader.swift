@@ -8,6 +8,7 @@ internal import Definitions
 internal import Datagrams
 internal import Logging
 internal import NIOCore
+internal import Ordering
 internal import ShardEngine
 internal import Synchronization
 internal import Transport
@@ -309,7 +310,7 @@ package actor ClusterLeader {
             },
             shortShards: membership.shortCopies(now: now).shards.count, copiesMended: membership.copiesMended,
             definitionsVersion: definitions?.version ?? 0,
-            members: membership.members.values.sorted { $0.join.name < $1.join.name }.map { member in
+            members: membership.members.values.ordered { $0.join.name < $1.join.name }.map { member in
                 ClusterSnapshot.Member(
                     join: member.join, address: member.address, state: membership.state(of: member, now: now),
                     silenceMilliseconds: max(0, now - member.lastSeen) / 1_000_000, heartbeat: member.heartbeat,

@@ -3,6 +3,7 @@
 internal import BGP
 package import BGPSpeaker
 internal import ClusterMember
+internal import Ordering
 package import Transport
 
 package struct RouteStreams: StreamAcceptor {
@@ -22,7 +23,7 @@ package struct RouteStreams: StreamAcceptor {
         stream.accept()
         while let question: RouteQuestion = try await stream.receive() {
             try await stream.send(RouteAnswer.outline(await speaker?.outline))
-            for (name, known) in question.neighbors.sorted(by: { $0.key < $1.key }) {
+            for (name, known) in question.neighbors.ordered(by: { $0.key < $1.key }) {
                 switch await speaker?.news(of: name, since: known.position) {
                 case .changes(let changes, let position)?:
                     for first in stride(from: 0, to: changes.count, by: RouteStreams.changesMax) {

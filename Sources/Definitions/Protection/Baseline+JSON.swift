@@ -2,6 +2,7 @@
 // `{"web":{"1766372400000":{"hosts":{"ntp":{"packets":3000,"bits":1200000,"sources":4}},"prefixes":{}}}}`, by the begin of each hour.
 
 package import JSON
+internal import Ordering
 package import Protection
 
 extension Baseline {
@@ -34,14 +35,14 @@ extension Baseline {
 
     package var json: JSONValue {
         var groups: [String: JSONObject] = [:]
-        for (number, hour) in hours.sorted(by: { $0.key < $1.key }) {
+        for (number, hour) in hours.ordered(by: { $0.key < $1.key }) {
             for group in hour.groups {
                 var object = JSONObject()
                 for (scope, isOfHosts) in Baseline.scopes {
                     let loads = hour.loads.filter { $0.key.group == group && $0.key.isOfHosts == isOfHosts }
                     guard !loads.isEmpty else { continue }
                     var kinds = JSONObject()
-                    for (series, load) in loads.sorted(by: { $0.key.kind.name < $1.key.kind.name }) {
+                    for (series, load) in loads.ordered(by: { $0.key.kind.name < $1.key.kind.name }) {
                         kinds.set(series.kind.name, load.json)
                     }
                     object.set(scope, .object(kinds))
@@ -49,7 +50,7 @@ extension Baseline {
                 groups[group, default: JSONObject()].set("\(Int64(number) * Baseline.millisecondsPerHour)", .object(object))
             }
         }
-        return .object(groups.sorted { $0.key < $1.key }.reduce(into: JSONObject()) { $0.set($1.key, .object($1.value)) })
+        return .object(groups.ordered { $0.key < $1.key }.reduce(into: JSONObject()) { $0.set($1.key, .object($1.value)) })
     }
 }
 

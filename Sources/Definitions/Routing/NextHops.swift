@@ -3,6 +3,7 @@
 
 package import Bytes
 package import JSON
+internal import Ordering
 
 package struct NextHops: Hashable, Sendable {
     package private(set) var macAddresses: [IPAddress: MACAddress] = [:]
@@ -37,7 +38,7 @@ package struct NextHops: Hashable, Sendable {
 
     package var json: JSONValue {
         var object = JSONObject()
-        for (address, mac) in macAddresses.sorted(by: { $0.key < $1.key }) { object.set("\(address)", .string("\(mac)")) }
+        for (address, mac) in macAddresses.ordered(by: { $0.key < $1.key }) { object.set("\(address)", .string("\(mac)")) }
         return .object(object)
     }
 }

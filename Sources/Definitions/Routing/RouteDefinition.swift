@@ -3,6 +3,7 @@
 package import BGP
 internal import Bytes
 package import JSON
+internal import Ordering
 
 package struct RouteDefinition: Hashable, Sendable {
     package internal(set) var terms: OfferTerms
@@ -86,9 +87,9 @@ package struct RouteDefinition: Hashable, Sendable {
         if let nextHop = attributes.nextHop { object.set("nexthop", .string("\(nextHop)")) }
         if let nextHop = attributes.linkLocalNextHop { object.set("nexthoplinklocal", .string("\(nextHop)")) }
         func set(_ name: String, _ texts: [String]) { if !texts.isEmpty { object.set(name, .string(texts.joined(separator: "-"))) } }
-        set("communities", attributes.communities.sorted().map(Community.text))
-        set("largecommunities", attributes.largeCommunities.sorted().map(Community.text))
-        set("extendedcommunities", attributes.extendedCommunities.sorted().map(Community.text))
+        set("communities", attributes.communities.ordered().map(Community.text))
+        set("largecommunities", attributes.largeCommunities.ordered().map(Community.text))
+        set("extendedcommunities", attributes.extendedCommunities.ordered().map(Community.text))
         if let preference = attributes.localPreference { object.set("localpref", .number(Double(preference))) }
         if let discriminator = attributes.discriminator { object.set("med", .number(Double(discriminator))) }
         set("aspath", attributes.path.map(String.init))

@@ -4,6 +4,7 @@
 package import BGP
 internal import FlowLanguage
 package import JSON
+internal import Ordering
 
 package struct RuleDefinition: Hashable, Sendable {
     package internal(set) var terms: OfferTerms
@@ -90,7 +91,7 @@ package struct RuleDefinition: Hashable, Sendable {
             case .extended(let community): attributes.extendedCommunities.insert(community)
             }
         }
-        if !marks.isEmpty { done.append(Member(name: "communities", text: marks.map(\.text).sorted().joined(separator: "-"))) }
+        if !marks.isEmpty { done.append(Member(name: "communities", text: marks.map(\.text).ordered().joined(separator: "-"))) }
         guard !done.isEmpty else {
             let actions = PacketAction.allCases.map(\.rawValue).joined(separator: ", ")
             throw DefinitionError(.missing, at: "then", "says nothing; expected one of \(actions), communities")

@@ -3,6 +3,7 @@
 package import Bytes
 package import FlowLanguage
 package import JSON
+internal import Ordering
 
 package struct SourceDefinition: Hashable, Sendable {
     /// Empty for all agents that no other source names.
@@ -54,7 +55,8 @@ package struct SourceDefinition: Hashable, Sendable {
     package var json: JSONValue {
         var object = JSONObject()
         object.set(
-            "agents", .array(agents.isEmpty ? [.string(isEdge ? SourceDefinition.edge : "ALL")] : agents.sorted().map { .string("\($0)") }))
+            "agents", .array(agents.isEmpty ? [.string(isEdge ? SourceDefinition.edge : "ALL")] : agents.ordered().map { .string("\($0)") })
+        )
         object.set("neighbor", .string(neighbor))
         if neighbor6 != neighbor { object.set("neighbor6", .string(neighbor6)) }
         object.set("t", .number(seconds))

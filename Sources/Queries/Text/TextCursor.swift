@@ -1,6 +1,7 @@
 // The shards' side of a text query: pages of text in the query's order.
 
 internal import Bytes
+internal import Ordering
 package import ShardEngine
 
 /// The position of one executor's shards in a text query.
@@ -66,6 +67,6 @@ package struct TextCursor: Sendable {
                 agents.append((shard, address, AgentText(address: address.description, hostName: view.hostName ?? view.nodeName)))
             }
         }
-        return agents.sorted { $0.place < $1.place }
+        return agents.ordered { $0.place < $1.place }
     }
 }

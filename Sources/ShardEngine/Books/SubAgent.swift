@@ -4,6 +4,7 @@
 // new one.
 
 package import Bytes
+internal import Ordering
 internal import SFlow
 
 /// The datagrams that one device sends as one sub-agent.
@@ -124,6 +125,6 @@ extension Agent {
                     && lastArrival - min($0.lastArrival, subAgents[place].lastArrival) <= Limits.deviceSilence
             }
         }
-        return Set(devices.compactMap { subAgents[$0].source }).sorted()
+        return Set(devices.compactMap { subAgents[$0].source }).ordered()
     }
 }

@@ -1,5 +1,6 @@
 // All metrics that the engine knows: the compiled structure tables, indexed by record layout and by metric name.
 
+internal import Ordering
 internal import SFlow
 
 package struct Catalogue: Sendable {
@@ -33,7 +34,7 @@ package struct Catalogue: Sendable {
 
     init(_ rules: [CounterStructure]) {
         let sorted = rules.map { ($0.layoutID.index, CompiledStructure.compile($0)) }.enumerated()
-            .sorted { ($0.element.0, $0.offset) < ($1.element.0, $1.offset) }.map(\.element)
+            .ordered { ($0.element.0, $0.offset) < ($1.element.0, $1.offset) }.map(\.element)
         structures = sorted.map(\.1)
         structuresOfLayout = CounterLayouts.all.indices.map { layout in
             let first = sorted.firstIndex { Int($0.0) >= layout } ?? sorted.count
@@ -104,5 +105,5 @@ package struct Catalogue: Sendable {
     }
 
     /// Every metric name without an instance number, sorted.
-    package var names: [String] { columnsByName.keys.sorted() }
+    package var names: [String] { columnsByName.keys.ordered() }
 }

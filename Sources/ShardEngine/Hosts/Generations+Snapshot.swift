@@ -1,6 +1,7 @@
 // Generations in a snapshot: the current one completely, because its size decides what is refused; of the previous one only the
 // visible entries.
 
+internal import Ordering
 internal import Wire
 
 extension Generations {
@@ -16,7 +17,7 @@ extension Generations {
         writer.write(signed: self.newest)
         for generation in [current, previous.filter { newest - $0.value.arrival <= lifetime }] {
             writer.write(unsigned: UInt64(generation.count))
-            for (key, entry) in generation.sorted(by: { isBefore($0.key, $1.key) }) {
+            for (key, entry) in generation.ordered(by: { isBefore($0.key, $1.key) }) {
                 body(key, entry.value, &writer)
                 writer.write(signed: entry.arrival)
             }

@@ -1,6 +1,7 @@
 // Resting counters in a snapshot: one piece per agent, sorted by structure and data source.
 
 internal import Bytes
+internal import Ordering
 internal import Wire
 
 extension RestingCounters {
@@ -8,7 +9,7 @@ extension RestingCounters {
         let rows = agents[agent] ?? [:]
         writer.write(agent)
         writer.write(unsigned: UInt64(rows.count))
-        for (key, start) in rows.sorted(by: { $0.key < $1.key }) {
+        for (key, start) in rows.ordered(by: { $0.key < $1.key }) {
             writer.write(unsigned: UInt64(key.table.structure.index))
             writer.write(key.table.instance)
             writer.write(key.source)

@@ -1,6 +1,7 @@
 // Rows of a counter structure in a snapshot, by data source. Numbers are preceded by a bit mask of those present; counters of
 // an interrupted series are useless and left out.
 
+internal import Ordering
 internal import Wire
 
 extension StructureTable {
@@ -10,7 +11,7 @@ extension StructureTable {
     /// The rows to write, sorted by data source.
     func writtenRows(of shard: Shard, _ form: SnapshotForm) -> [Int] {
         rows.indices.filter { form != .first || rows[$0].slowSeconds == 0 || shard.swept - rows[$0].arrival <= shard.expiry.maximum }
-            .sorted { rows[$0].source < rows[$1].source }
+            .ordered { rows[$0].source < rows[$1].source }
     }
 
     func write(_ written: [Int], _ structure: CompiledStructure, into writer: inout WireWriter, _ form: SnapshotForm) {

@@ -3,6 +3,7 @@
 
 internal import Bytes
 internal import FlowLanguage
+internal import Ordering
 internal import SFlow
 internal import Wire
 
@@ -31,7 +32,7 @@ extension Agent {
             table.write(rows, shard.catalogue.structures[Int(table.key.structure.index)], into: &writer, form)
         }
         writer.write(unsigned: UInt64(custom.count))
-        for (source, metrics) in custom.sorted(by: { $0.key < $1.key }) {
+        for (source, metrics) in custom.ordered(by: { $0.key < $1.key }) {
             writer.write(unsigned: UInt64(source))
             metrics.write(into: &writer, form)
         }

@@ -10,6 +10,7 @@
 // time. Reports that have not been collected yet (`takeOutbox`) stay behind: the old process delivers them.
 
 package import Bytes
+internal import Ordering
 internal import Wire
 
 extension Shard {
@@ -53,10 +54,10 @@ package struct ShardSnapshot {
         definitions = SnapshotDefinitions(shard)
         agents =
             switch form {
-            case .first: shard.agents.values.filter { !$0.isSlow(asOf: shard.swept, expiry: shard.expiry) }.map(\.address).sorted()
-            case .second: shard.agents.keys.sorted()
+            case .first: shard.agents.values.filter { !$0.isSlow(asOf: shard.swept, expiry: shard.expiry) }.map(\.address).ordered()
+            case .second: shard.agents.keys.ordered()
             }
-        resting = form == .first ? [] : shard.resting.agents.keys.sorted()
+        resting = form == .first ? [] : shard.resting.agents.keys.ordered()
     }
 
     /// All pieces, the header first.

@@ -2,6 +2,7 @@
 // digests of them, and a shard whose digests differ refuses the snapshot.
 
 internal import FlowLanguage
+internal import Ordering
 internal import Wire
 
 /// A shard's definitions in an order that is the same in every process: by name.
@@ -15,10 +16,10 @@ struct SnapshotDefinitions {
 
     init(_ shard: Shard) {
         let digestsOfFlows = shard.flows.map(\.snapshotDigest), digestsOfThresholds = shard.thresholds.map(\.snapshotDigest)
-        flows = shard.flows.indices.sorted {
+        flows = shard.flows.indices.ordered {
             (shard.flows[$0].name, digestsOfFlows[$0]) < (shard.flows[$1].name, digestsOfFlows[$1])
         }
-        thresholds = shard.thresholds.indices.sorted {
+        thresholds = shard.thresholds.indices.ordered {
             (shard.thresholds[$0].name, digestsOfThresholds[$0]) < (shard.thresholds[$1].name, digestsOfThresholds[$1])
         }
         digests =

@@ -1,6 +1,7 @@
 // Threshold states in a snapshot, sorted by threshold, data source and flow. The state of a flow includes the flow's key.
 
 internal import FlowLanguage
+internal import Ordering
 internal import Wire
 
 extension ThresholdStates {
@@ -8,7 +9,7 @@ extension ThresholdStates {
         writer.write(unsigned: UInt64(count))
         let order = definitions.orderOfThreshold
         let all = values.flatMap { key, triggered in triggered.states.map { (source: key.source, state: $0, flowKey: triggered.flowKey) } }
-        let sorted = all.sorted { a, b in
+        let sorted = all.ordered { a, b in
             let (one, other) = (order[a.state.threshold], order[b.state.threshold])
             if one != other { return one < other }
             if a.source != b.source { return a.source < b.source }

@@ -1,6 +1,7 @@
 // An agent as queries see it: values of metrics by name, at one instant.
 
 internal import Bytes
+internal import Ordering
 internal import SFlow
 
 extension MetricName {
@@ -72,7 +73,7 @@ package struct AgentView {
     }
 
     private func forEachCustomReading(of metric: MetricName, _ body: (_ source: Int, Reading) -> Void) {
-        for source in agent.custom.keys.sorted() {
+        for source in agent.custom.keys.ordered() {
             guard let entry = agent.custom[source]?.entries[metric.name], let value = entry.value,
                 entry.isVisible(asOf: instant.nanoseconds, expiry: expiry),
                 !metric.columns.contains(where: { reading($0, source: source) != nil })
@@ -99,7 +100,7 @@ package struct AgentView {
         }
         forEachFlowMetric(source: source, body)
         guard let custom = agent.custom[source] else { return }
-        for (name, entry) in custom.entries.sorted(by: { $0.key < $1.key }) {
+        for (name, entry) in custom.entries.ordered(by: { $0.key < $1.key }) {
             guard let value = entry.value, entry.isVisible(asOf: instant.nanoseconds, expiry: expiry) else { continue }
             body(name, Reading(value: value, arrival: entry.arrival))
         }
@@ -145,8 +146,8 @@ package struct AgentView {
         return newest
     }
 
-    /// The agent's host name: host_name of data source 2.1, or of the first data source that has one.
-    package var hostName: String? {
+    /// The agent's host name: host_name of data source 2.1, or of the first data source that has one. Not inlined: it is 9 kB of code.
+    @inline(never) package var hostName: String? {
         var first: (source: SourceName, name: String)?
         forEachReading(of: .hostName) { source, reading in
             guard case .text(let name) = reading.value else { return }
