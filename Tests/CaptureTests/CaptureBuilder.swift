@@ -150,9 +150,7 @@ func readAll(_ file: inout CaptureFile, into frames: inout [ReadFrame]) throws(C
     }
 }
 
-func copy(_ span: RawSpan) -> [UInt8] {
-    (0..<span.byteCount).map { (try? span.uint8(at: $0)) ?? 0 }
-}
+func copy(_ span: RawSpan) -> [UInt8] { span.withUnsafeBytes { Array($0) } }
 
 /// Marsaglia's xorshift64: a random number generator other than the simulator's own.
 struct TestRandom: RandomNumberGenerator {

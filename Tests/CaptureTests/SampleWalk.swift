@@ -8,8 +8,9 @@ struct WalkedRecord {
     var tag: Int
     var body: [UInt8]
 
-    func u32(_ offset: Int) -> Int { (0..<4).reduce(0) { $0 << 8 | Int(body[offset + $1]) } }
-    func u64(_ offset: Int) -> UInt64 { (0..<8).reduce(0) { $0 << 8 | UInt64(body[offset + $1]) } }
+    private func u16(_ offset: Int) -> Int { Int(body[offset]) << 8 | Int(body[offset + 1]) }
+    func u32(_ offset: Int) -> Int { u16(offset) << 16 | u16(offset + 2) }
+    func u64(_ offset: Int) -> UInt64 { UInt64(u32(offset)) << 32 | UInt64(u32(offset + 4)) }
 }
 
 struct WalkedSample {

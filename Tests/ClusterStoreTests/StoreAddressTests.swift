@@ -46,7 +46,7 @@ import Testing
     @Test func base64IsThatOfFoundation() {
         var random = SeededGenerator(seed: 4)
         for count in 0..<300 {
-            let bytes = (0..<count).map { _ in UInt8.random(in: .min ... .max, using: &random) }
+            let bytes = random.bytes(count)
             let text = Data(bytes).base64EncodedString()
             #expect(Base64.text(bytes) == text)
             #expect(Base64.bytes(text) == bytes)

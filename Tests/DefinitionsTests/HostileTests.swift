@@ -38,7 +38,7 @@ import Testing
         var random = SeededGenerator(seed: seed)
         for _ in 0..<3000 {
             let count = Int.random(in: 0...60, using: &random)
-            offer((0..<count).map { _ in .random(in: 0...255, using: &random) }, seed: seed)
+            offer(random.bytes(count), seed: seed)
         }
     }
 

@@ -1,26 +1,15 @@
 // Compares the texts of keys with the output of sflowtool 6.11, for every flow sample of the shared captures.
 import Bytes
 import Capture
+import DatagramBuilding
 import FlowLanguage
-import Foundation
 import PacketBuilding
 import SFlow
 import Testing
 
 private let captures = ["ecmp", "fabric", "hsflowd", "akvorado-a", "gopacket", "overflowd"]
 
-private let folder: URL = {
-    if let path = ProcessInfo.processInfo.environment["WEIR_SHARED"] {
-        return URL(fileURLWithPath: path).appendingPathComponent("data/captures")
-    }
-    let root = URL(fileURLWithPath: #filePath)
-        .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
-    return root.deletingLastPathComponent().appendingPathComponent("shared/data/captures")
-}()
-
-private let areThere = captures.allSatisfy {
-    FileManager.default.fileExists(atPath: folder.appendingPathComponent("\($0).pcap").path)
-}
+private let areThere = captures.allSatisfy { Shared.exists(Shared.capture("\($0).pcap")) }
 
 /// Keys, and the fields of sflowtool's JSON with the same meaning for a header record.
 private let compared: [(key: String, field: String)] = [
@@ -73,7 +62,7 @@ private struct Evaluator: DatagramVisitor, ~Copyable {
     mutating func flowRecord(_ layout: FlowLayoutID, at body: Range<Int>, in datagram: RawSpan) {
         guard isOpen else { return }
         facts.record(layout, at: bytes.count..<bytes.count + body.count)
-        for index in body { bytes.append((try? datagram.uint8(at: index)) ?? 0) }
+        datagram.extracting(body).withUnsafeBytes { bytes += $0 }
     }
     mutating func endFlowSample(in datagram: RawSpan) { evaluate(flows) }
     mutating func beginDiscardedPacket(_ sample: DiscardedPacket) -> Bool {
@@ -109,18 +98,17 @@ private struct Evaluator: DatagramVisitor, ~Copyable {
 struct CaptureTests {
     @Test("keys of every flow sample", arguments: captures)
     func keys(_ name: String) throws {
-        var reader = try DatagramReader(path: folder.appendingPathComponent("\(name).pcap").path)
+        var reader = try DatagramReader(path: Shared.capture("\(name).pcap"))
         var evaluator = Evaluator(
             flows: try Evaluator.compile(dropped: false), drops: try Evaluator.compile(dropped: true))
-        var lines = try unzipped(name).split(separator: UInt8(ascii: "\n")).makeIterator()
+        var objects = try Shared.decoded(name).makeIterator()
         var (sampleCount, valueCount) = (0, 0)
         while let datagram = try reader.next() {
             let isDecoded = reader.withPayload(of: datagram) { bytes in
                 (try? decode(bytes, udpSource: IPAddress(v4: 0), into: &evaluator)) != nil
             }
-            guard isDecoded, let line = lines.next() else { continue }
-            let object = try JSONSerialization.jsonObject(with: line) as? [String: Any]
-            let samples = (object?["samples"] as? [[String: Any]] ?? []).filter {
+            guard isDecoded, let object = objects.next() else { continue }
+            let samples = (object["samples"] as? [[String: Any]] ?? []).filter {
                 ["FLOWSAMPLE", "DISCARD"].contains($0["sampleType"] as? String ?? "")
             }
             try #require(samples.count == evaluator.texts.count)
@@ -142,18 +130,5 @@ struct CaptureTests {
         }
         #expect(sampleCount > 0)
         print("\(name): \(sampleCount) samples, \(valueCount) values compared")
-    }
-
-    private func unzipped(_ name: String) throws -> Data {
-        let process = Process()
-        process.executableURL = URL(fileURLWithPath: "/usr/bin/gzip")
-        process.arguments = ["-dc", folder.appendingPathComponent("\(name).sflowtool.json.gz").path]
-        let output = Pipe()
-        process.standardOutput = output
-        try process.run()
-        let data = try output.fileHandleForReading.readToEnd() ?? Data()
-        process.waitUntilExit()
-        try #require(process.terminationStatus == 0)
-        return data
     }
 }

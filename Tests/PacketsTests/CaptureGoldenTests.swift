@@ -3,6 +3,7 @@
 // The reference output contains the header bytes, so that this needs no sFlow decoder. Each other field that it prints is
 // either compared, or listed in `notCompared` with the reason; any other field fails the test.
 import Bytes
+import DatagramBuilding
 import Foundation
 import PacketBuilding
 import Packets
@@ -20,18 +21,7 @@ private let notCompared: Set<String> = [
     "headerProtocol", "headerBytes", "strippedBytes",  // input of this test
 ]
 
-private let sharedFolder: URL = {
-    if let path = ProcessInfo.processInfo.environment["WEIR_SHARED"] { return URL(fileURLWithPath: path) }
-    let packageRoot = URL(fileURLWithPath: #filePath)
-        .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
-    return packageRoot.deletingLastPathComponent().appendingPathComponent("shared")
-}()
-
-private func reference(_ name: String) -> URL {
-    sharedFolder.appendingPathComponent("data/captures/\(name).sflowtool.json.gz")
-}
-
-private let areCapturesThere = captures.allSatisfy { FileManager.default.fileExists(atPath: reference($0).path) }
+private let areCapturesThere = captures.allSatisfy { Shared.exists(Shared.capture("\($0).sflowtool.json.gz")) }
 
 @Suite(.enabled(if: areCapturesThere, "shared captures not found: skipped"))
 struct CaptureGoldenTests {
@@ -39,8 +29,7 @@ struct CaptureGoldenTests {
     func fields(_ name: String) throws {
         var headerCount = 0
         var fieldCount = 0
-        for line in try unzipped(reference(name)).split(separator: UInt8(ascii: "\n")) {
-            guard let datagram = try JSONSerialization.jsonObject(with: line) as? [String: Any] else { continue }
+        for datagram in try Shared.decoded(name) {
             for sample in datagram["samples"] as? [[String: Any]] ?? [] {
                 for record in sample["elements"] as? [[String: String]] ?? [] where record["headerBytes"] != nil {
                     headerCount += 1
@@ -149,19 +138,6 @@ struct CaptureGoldenTests {
         case UInt8(ascii: "A")...UInt8(ascii: "F"): digit - UInt8(ascii: "A") + 10
         default: nil
         }
-    }
-
-    private func unzipped(_ file: URL) throws -> Data {
-        let process = Process()
-        process.executableURL = URL(fileURLWithPath: "/usr/bin/gzip")
-        process.arguments = ["-dc", file.path]
-        let output = Pipe()
-        process.standardOutput = output
-        try process.run()
-        let data = try output.fileHandleForReading.readToEnd() ?? Data()
-        process.waitUntilExit()
-        try #require(process.terminationStatus == 0)
-        return data
     }
 }
 

@@ -40,7 +40,7 @@ import Testing
         try await withAPI { api in
             for _ in 0..<1_000 {
                 let count = Int.random(in: 0...200, using: &random)
-                let junk = String(decoding: (0..<count).map { _ in UInt8.random(in: 0...255, using: &random) }, as: UTF8.self)
+                let junk = String(decoding: random.bytes(count), as: UTF8.self)
                 let target = (HostileRequestTests.stems.randomElement(using: &random) ?? "/") + junk
                 try await expectFair(api, .call, target + (Bool.random(using: &random) ? "/json" : ""), "seed \(seed)")
             }

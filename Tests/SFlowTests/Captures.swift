@@ -1,18 +1,10 @@
 // The shared captures: finding them, and reading the UDP payloads of a pcap file.
 
+import DatagramBuilding
 import Foundation
 
 enum Captures {
-    /// The folder in WEIR_SHARED, or "shared" beside the package.
-    static let directory: URL = {
-        let root =
-            ProcessInfo.processInfo.environment["WEIR_SHARED"].map { URL(fileURLWithPath: $0) }
-            ?? URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-            .deletingLastPathComponent().appendingPathComponent("../shared").standardized
-        return root.appendingPathComponent("data/captures")
-    }()
-
-    static var isPresent: Bool { FileManager.default.fileExists(atPath: directory.appendingPathComponent("ecmp.pcap").path) }
+    static var isPresent: Bool { Shared.exists(Shared.capture("ecmp.pcap")) }
 
     static let names = [
         "akvorado-a", "cistern-a", "ecmp", "fabric", "gopacket", "gravwell-a", "hsflowd", "logstash-a", "ndpi",
@@ -21,7 +13,7 @@ enum Captures {
 
     /// The payloads of all UDP datagrams in IPv4 over Ethernet, in order, whatever their ports.
     static func datagrams(_ name: String) throws -> [[UInt8]] {
-        let bytes = [UInt8](try Data(contentsOf: directory.appendingPathComponent(name + ".pcap")))
+        let bytes = [UInt8](try Data(contentsOf: URL(filePath: Shared.capture(name + ".pcap"))))
         guard bytes.count >= 24 else { return [] }
         let isLittleEndian = bytes[0] == 0xD4 || bytes[0] == 0x4D
         func word(_ at: Int) -> Int {
@@ -47,20 +39,5 @@ enum Captures {
         let end = udp + short(udp + 4)
         guard end >= udp + 8, end <= bytes.count else { return nil }
         return Array(bytes[(udp + 8)..<end])
-    }
-
-    /// The lines of NAME.sflowtool.json.gz, parsed.
-    static func decoded(_ name: String) throws -> [[String: Any]] {
-        let gzip = Process()
-        gzip.executableURL = URL(fileURLWithPath: "/usr/bin/gzip")
-        gzip.arguments = ["-dc", directory.appendingPathComponent(name + ".sflowtool.json.gz").path]
-        let output = Pipe()
-        gzip.standardOutput = output
-        try gzip.run()
-        let data = output.fileHandleForReading.readDataToEndOfFile()
-        gzip.waitUntilExit()
-        return try data.split(separator: UInt8(ascii: "\n")).map { line in
-            try JSONSerialization.jsonObject(with: Data(line)) as? [String: Any] ?? [:]
-        }
     }
 }

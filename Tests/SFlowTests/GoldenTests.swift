@@ -10,6 +10,7 @@
 // Markers for "not available" are compared as numbers, because sflowtool does not distinguish them.
 
 import Bytes
+import DatagramBuilding
 import Foundation
 import SFlow
 import Testing
@@ -19,7 +20,7 @@ struct GoldenTests {
     @Test(arguments: Captures.names)
     func everyField(name: String) throws {
         let datagrams = try Captures.datagrams(name)
-        let decoded = try Captures.decoded(name)
+        let decoded = try Shared.decoded(name)
         #expect(datagrams.count == decoded.count)
         var comparison = Comparison()
         for (index, (bytes, json)) in zip(datagrams, decoded).enumerated() {

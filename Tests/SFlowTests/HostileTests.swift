@@ -77,7 +77,7 @@ private func exercise(_ layout: RecordLayout?, _ body: [UInt8]) -> String? {
         var random = SeededGenerator(seed: seed)
         for round in 0..<4000 {
             let count = Int.random(in: 0...400, using: &random)
-            var bytes = (0..<count).map { _ in UInt8.random(in: 0...255, using: &random) }
+            var bytes = random.bytes(count)
             if round % 2 == 0, count >= 28 { bytes = bytes.with(5, at: 0).with(UInt32(round / 2 % 3), at: 4) }
             let wrong = exercise(bytes)
             #expect(wrong == nil, "seed \(seed), round \(round)")

@@ -14,4 +14,9 @@ package struct SeededGenerator: RandomNumberGenerator, Sendable {
     }
 
     package mutating func chance(_ oneIn: Int) -> Bool { Int.random(in: 0..<oneIn, using: &self) == 0 }
+
+    /// Many times faster than the same loop in a test, because this module is optimised.
+    package mutating func bytes(_ count: Int, in range: ClosedRange<UInt8> = 0...255) -> [UInt8] {
+        (0..<count).map { _ in .random(in: range, using: &self) }
+    }
 }

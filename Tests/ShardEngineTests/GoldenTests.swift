@@ -153,9 +153,8 @@ struct DemonstrationFabricGolden {
     /// Line n of sflowtool's output belongs to datagram n of the capture.
     private func slowDecode(_ arrivals: [Int64]) throws -> [String: Port] {
         var ports: [String: Port] = [:]
-        for (line, arrival) in zip(try lines(), arrivals) {
-            guard let datagram = try JSONSerialization.jsonObject(with: line) as? [String: Any],
-                let agent = datagram["agent"] as? String, let samples = datagram["samples"] as? [[String: Any]],
+        for (datagram, arrival) in zip(try Shared.decoded("ecmp"), arrivals) {
+            guard let agent = datagram["agent"] as? String, let samples = datagram["samples"] as? [[String: Any]],
                 let uptime = (datagram["sysUpTime"] as? String).flatMap(Double.init)
             else { continue }
             for sample in samples {
@@ -185,18 +184,6 @@ struct DemonstrationFabricGolden {
             port.values[field] = new
         }
         (port.arrival, port.uptime) = (arrival, uptime)
-    }
-
-    private func lines() throws -> [Data] {
-        let process = Process()
-        let output = Pipe()
-        process.executableURL = URL(filePath: "/usr/bin/env")
-        process.arguments = ["gzip", "-dc", Shared.capture("ecmp.sflowtool.json.gz")]
-        process.standardOutput = output
-        try process.run()
-        let data = try output.fileHandleForReading.readToEnd() ?? Data()
-        process.waitUntilExit()
-        return data.split(separator: UInt8(ascii: "\n"))
     }
 }
 

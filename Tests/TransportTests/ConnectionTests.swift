@@ -132,7 +132,7 @@ private let get = "GET /hello HTTP/1.1\r\nHost: x\r\n\r\n"
             for _ in 0..<100 {
                 let client = try await RawClient.connect(port: server.port)
                 let count = Int.random(in: 1...500, using: &random)
-                await client.sendIgnoringErrors((0..<count).map { _ in UInt8.random(in: 0...255, using: &random) })
+                await client.sendIgnoringErrors(random.bytes(count))
                 await client.close()
             }
             let client = try await RawClient.connect(port: server.port)

@@ -28,9 +28,7 @@ import Testing
         for _ in 0..<60 {
             let count = Int.random(in: 0...200_000, using: &random)
             let isNoise = Bool.random(using: &random)
-            let plain = ByteBuffer(
-                bytes: (0..<count).map { _ in isNoise ? UInt8.random(in: 0...255, using: &random) : UInt8.random(in: 0...2, using: &random)
-                })
+            let plain = ByteBuffer(bytes: random.bytes(count, in: isNoise ? 0...255 : 0...2))
             let packed = try compress(
                 pieces(of: plain, &random), level: Int.random(in: -1...11, using: &random), sync: Bool.random(using: &random))
             let (unpacked, finished) = try decompress(pieces(of: packed, &random), bound: count)

@@ -83,7 +83,7 @@ private func decode(_ pieces: [ByteBuffer], messageBytesMax: Int = 1 << 20) thro
         #expect(throws: PeerError.self) { try packed.unpacked(messageBytesMax: 9999) }
         #expect(throws: PeerError.self) { try FramedMessage(text, compress: true, messageBytesMax: 9999) }
         var random = SeededGenerator(seed: 1)
-        let noise = ByteBuffer(bytes: (0..<10_000).map { _ in UInt8.random(in: 0...255, using: &random) })
+        let noise = ByteBuffer(bytes: random.bytes(10_000))
         #expect(try !FramedMessage(noise, compress: true, messageBytesMax: 10_000).isCompressed)
         #expect(try !FramedMessage(ByteBuffer(repeating: 0, count: 8191), compress: true, messageBytesMax: 10_000).isCompressed)
         for count in 0..<packed.payload.readableBytes {
@@ -162,7 +162,7 @@ private func decode(_ pieces: [ByteBuffer], messageBytesMax: Int = 1 << 20) thro
             if Int.random(in: 0..<2000, using: &random) > step {
                 // One message in ten is large enough to be passed on without a copy.
                 let count = Int.random(in: 0..<10, using: &random) == 0 ? 4096 : Int.random(in: 0...20, using: &random)
-                let piece = (0..<count).map { _ in UInt8.random(in: 0...255, using: &random) }
+                let piece = random.bytes(count)
                 queue.append(ByteBuffer(bytes: piece))
                 expected += piece
             } else {

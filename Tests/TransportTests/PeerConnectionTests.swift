@@ -146,7 +146,7 @@ private func echo(_ text: String, on stream: MessageStream) async throws {
         } _: { peers in
             var connections = 0
             for _ in 1...3 {
-                let stream = try await peers.client.open("/test/echo")
+                let stream = try await openEchoBeforeIdle(peers)
                 try await echo("hello", on: stream)
                 stream.finish()
                 #expect(try await stream.receive() == nil)
@@ -155,6 +155,18 @@ private func echo(_ text: String, on stream: MessageStream) async throws {
                 #expect(peers.server.counters.connectionsTotal > connections)
                 connections = peers.server.counters.connectionsTotal
             }
+        }
+    }
+
+    /// On a busy machine, all three connections that the client tries may be closed as idle before its task goes on. Only then is
+    /// it asked again.
+    private func openEchoBeforeIdle(_ peers: TestPeers, triesLeft: Int = 10) async throws -> MessageStream {
+        let before = peers.server.counters.connectionsTotal
+        do {
+            return try await peers.client.open("/test/echo")
+        } catch {
+            guard error.reason == .closed, peers.server.counters.connectionsTotal >= before + 3, triesLeft > 0 else { throw error }
+            return try await openEchoBeforeIdle(peers, triesLeft: triesLeft - 1)
         }
     }
 

@@ -139,5 +139,5 @@ func peerError<Value>(_ body: () async throws(PeerError) -> Value) async -> Peer
 
 func randomMessage(_ count: Int, using random: inout SeededGenerator) -> ByteBuffer {
     // Half of the bytes are random, half can be compressed.
-    ByteBuffer(bytes: (0..<count).map { $0 % 2 == 0 ? UInt8.random(in: 0...255, using: &random) : 0x20 })
+    ByteBuffer(bytes: random.bytes(count - count / 2) + random.bytes(count / 2, in: 0...1))
 }

@@ -57,7 +57,7 @@ import Testing
                     if round % 2 == 0 {
                         piece.setInteger(UInt8.random(in: 0...255, using: &random), at: piece.readerIndex + place - position)
                     } else {
-                        piece = ByteBuffer(bytes: (0..<piece.readableBytes).map { _ in UInt8.random(in: 0...255, using: &random) })
+                        piece = ByteBuffer(bytes: random.bytes(piece.readableBytes))
                     }
                 }
                 for end in [link.client, link.server] {

@@ -30,7 +30,7 @@ private final class LaggingWorker {
             batch.origin = origin
             var filledBytes = 0
             for arrival in arrivals {
-                for (offset, byte) in arrival.bytes.enumerated() { batch.writableBytes[filledBytes + offset] = byte }
+                UnsafeMutableRawBufferPointer(rebasing: batch.writableBytes[filledBytes...]).copyBytes(from: arrival.bytes)
                 batch.envelopes.append(
                     Envelope(
                         offset: filledBytes, byteCount: arrival.bytes.count, udpSource: arrival.datagram.agent, arrival: arrival.time,

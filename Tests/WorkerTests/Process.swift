@@ -36,7 +36,7 @@ struct Process {
             if filledBytes + arrival.bytes.count > 256 << 10 || batch.map({ $0.envelopes.count == 64 }) == true { flush() }
             let open = batch ?? batches.take()
             batch = open
-            for (offset, byte) in arrival.bytes.enumerated() { open.writableBytes[filledBytes + offset] = byte }
+            UnsafeMutableRawBufferPointer(rebasing: open.writableBytes[filledBytes...]).copyBytes(from: arrival.bytes)
             open.envelopes.append(
                 Envelope(
                     offset: filledBytes, byteCount: arrival.bytes.count, udpSource: arrival.datagram.agent, arrival: arrival.time,

@@ -40,15 +40,16 @@ def versions(validator):
     return [f"{OLDEST[0]}.{minor}" for minor in range(OLDEST[1], int(newest[2]) + 1)]
 
 
-def schemas(validator, folder, outputs):
-    for name, text in outputs.items():
-        (folder / f"{name}.yaml").write_text(text)
-    files = [str(folder / f"{name}.yaml") for name in outputs]
+def schemas(validator: str, folder: pathlib.Path, outputs: dict[str, str]) -> None:
+    # Overlays have most of their objects in common, and the validator reads its schemas anew for each object.
+    documents = sorted({document.strip() for text in outputs.values() for document in text.split("\n---\n")})
+    path = folder / "all.yaml"
+    path.write_text("\n---\n".join(documents) + "\n")
     known = versions(validator)
     check("there are schemas of several versions", len(known) > 5, known)
     for version in known:
-        done = run(validator, "--strict", "--quiet", "-k", version, *files)
-        check(f"Kubernetes {version}: all {len(files)} outputs pass", done.returncode == 0, (done.stdout + done.stderr)[-600:])
+        done = run(validator, "--strict", "--quiet", "-k", version, str(path))
+        check(f"Kubernetes {version}: all {len(documents)} objects pass", done.returncode == 0, (done.stdout + done.stderr)[-600:])
 
 
 def pods(objects):

@@ -79,7 +79,7 @@ class Refused(AssertionError):
 
 def wait_until(what: str, probe: Callable[[], Any], seconds: float = 10.0) -> Any:
     """The first true result of `probe`, which is called repeatedly. A request that is refused or cut means: not yet."""
-    deadline = fairtime.now() + seconds
+    began, deadline = time.monotonic(), fairtime.now() + seconds
     while True:
         reason = ""
         try:
@@ -90,7 +90,8 @@ def wait_until(what: str, probe: Callable[[], Any], seconds: float = 10.0) -> An
             reason = f" ({type(error).__name__}: {error})"
         if fairtime.now() > deadline:
             raise Late(f"not within {seconds} s: {what}{reason}")
-        time.sleep(0.02)
+        # What takes long is asked less often: asking costs both sides processor time.
+        time.sleep(min(0.1, 0.02 + (time.monotonic() - began) / 50))
 
 
 def wait_equal(what, probe, expected, seconds=10.0):
