@@ -1,13 +1,14 @@
 #!/usr/bin/env python3
 """Plans and runs the tests. Tests/run.sh calls it after installing everything that they need.
 
-Builds, Swift tests and the fuzzer use all cores, so that they run one after the other. The process tests mostly wait: they run beside
-them, two at a time, as soon as the program is built, and so do the house checks. Deadlines are in fair time (weirtest/fairtime.py):
-none is missed because other tests are running.
+A run takes as long as the processors need for it, so none of them may be idle: all parts begin at once. The program is built first,
+because the process tests need it and mostly wait; the other two builds take what is left. Deadlines are in fair time
+(weirtest/fairtime.py): none is missed because other tests are running.
 """
 
 import argparse
 import base64
+import collections
 import concurrent.futures
 import os
 import pathlib
@@ -17,8 +18,8 @@ import signal
 import subprocess
 import sys
 import tempfile
-import threading
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
+from functools import partial
 
 from changes import affected_tests, changed_modules
 from steps import SKIPPED, Books, Outcome, Sessions, SwiftTests
@@ -28,18 +29,36 @@ SCRATCH = pathlib.Path(os.environ.get("SWIFT_SCRATCH", pathlib.Path.home() / ".c
 # Python files other than tests, for which mypy's rules are strict.
 TYPED = ["Tests/run.py", "Tests/steps.py", "Tests/changes.py", "cluster/measure.py", "cluster/day.py", "k8s/testbed-tee.py"]
 PROGRAM = SCRATCH / "release/release/weir"
-PROCESS_TESTS_AT_ONCE = 2
+SWIFT_TESTS: list[str | pathlib.Path] = [SCRATCH / "test/debug/weirPackageTests.xctest", "--testing-library", "swift-testing"]
+FUZZER = SCRATCH / "fuzz/release/weir-fuzz"
+CORES = len(os.sched_getaffinity(0))
+PROCESS_TESTS_AT_ONCE = 3
 # If more tests fail, the machine's pace is no excuse.
 UNSTEADY_MAX = 5
 PARTS = ["house", "swift", "process", "fuzz"]
 BUILD_SECONDS = 1800.0
 FUZZ_SECONDS = int(os.environ.get("FUZZ_SECONDS", "30"))
 
-# Tests with sockets have deadlines: they run separately from tests that use all cores for minutes, and those with deadlines of
-# seconds separately from those that query a whole server. The pattern is matched with MODULE.SUITE/TEST; RestAPITests has a suite
-# FlowExportTests, too, and TLSTests only compute.
+# A backtrace needs files and lines; types and variables are only for debuggers.
+LINES_ONLY = ["-gline-tables-only"]
+# One job for each module reads its files and expands their macros once, and specialises generic code across files. The package
+# manager needs an index, but only of our own code.
+WHOLE_MODULES = [
+    "-whole-module-optimization", "-disable-batch-mode", "-no-emit-module-separately-wmo", "-num-threads", "2", "-index-ignore-system-modules"]
+
+# Tests with sockets wait and have deadlines: they run all at once, but those with deadlines of seconds in another process than
+# those that query a whole server. The pattern is matched with MODULE.SUITE/TEST; RestAPITests has a suite FlowExportTests, too.
+# The suites that are left out only compute, and would keep the threads from the others.
 SERVERS = "RestAPITests|IngestTests"
-SOCKETS = r"TransportTests\.(?!TLSTests)|ClusterStoreTests|ClusterMemberTests|^FlowExportTests\.|^WorkerTests\.(FetchTests|OlderMapTests)"
+SOCKETS = (
+    r"TransportTests\.(?!TLSTests|GzipTests|MessageFramingTests)|ClusterStoreTests\.(?!TenureTests)|ClusterMemberTests"
+    r"|^FlowExportTests\.(?!IPFIX)|^WorkerTests\.(FetchTests|OlderMapTests)")
+
+
+def side_by_side(jobs: Iterable[Callable[[], object]], at_once: int) -> None:
+    """Begins the jobs in their order, and waits for all. An exception in one of them is raised here."""
+    with concurrent.futures.ThreadPoolExecutor(at_once) as threads:
+        list(threads.map(lambda job: job(), jobs))
 
 
 class Run:
@@ -50,6 +69,7 @@ class Run:
         self.sessions = Sessions()
         # Tests with deadlines that failed beside everything else, to be run once more.
         self.unsteady: list[Callable[[], None]] = []
+        self.has_fuzzer = False
 
     def step(self, name: str, *command: str | pathlib.Path, limit: float, **environment: str) -> bool:
         """Runs a step, which passes, fails, or cannot be tested here."""
@@ -78,9 +98,13 @@ class Run:
         scripts = subprocess.run(["git", "ls-files", "*.sh", "deploy/debian/p*", ".ci/run"], capture_output=True, text=True, check=True)
         self.step("shellcheck", "shellcheck", "-S", "warning", *scripts.stdout.split(), limit=60)
 
+    def build(self, name: str, folder: str, options: list[str], compiler_flags: list[str], **environment: str) -> bool:
+        """Builds with the processor time that the other steps leave."""
+        command = ["bash", "deploy/compile.sh", folder, *options, *(word for flag in compiler_flags for word in ("-Xswiftc", flag))]
+        return self.report(f"swift build ({name})", self.sessions.run(command, BUILD_SECONDS, environment, gives_way=True))
+
     def build_tests(self) -> bool:
-        return self.step(
-            "swift build (tests)", "swift", "build", "--build-tests", "--scratch-path", SCRATCH / "test", limit=BUILD_SECONDS)
+        return self.build("tests", "test", ["--build-tests"], LINES_ONLY + WHOLE_MODULES)
 
     def come_again(self, name: str, outcome: Outcome, details: str, test: Callable[[], None]) -> None:
         """Gives a test that failed beside other work a second chance, alone; its log is printed all the same."""
@@ -89,8 +113,8 @@ class Run:
 
     def swift_tests(self, name: str, *options: str, is_alone: bool = True) -> None:
         """Runs the Swift tests that the options of `swift test` select. Counts single tests, not the run."""
-        outcome = self.sessions.run(
-            ["swift", "test", "--skip-build", "--scratch-path", str(SCRATCH / "test"), "--disable-xctest", *options], 1200)
+        # Not through `swift test`, which locks the build's folder. Its log is read without colours.
+        outcome = self.outcome(*SWIFT_TESTS, *options, limit=1200, NO_COLOR="1")
         tests = SwiftTests.read(outcome.log)
         passed, failed = max(0, tests.total - tests.failed - tests.skipped), tests.failed
         if outcome.status == 0 and tests.total == 0:
@@ -103,14 +127,33 @@ class Run:
             if not is_alone:
                 return self.come_again(name, outcome, details, lambda: self.swift_tests(name, *options))
         self.books.report(name, outcome, passed, failed, tests.skipped, f"{tests.total} tests", details)
-        for test, seconds in tests.seconds.items():
+        # Tests that run all at once have no times of their own.
+        for test, seconds in tests.seconds.items() if "--no-parallel" in options else [(name, outcome.seconds)]:
             self.books.time(test, seconds)
+
+    def swift_modules(self, modules: list[str] | None = None) -> None:
+        """Runs the tests of these modules, or of all. Those that compute have a process for each module and take turns in it,
+        so that the time of each is its own."""
+        listed = self.outcome(*SWIFT_TESTS, "--list-tests", limit=60)
+        tests = re.findall(r"^\w+\..*", listed.log, re.MULTILINE)
+        if listed.status or not tests:
+            self.report("list of Swift tests", Outcome(1, listed.log, listed.seconds))
+            return
+        chosen = "^" if modules is None else rf"^(?=({'|'.join(modules)})\.)"
+        waiting = {"sockets": f"{chosen}.*({SOCKETS})", "servers": f"{chosen}.*({SERVERS})"}
+        jobs = [
+            partial(self.swift_tests, f"swift test ({name})", "--filter", pattern, is_alone=False)
+            for name, pattern in waiting.items() if any(re.search(pattern, test) for test in tests)]
+        either = f"{SERVERS}|{SOCKETS}"
+        computing = collections.Counter(test.partition(".")[0] for test in tests if re.search(chosen, test) and not re.search(either, test))
+        jobs += [
+            partial(self.swift_tests, f"swift test ({module})", "--no-parallel", "--filter", rf"^{module}\.", "--skip", either)
+            for module, _ in computing.most_common()]
+        side_by_side(jobs, CORES + len(waiting))
 
     def swift(self) -> None:
         if self.build_tests():
-            self.swift_tests("swift test", "--skip", f"{SERVERS}|{SOCKETS}")
-            self.swift_tests("swift test (servers)", "--filter", SERVERS, is_alone=False)
-            self.swift_tests("swift test (sockets)", "--filter", SOCKETS, is_alone=False)
+            self.swift_modules()
 
     def build_program(self) -> bool:
         """Builds the program in the same way as deploy/run.sh, for the process tests."""
@@ -121,6 +164,7 @@ class Run:
         outcome = self.outcome("bash" if script.suffix == ".sh" else "python3", script, limit=300, WEIR=str(program))
         if is_alone or outcome.status in (0, SKIPPED):
             self.report(name, outcome)
+            self.books.time(name, outcome.seconds)
         else:
             self.come_again(name, outcome, outcome.log, lambda: self.process_test(script, program))
 
@@ -128,8 +172,7 @@ class Run:
         if not self.build_program():
             return
         scripts = sorted(TOP.glob("Tests/process/*.py")) + sorted(TOP.glob("Tests/process/*.sh"))
-        with concurrent.futures.ThreadPoolExecutor(PROCESS_TESTS_AT_ONCE) as threads:
-            list(threads.map(lambda script: self.process_test(script, PROGRAM, is_alone=False), scripts))
+        side_by_side((partial(self.process_test, script, PROGRAM, is_alone=False) for script in scripts), PROCESS_TESTS_AT_ONCE)
 
     def again(self) -> None:
         """Runs what failed beside other work. What fails alone, too, has failed."""
@@ -139,20 +182,15 @@ class Run:
             for test in self.unsteady:
                 test()
 
-    def fuzz(self) -> None:
-        built = self.step(
-            "swift build (fuzzer)", "swift", "build", "-c", "release", "--product", "weir-fuzz", "--scratch-path", SCRATCH / "fuzz",
-            limit=BUILD_SECONDS, FUZZ="1")
-        if not built:
-            return
-        fuzzer = SCRATCH / "fuzz/release/weir-fuzz"
-        parsers = subprocess.run([fuzzer], capture_output=True, text=True, check=True).stdout.split()
-        cores = len(os.sched_getaffinity(0))
-        seconds = max(1, FUZZ_SECONDS * cores // len(parsers))
-        with concurrent.futures.ThreadPoolExecutor(cores) as threads:
-            list(threads.map(lambda parser: self.fuzz_parser(fuzzer, parser, seconds), parsers))
+    def build_fuzzer(self) -> None:
+        self.has_fuzzer = self.build("fuzzer", "fuzz", ["-c", "release", "--product", "weir-fuzz"], LINES_ONLY, FUZZ="1")
 
-    def fuzz_parser(self, fuzzer: pathlib.Path, parser: str, seconds: int) -> None:
+    def fuzz(self) -> None:
+        parsers = subprocess.run([FUZZER], capture_output=True, text=True, check=True).stdout.split()
+        seconds = max(1, FUZZ_SECONDS * CORES // len(parsers))
+        side_by_side((partial(self.fuzz_parser, parser, seconds) for parser in parsers), CORES)
+
+    def fuzz_parser(self, parser: str, seconds: int) -> None:
         # New inputs are kept beside the build, where the next run starts from them.
         grown = SCRATCH / "fuzz/corpus" / parser
         grown.mkdir(parents=True, exist_ok=True)
@@ -160,7 +198,7 @@ class Run:
             # The leak detector does not recognise pointers with Swift's tag bits, and therefore reports permanent tables as
             # leaks.
             outcome = self.sessions.run(
-                [str(fuzzer), parser, f"-max_total_time={seconds}", "-rss_limit_mb=1024", "-timeout=10", "-max_len=16384",
+                [str(FUZZER), parser, f"-max_total_time={seconds}", "-rss_limit_mb=1024", "-timeout=10", "-max_len=16384",
                  "-print_final_stats=1", f"-artifact_prefix={found}/", str(grown), f"Tests/Fuzz/corpus/{parser}"],
                 seconds + 90, {"SWIFT_BACKTRACE": "enable=no", "ASAN_OPTIONS": "detect_leaks=0"})
             for path in pathlib.Path(found).iterdir():
@@ -173,30 +211,25 @@ class Run:
 
 
 def everything(run: Run, parts: list[str]) -> None:
-    """The house checks use one core each, and the process tests mostly wait: both run beside the rest."""
-    beside = [threading.Thread(target=part) for name, part in [("house", run.house), ("process", run.process)] if name in parts]
-    for thread in beside:
-        thread.start()
-    if "swift" in parts:
-        run.swift()
-    if "fuzz" in parts:
+    jobs = {"house": run.house, "swift": run.swift, "process": run.process, "fuzz": run.build_fuzzer}
+    side_by_side((jobs[part] for part in parts), len(parts))
+    # The fuzzer goes by the clock: beside other work it would try fewer inputs.
+    if run.has_fuzzer:
         run.fuzz()
-    for thread in beside:
-        thread.join()
     run.again()
 
 
 def quick(run: Run) -> None:
     """Runs the tests that a change in one module may break: its own, those of dependent modules, and one test of the whole
     program."""
-    house = threading.Thread(target=run.house)
-    house.start()
-    if run.build_tests():
-        tests = affected_tests(changed_modules(TOP), TOP)
-        if tests:
-            run.swift_tests(f"swift test ({', '.join(tests)})", "--filter", "|".join(rf"^{name}\." for name in tests))
-        run.process_test(TOP / "Tests/process/serve_replay.py", SCRATCH / "test/debug/weir")
-    house.join()
+    def tests() -> None:
+        modules = affected_tests(changed_modules(TOP), TOP)
+        if run.build_tests():
+            whole = partial(run.process_test, TOP / "Tests/process/serve_replay.py", SCRATCH / "test/debug/weir", is_alone=False)
+            side_by_side([partial(run.swift_modules, modules), whole], 2)
+
+    side_by_side([run.house, tests], 2)
+    run.again()
 
 
 def main() -> int:

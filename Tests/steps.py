@@ -1,5 +1,6 @@
 """The parts of a test run: steps that pass, fail or are skipped, each in its own session, and the totals."""
 
+import contextlib
 import dataclasses
 import os
 import pathlib
@@ -18,6 +19,8 @@ from weirtest import fairtime
 # Exit status of a process test that could not test anything here; its last line of output has the reason.
 SKIPPED = 77
 SLOWEST_SHOWN = 10
+# A step that gives way gets a tenth of the share of a processor that others get.
+NICENESS = 10
 
 
 @dataclasses.dataclass
@@ -32,6 +35,7 @@ class Books:
 
     def __init__(self) -> None:
         self.passed = self.failed = self.skipped = 0
+        self._began = time.monotonic()
         self._times: list[tuple[float, str]] = []
         self._lock = threading.Lock()
 
@@ -57,6 +61,9 @@ class Books:
         if slowest:
             print("The slowest tests, by the clock:")
             print("\n".join(f"     {seconds:6.1f} s  {name}" for seconds, name in slowest))
+        minutes, seconds = divmod(round(time.monotonic() - self._began), 60)
+        used = os.times()
+        print(f"All together: {minutes} min {seconds} s by the clock, {used.children_user + used.children_system:.0f} s of CPU.")
         skipped = f", {self.skipped} skipped" if self.skipped else ""
         print(f"{self.passed} passed, {self.failed} failed{skipped}", flush=True)
         return 1 if self.failed else 0
@@ -70,7 +77,7 @@ class Sessions:
         self._lock = threading.Lock()
         self.is_ending = False
 
-    def run(self, command: Sequence[str], limit: float, environment: Mapping[str, str] | None = None) -> Outcome:
+    def run(self, command: Sequence[str], limit: float, environment: Mapping[str, str] | None = None, gives_way: bool = False) -> Outcome:
         """Runs a command for at most `limit` seconds of fair time. Processes that it leaves behind are ended, and count as a
         failure."""
         if self.is_ending:
@@ -81,6 +88,8 @@ class Sessions:
                 env={**os.environ, **(environment or {})}) as process:
             with self._lock:
                 self._running.add(process.pid)
+            if gives_way:
+                give_way(process.pid)
             is_late = False
             while process.poll() is None:
                 is_late = is_late or fairtime.now() > deadline
@@ -115,6 +124,13 @@ class Sessions:
         with self._lock:
             for session in self._running:
                 end(session)
+
+
+def give_way(session: int) -> None:
+    """Lowers the priority of a new session. Linux shares processors among processes or, with autogroups, among sessions (sched(7))."""
+    with contextlib.suppress(OSError):
+        os.setpriority(os.PRIO_PGRP, session, NICENESS)
+        pathlib.Path(f"/proc/{session}/autogroup").write_text(str(NICENESS))
 
 
 def end(session: int) -> None:

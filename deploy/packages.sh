@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2034 # it is sourced by others, which use what is set here
-# Debian packages and build folders for deploy/run.sh, deploy/build.sh and Tests/run.sh, which source this file. It does nothing
+# Debian packages and build folders for the scripts of this folder and Tests/run.sh, which source this file. It does nothing
 # if everything is installed.
 
 # What the build requires. The Swift toolchain, 6.3 or later, is not in Debian; it is available at swift.org.
