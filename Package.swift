@@ -259,7 +259,7 @@ let package = Package(
         .target(name: "SeededRandom", path: "Tests/SeededRandom", swiftSettings: common + busy),
         .target(name: "PacketBuilding", path: "Tests/PacketBuilding", swiftSettings: common + busy),
         .target(
-            name: "DatagramBuilding", dependencies: ["Bytes", "SFlow"], path: "Tests/DatagramBuilding",
+            name: "DatagramBuilding", dependencies: ["Bytes", "Capture", "SFlow"], path: "Tests/DatagramBuilding",
             swiftSettings: common + busy),
         .testTarget(
             name: "ShardEngineTests",

@@ -123,12 +123,16 @@ class Run:
             failed = 1  # a run that died, or failed outside of any test
         details = "\n".join(f"{count} skipped: {reason}" for reason, count in sorted(tests.reasons.items()))
         if failed:
-            details = "\n".join(line for line in outcome.log.splitlines() if not line.startswith(("◇", "✔")))
+            # The line that begins a test case shows its arguments, which may have many lines.
+            details = re.sub(r"^(◇ (?s:.*?) started\.|✔.*)\n", "", outcome.log, flags=re.MULTILINE)
+            if not tests.total:
+                details += "".join(re.findall(r"^◇ Test .*", outcome.log, re.MULTILINE)[-1:])  # the test in which it died
             if not is_alone:
                 return self.come_again(name, outcome, details, lambda: self.swift_tests(name, *options))
         self.books.report(name, outcome, passed, failed, tests.skipped, f"{tests.total} tests", details)
         # Tests that run all at once have no times of their own.
-        for test, seconds in tests.seconds.items() if "--no-parallel" in options else [(name, outcome.seconds)]:
+        times = tests.seconds if "--no-parallel" in options else {name: outcome.seconds}
+        for test, seconds in times.items():
             self.books.time(test, seconds)
 
     def swift_modules(self, modules: list[str] | None = None) -> None:

@@ -123,9 +123,7 @@ extension Framed {
         var reader = try DatagramReader(path: TopologySelection.capture)
         var datagrams: [(bytes: [UInt8], source: IPAddress, arrival: Int64)] = []
         while let datagram = try reader.next() {
-            let bytes = reader.withPayload(of: datagram) { payload in
-                (0..<payload.byteCount).compactMap { try? payload.uint8(at: $0) }
-            }
+            let bytes = reader.withPayload(of: datagram) { payload in payload.withUnsafeBytes { Array($0) } }
             datagrams.append((bytes, datagram.source, datagram.arrivalNanoseconds))
         }
         await plant.send(datagrams)

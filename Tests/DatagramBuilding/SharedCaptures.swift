@@ -12,7 +12,13 @@ package enum Shared {
         return "/" + parts.dropLast().joined(separator: "/") + "/shared"
     }()
 
-    package static func capture(_ name: String) -> String { "\(root)/data/captures/\(name)" }
+    /// For tests that hold for any capture: the name of a simulated one, and these if the shared ones are there.
+    package static func simulated(and names: [String]) -> [String] { [SimulatedCapture.name] + (exists(capture("ecmp.pcap")) ? names : []) }
+
+    package static func capture(_ name: String) -> String {
+        name == "\(SimulatedCapture.name).pcap" ? SimulatedCapture.path : "\(root)/data/captures/\(name)"
+    }
+
     package static func reference(_ name: String) -> String { "\(root)/reference/\(name)" }
     package static func exists(_ path: String) -> Bool { access(path, R_OK) == 0 }
 }

@@ -261,13 +261,12 @@ private func canonicalText(_ value: some Any) -> String {
         #expect(!query.isAnswered(by: partials.reversed()) && !query.isAnswered(by: partials + partials) && !query.isAnswered(by: []))
     }
 
-    @Test(.enabled(if: Shared.exists(Shared.capture("fabric.pcap")), Comment(rawValue: Shared.skipped)))
-    func answersOfACaptureComeBack() throws {
-        for name in ["fabric.pcap", "hsflowd.pcap", "malformed-a.pcap", "telegraf-a.pcap"] where Shared.exists(Shared.capture(name)) {
+    @Test func answersOfACaptureComeBack() throws {
+        for name in Shared.simulated(and: ["fabric", "hsflowd", "malformed-a", "telegraf-a"]) {
             let shard = Shard()
             let definition = FlowDefinition(keys: ["ipsource", "ipdestination"], value: "bytes", values: ["frames"], t: 60, log: true)
             shard.setFlows([ActiveFlow(name: "pair", compiled: try CompiledFlow(definition, environment: FlowEnvironment(seed: 1)))])
-            var reader = try DatagramReader(path: Shared.capture(name))
+            var reader = try DatagramReader(path: Shared.capture("\(name).pcap"))
             var end: Int64 = 0
             while let datagram = try reader.next() {
                 end = max(end, datagram.arrivalNanoseconds)

@@ -20,12 +20,11 @@ import Testing
     return try #require(end)
 }
 
-@Suite(
-    .timeLimit(.minutes(15)),
-    .enabled(if: Shared.exists(Shared.capture("fabric.pcap")), "shared captures not found: skipped"))
+@Suite(.timeLimit(.minutes(15)))
 struct SharedCaptureTests {
     /// Compares the bytes per second and the utilisation of every port with the generator's values for its last interval.
-    @Test func fabricTruth() async throws {
+    @Test(.enabled(if: Shared.exists(Shared.capture("fabric.pcap")), Comment(rawValue: Shared.skipped)))
+    func fabricTruth() async throws {
         let data = try Data(contentsOf: URL(fileURLWithPath: Shared.capture("fabric.truth.json")))
         let truth = try #require(try JSONSerialization.jsonObject(with: data) as? [String: Any])
         let ports = try #require(truth["ports"] as? [[String: Any]])
@@ -63,12 +62,12 @@ struct SharedCaptureTests {
             "/metric/ALL/max:ifinutilization,sum:ifinoctets,sdev:ifoutoctets,med:ifinutilization,any:host_name/json",
             "/table/ALL/ifname,sort:ifinutilization:-7,null:ifoututilization/json",
         ]
-        for name in ["ecmp.pcap", "fabric.pcap"] {
+        for name in Shared.simulated(and: ["ecmp", "fabric"]) {
             var answers: [[Data]] = []
             for shards in [1, 2, 7] {
                 try await withAPI { configuration in
                     configuration.shards = shards
-                    configuration.feed = { try feed(name, &$0) }
+                    configuration.feed = { try feed("\(name).pcap", &$0) }
                 } _: { api in
                     var bodies: [Data] = []
                     for target in targets { bodies.append(try await api.ask(.call, target).body) }

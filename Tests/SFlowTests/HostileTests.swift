@@ -1,6 +1,7 @@
 // Invalid input: nothing may trap, every begin event has its end event, and every walk ends.
 
 import Bytes
+import DatagramBuilding
 import SeededRandom
 import SFlow
 import Testing
@@ -133,9 +134,7 @@ private func exercise(_ layout: RecordLayout?, _ body: [UInt8]) -> String? {
         }
     }
 
-    @Test(
-        .enabled(if: Captures.isPresent, "shared captures not found: skipped"),
-        arguments: Captures.names + ["malformed-a"])
+    @Test(arguments: Shared.simulated(and: Captures.names + ["malformed-a"]))
     func mutatedCaptures(name: String) throws {
         let seed = UInt64.random(in: 0...UInt64.max)
         var random = SeededGenerator(seed: seed)

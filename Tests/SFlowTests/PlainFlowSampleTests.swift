@@ -1,6 +1,7 @@
 // Datagrams read ahead: whoever takes them learns what decoding would have told.
 
 import Bytes
+import DatagramBuilding
 import SeededRandom
 import SFlow
 import Testing
@@ -92,7 +93,7 @@ import Testing
         #expect(plainCount > 5_000, "seed \(seed)")
     }
 
-    @Test(.enabled(if: Captures.isPresent), arguments: Captures.names)
+    @Test(arguments: Shared.simulated(and: Captures.names))
     func captured(_ name: String) throws {
         for bytes in try Captures.datagrams(name) { _ = compare(bytes) }
     }

@@ -70,10 +70,8 @@ import Wire
     }
 
     /// Whole captures, divided in the middle.
-    @Test(
-        .enabled(if: Shared.exists(Shared.capture("fabric.pcap")), Comment(rawValue: Shared.skipped)),
-        arguments: ["fabric", "ecmp", "hsflowd", "ndpi", "overflowd"])
-    func sharedCaptures(name: String) throws {
+    @Test(arguments: Shared.simulated(and: ["fabric", "ecmp", "hsflowd", "ndpi", "overflowd"]))
+    func captures(name: String) throws {
         var count = 0, newest: Int64 = 0
         try replay("\(name).pcap", into: Shard()) { _ in count += 1 }
         let left = try Shard.underTest(processSeed: 1), moved = try Shard.underTest(processSeed: 2)

@@ -160,12 +160,14 @@ private func echo(_ text: String, on stream: MessageStream) async throws {
 
     /// On a busy machine, all three connections that the client tries may be closed as idle before its task goes on. Only then is
     /// it asked again.
-    private func openEchoBeforeIdle(_ peers: TestPeers, triesLeft: Int = 10) async throws -> MessageStream {
+    private func openEchoBeforeIdle(_ peers: TestPeers, triesLeft: Int = 100) async throws -> MessageStream {
         let before = peers.server.counters.connectionsTotal
         do {
             return try await peers.client.open("/test/echo")
         } catch {
-            guard error.reason == .closed, peers.server.counters.connectionsTotal >= before + 3, triesLeft > 0 else { throw error }
+            // Its first try may have been on the old connection.
+            let hasReconnected = peers.server.counters.connectionsTotal >= before + 2
+            guard [.closed, .refused].contains(error.reason), hasReconnected, triesLeft > 0 else { throw error }
             return try await openEchoBeforeIdle(peers, triesLeft: triesLeft - 1)
         }
     }
