@@ -2,8 +2,8 @@
 """Plans and runs the tests. Tests/run.sh calls it after installing everything that they need.
 
 A run takes as long as the processors need for it, so none of them may be idle: all parts begin at once. The program is built first,
-because the process tests need it and mostly wait; the other two builds take what is left. Deadlines are in fair time
-(weirtest/fairtime.py): none is missed because other tests are running.
+because the process tests need it and mostly wait; the other builds and the tests that compute take what is left. Deadlines are
+in fair time (weirtest/fairtime.py): none is missed because other tests are running.
 """
 
 import argparse
@@ -18,6 +18,7 @@ import signal
 import subprocess
 import sys
 import tempfile
+import threading
 from collections.abc import Callable, Iterable
 from functools import partial
 
@@ -29,10 +30,14 @@ SCRATCH = pathlib.Path(os.environ.get("SWIFT_SCRATCH", pathlib.Path.home() / ".c
 # Python files other than tests, for which mypy's rules are strict.
 TYPED = ["Tests/run.py", "Tests/steps.py", "Tests/changes.py", "cluster/measure.py", "cluster/day.py", "k8s/testbed-tee.py"]
 PROGRAM = SCRATCH / "release/release/weir"
-SWIFT_TESTS: list[str | pathlib.Path] = [SCRATCH / "test/debug/weirPackageTests.xctest", "--testing-library", "swift-testing"]
+# Not `swift test`, which locks the build's folder.
+SWIFT_TESTS = [str(SCRATCH / "test/debug/weirPackageTests.xctest"), "--testing-library", "swift-testing"]
 FUZZER = SCRATCH / "fuzz/release/weir-fuzz"
 CORES = len(os.sched_getaffinity(0))
-PROCESS_TESTS_AT_ONCE = 3
+# Process tests and groups of Swift tests that wait. With more of them, a cluster would not get the processor time for its traffic.
+WAITING_STEPS_AT_ONCE = 3
+# Within such a group. If hundreds begin together, a task waits longer for a thread than the time-outs that it tests.
+WAITING_TESTS_AT_ONCE = 8
 # If more tests fail, the machine's pace is no excuse.
 UNSTEADY_MAX = 5
 PARTS = ["house", "swift", "process", "fuzz"]
@@ -46,13 +51,13 @@ LINES_ONLY = ["-gline-tables-only"]
 WHOLE_MODULES = [
     "-whole-module-optimization", "-disable-batch-mode", "-no-emit-module-separately-wmo", "-num-threads", "2", "-index-ignore-system-modules"]
 
-# Tests with sockets wait and have deadlines: they run all at once, but those with deadlines of seconds in another process than
+# Tests with sockets wait and have deadlines: they run side by side, but those with deadlines of seconds in another process than
 # those that query a whole server. The pattern is matched with MODULE.SUITE/TEST; RestAPITests has a suite FlowExportTests, too.
 # The suites that are left out only compute, and would keep the threads from the others.
 SERVERS = "RestAPITests|IngestTests"
 SOCKETS = (
     r"TransportTests\.(?!TLSTests|GzipTests|MessageFramingTests)|ClusterStoreTests\.(?!TenureTests)|ClusterMemberTests"
-    r"|^FlowExportTests\.(?!IPFIX)|^WorkerTests\.(FetchTests|OlderMapTests)")
+    r"|^FlowExportTests\.(?!IPFIX)|^WorkerTests\.(FetchTests|OlderMapTests)|ReverseNameSearchTests")
 
 
 def side_by_side(jobs: Iterable[Callable[[], object]], at_once: int) -> None:
@@ -70,6 +75,7 @@ class Run:
         # Tests with deadlines that failed beside everything else, to be run once more.
         self.unsteady: list[Callable[[], None]] = []
         self.has_fuzzer = False
+        self.waiting_steps = threading.Semaphore(WAITING_STEPS_AT_ONCE)
 
     def step(self, name: str, *command: str | pathlib.Path, limit: float, **environment: str) -> bool:
         """Runs a step, which passes, fails, or cannot be tested here."""
@@ -111,10 +117,15 @@ class Run:
         self.unsteady.append(test)
         self.books.report(name, outcome, note="failed beside other work, comes again", details=details, mark="????")
 
-    def swift_tests(self, name: str, *options: str, is_alone: bool = True) -> None:
+    def swift_tests(self, name: str, *options: str, computes: bool = False, is_alone: bool = True) -> None:
         """Runs the Swift tests that the options of `swift test` select. Counts single tests, not the run."""
-        # Not through `swift test`, which locks the build's folder. Its log is read without colours.
-        outcome = self.outcome(*SWIFT_TESTS, *options, limit=1200, NO_COLOR="1")
+        environment = {"NO_COLOR": "1"}
+        if computes:
+            outcome = self.sessions.run([*SWIFT_TESTS, "--no-parallel", *options], 1200, environment, gives_way=True)
+        else:
+            environment["SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH"] = str(WAITING_TESTS_AT_ONCE)
+            with self.waiting_steps:
+                outcome = self.sessions.run([*SWIFT_TESTS, *options], 1200, environment)
         tests = SwiftTests.read(outcome.log)
         passed, failed = max(0, tests.total - tests.failed - tests.skipped), tests.failed
         if outcome.status == 0 and tests.total == 0:
@@ -130,8 +141,8 @@ class Run:
             if not is_alone:
                 return self.come_again(name, outcome, details, lambda: self.swift_tests(name, *options))
         self.books.report(name, outcome, passed, failed, tests.skipped, f"{tests.total} tests", details)
-        # Tests that run all at once have no times of their own.
-        times = tests.seconds if "--no-parallel" in options else {name: outcome.seconds}
+        # Tests that run side by side have no times of their own.
+        times = tests.seconds if computes else {name: outcome.seconds}
         for test, seconds in times.items():
             self.books.time(test, seconds)
 
@@ -151,7 +162,7 @@ class Run:
         either = f"{SERVERS}|{SOCKETS}"
         computing = collections.Counter(test.partition(".")[0] for test in tests if re.search(chosen, test) and not re.search(either, test))
         jobs += [
-            partial(self.swift_tests, f"swift test ({module})", "--no-parallel", "--filter", rf"^{module}\.", "--skip", either)
+            partial(self.swift_tests, f"swift test ({module})", "--filter", rf"^{module}\.", "--skip", either, computes=True)
             for module, _ in computing.most_common()]
         side_by_side(jobs, CORES + len(waiting))
 
@@ -165,7 +176,8 @@ class Run:
 
     def process_test(self, script: pathlib.Path, program: pathlib.Path, is_alone: bool = True) -> None:
         name = str(script.relative_to(TOP))
-        outcome = self.outcome("bash" if script.suffix == ".sh" else "python3", script, limit=300, WEIR=str(program))
+        with self.waiting_steps:
+            outcome = self.outcome("bash" if script.suffix == ".sh" else "python3", script, limit=300, WEIR=str(program))
         if is_alone or outcome.status in (0, SKIPPED):
             self.report(name, outcome)
             self.books.time(name, outcome.seconds)
@@ -176,7 +188,7 @@ class Run:
         if not self.build_program():
             return
         scripts = sorted(TOP.glob("Tests/process/*.py")) + sorted(TOP.glob("Tests/process/*.sh"))
-        side_by_side((partial(self.process_test, script, PROGRAM, is_alone=False) for script in scripts), PROCESS_TESTS_AT_ONCE)
+        side_by_side((partial(self.process_test, script, PROGRAM, is_alone=False) for script in scripts), WAITING_STEPS_AT_ONCE)
 
     def again(self) -> None:
         """Runs what failed beside other work. What fails alone, too, has failed."""

@@ -130,7 +130,13 @@ def give_way(session: int) -> None:
     """Lowers the priority of a new session. Linux shares processors among processes or, with autogroups, among sessions (sched(7))."""
     with contextlib.suppress(OSError):
         os.setpriority(os.PRIO_PGRP, session, NICENESS)
-        pathlib.Path(f"/proc/{session}/autogroup").write_text(str(NICENESS))
+        # Of users other than root, Linux takes ten such changes a second.
+        for _ in range(10):
+            try:
+                pathlib.Path(f"/proc/{session}/autogroup").write_text(str(NICENESS))
+                return
+            except BlockingIOError:
+                time.sleep(0.1)
 
 
 def end(session: int) -> None:

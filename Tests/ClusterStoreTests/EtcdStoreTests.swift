@@ -15,7 +15,11 @@ struct EtcdStoreTests {
         let seen = Collected<StoreUpdate>()
         let watch = Task { for await update in stores[0].watch("map") { seen.append(update) } }
         let (leader, _) = try await contest.agreement("the first")
-        try await eventually("the watch starts") { seen.all == [.value(nil)] }
+        // On a busy machine, the store may have been too slow once before.
+        let before = try await eventually("the watch starts") { () -> Int? in
+            let updates = seen.all
+            return updates.last == .value(nil) ? updates.count : nil
+        }
 
         plant.members[0].signal(SIGSTOP)
         let paused = FairTime.now
@@ -24,12 +28,12 @@ struct EtcdStoreTests {
         }
         // The lease lasts for 3 s from the last renewal, so at most 3 s from here.
         #expect(FairTime.now - paused < .milliseconds(2900))
-        try await eventually("the watch says so", seconds: 15) { seen.all.count == 2 }
+        try await eventually("the watch says so", seconds: 15) { seen.all.count == before + 1 }
         plant.members[0].signal(SIGCONT)
         _ = try await contest.agreement("the store is back")
-        try await eventually("the watch goes on") { seen.all.count >= 3 }
-        guard case .unavailable = seen.all[1] else { throw Late(what: "\(seen.all)") }
-        #expect(seen.all[2] == .value(nil))
+        try await eventually("the watch goes on") { seen.all.count >= before + 2 }
+        guard case .unavailable = seen.all[before] else { throw Late(what: "\(seen.all)") }
+        #expect(seen.all[before + 1] == .value(nil))
         contest.check()
         watch.cancel()
         for task in tasks { task.cancel() }
