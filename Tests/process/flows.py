@@ -9,6 +9,7 @@ import struct
 from collections import defaultdict
 
 from weirtest import *
+from weirtest.captures import replay, simulated
 
 KEYS = "ipsource,ipdestination,tcpsourceport,tcpdestinationport"
 # The filter excludes TCP packets that are only in the tunnel.
@@ -16,14 +17,14 @@ FLOW = {"keys": KEYS, "value": "bytes", "filter": "ipprotocol=6"}
 LONG, SHORT = 600, 5
 
 
-def define(truth, folder):
-    path = pathlib.Path(folder) / "define.json"
+def define(folder: pathlib.Path, **more: object) -> pathlib.Path:
+    path = folder / "define.json"
     path.write_text(json.dumps({
         "flows": {
             "long": {**FLOW, "n": 1000, "t": LONG}, "short": {**FLOW, "n": 1000, "t": SHORT},
             "ended": {**FLOW, "log": True, "activeTimeout": 1, "t": 0.1},
         },
-        "topology": truth["topology"]}))
+        **more}))
     return path
 
 
@@ -170,23 +171,30 @@ def check_limits(server):
     equal("and the others answer", server.ask("/flow/long/json").status, 200)
 
 
-def test():
-    path = CAPTURES / "fabric.truth.json"
-    if not path.exists():
-        return skip("flows of the fabric", f"no captures in {CAPTURES}")
-    truth = json.loads(path.read_text())
+def check_fabric(folder: pathlib.Path) -> None:
+    truth = json.loads((CAPTURES / "fabric.truth.json").read_text())
     flows = {
         ",".join(map(str, [flow["src"], flow["dst"], flow["src_port"], flow["dst_port"]])): flow for flow in truth["flows"]
         if flow["protocol"] == 6 and flow["ip_version"] == 4 and flow["kind"] != "discard"
         and any(sight["samples"] > 0 for sight in flow["seen_by"])}
-    with temporary_directory() as folder:
-        check_demonstration(pathlib.Path(folder))
-        with serving("--replay", CAPTURES / "fabric.pcap", "--replay-pace", "fast", "--replay-end", "hold", "--definitions-max", "1000",
-                     "--define", define(truth, folder), "-Dflows.max=100000") as server:
+    with serving(*replay(CAPTURES / "fabric.pcap", "--define", define(folder, topology=truth["topology"]), "-Dflows.max=100000")) as server:
+        server.wait_line("replayed ", 60)
+        check_places(server, flows)
+        check_elephants(server, flows)
+        check_totals(server, flows)
+        server.check_books("the fabric")
+
+
+def test():
+    with temporary_directory() as name:
+        folder = pathlib.Path(name)
+        if HAS_CAPTURES:
+            check_demonstration(folder)
+            check_fabric(folder)
+        else:
+            skip("flows of the shared captures", f"no captures in {CAPTURES}")
+        with serving(*simulated(folder).replay("--definitions-max", "1000", "--define", define(folder))) as server:
             server.wait_line("replayed ", 60)
-            check_places(server, flows)
-            check_elephants(server, flows)
-            check_totals(server, flows)
             check_limits(server)
             server.check_books("with many definitions")
 
