@@ -28,6 +28,7 @@ class Outcome:
     status: int
     log: str
     seconds: float
+    cpu_seconds: float = 0
 
 
 class Books:
@@ -46,7 +47,7 @@ class Books:
         mark = mark or ("FAIL" if failed else "skip" if skipped and not passed else "ok")
         with self._lock:
             self.passed, self.failed, self.skipped = self.passed + passed, self.failed + failed, self.skipped + skipped
-            print(f"{mark:<4} {outcome.seconds:4.0f} s  {name}{f' ({note})' if note else ''}")
+            print(f"{mark:<4} {outcome.seconds:4.0f} s, CPU {outcome.cpu_seconds:3.0f} s  {name}{f' ({note})' if note else ''}")
             if details:
                 print("\n".join("    " + line for line in details.splitlines()))
             sys.stdout.flush()
@@ -91,14 +92,11 @@ class Sessions:
             if gives_way:
                 give_way(process.pid)
             is_late = False
-            while process.poll() is None:
+            while (cpu_seconds := collect(process)) is None:
                 is_late = is_late or fairtime.now() > deadline
                 if is_late or self.is_ending:
                     end(process.pid)
-                try:
-                    process.wait(0.2)
-                except subprocess.TimeoutExpired:
-                    continue
+                time.sleep(0.1)
             left = self._settle(process.pid)
             output.seek(0)
             log = output.read().decode("utf-8", "replace")
@@ -107,7 +105,7 @@ class Sessions:
             status, log = status or 1, f"{log}\nStopped after {limit:.0f} s."
         if left:
             status, log = status or 1, "Processes were left running:\n" + "\n".join(left) + "\n" + log
-        return Outcome(status, log, time.monotonic() - began)
+        return Outcome(status, log, time.monotonic() - began, cpu_seconds)
 
     def _settle(self, session: int) -> list[str]:
         """Waits briefly for the rest of a session, then ends it; returns the processes that had to be ended."""
@@ -124,6 +122,15 @@ class Sessions:
         with self._lock:
             for session in self._running:
                 end(session)
+
+
+def collect(process: subprocess.Popen[bytes]) -> float | None:
+    """Like `poll`, but returns the CPU seconds of a process that has ended, with those of the children that it has waited for."""
+    has_ended, status, used = os.wait4(process.pid, os.WNOHANG)
+    if not has_ended:
+        return None
+    process.returncode = os.waitstatus_to_exitcode(status)
+    return used.ru_utime + used.ru_stime
 
 
 def give_way(session: int) -> None:

@@ -56,12 +56,15 @@ install_missing() {
 # unpack PROGRAM PACKAGE : puts one program of a package on the path. The package is only unpacked, into the cache, because
 # installing it would start a server.
 unpack() {
-    local program=$1 package=$2 folder="$weir_cache/$1"
+    local program=$1 package=$2 folder="$weir_cache/$1" download
     command -v "$program" >/dev/null && return 0
     if [ ! -x "$folder/usr/bin/$program" ] && [ ! -x "$folder/usr/sbin/$program" ] && [ ! -x "$folder/usr/lib/$package/$program" ]; then
         rm -rf "$folder"
         mkdir -p "$folder"
-        (cd "$folder" && apt-get -qq download "$package" >/dev/null && dpkg-deb -x "$package"_*.deb . && rm "$package"_*.deb) ||
+        # Under root, apt downloads as a user of its own, who cannot reach root's cache.
+        download=$(mktemp -d)
+        chown _apt "$download" 2>/dev/null || true
+        (trap 'rm -rf "$download"' EXIT && cd "$download" && apt-get -qq download "$package" >/dev/null && dpkg-deb -x ./*.deb "$folder") ||
             return 1
     fi
     PATH="$PATH:$folder/usr/bin:$folder/usr/sbin:$folder/usr/lib/$package"
