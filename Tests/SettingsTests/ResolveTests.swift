@@ -9,6 +9,7 @@ import Testing
         #expect(resolution.action == .run && settings.command == .serve && resolution.warnings.isEmpty)
         #expect(settings.sflowPort == 6343 && settings.sflowAddress == nil && settings.sflowRcvbuf == 16_777_216)
         #expect(settings.sflowSockets == 1 && settings.httpPort == 8008 && settings.httpHostname == nil)
+        #expect(!settings.bgpStart && settings.bgpPort == 1179)
         #expect(!settings.httpLog && settings.httpHtml && settings.httpHtmlRedirect == "./html/index.html")
         #expect(settings.httpRest && !settings.httpReadonly && settings.httpJsonIndent == 1 && settings.httpCors == nil)
         #expect(settings.replay == nil && settings.replayPace == .recorded && settings.replayEnd == .loop)

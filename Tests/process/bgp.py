@@ -66,7 +66,8 @@ def delete(server, path):
 
 
 def speaking(*arguments, **options):
-    return serving("--http-hostname", "127.0.0.1", "--bgp-start", "--bgp-address", "127.0.0.1", "--sflow-port", "0", *arguments, **options)
+    return serving(
+        "--http-hostname", "127.0.0.1", "--bgp-start", "--bgp-address", "127.0.0.1", "--bgp-port", "0", "--sflow-port", "0", *arguments, **options)
 
 
 def session(server, name):

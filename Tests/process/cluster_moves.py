@@ -53,7 +53,7 @@ def moved(define, capture, one, replicas):
         leaving = cluster.workers[0]
         started = time.monotonic()
         leaving.signal(signal.SIGTERM)
-        equal("a worker that was told to go ends with 0", leaving.process.wait(30), 0)
+        equal("a worker that was told to go ends with 0", leaving.wait_exit(30), 0)
         figure(f"{replicas} replicas: seconds for one to go", f"{time.monotonic() - started:.2f}")
         check("all of that while datagrams came", 0 < trickle.written < len(trickle.data), trickle.written)
         trickle.is_hurried.set()
@@ -79,7 +79,7 @@ def under_traffic(replicas):
         begin = time.monotonic()
         leaving = cluster.workers[0]
         leaving.signal(signal.SIGTERM)
-        equal(f"{what}: a worker that was told to go ends with 0", leaving.process.wait(30), 0)
+        equal(f"{what}: a worker that was told to go ends with 0", leaving.wait_exit(30), 0)
         figure("seconds for one to go", f"{time.monotonic() - begin:.2f}")
         load.wait_rounds(2)
         check_no_gap(f"{what}: a worker has gone", load, begin)
