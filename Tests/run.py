@@ -58,6 +58,8 @@ SERVERS = "RestAPITests|IngestTests"
 SOCKETS = (
     r"TransportTests\.(?!TLSTests|GzipTests|MessageFramingTests)|ClusterStoreTests\.(?!TenureTests)|ClusterMemberTests"
     r"|^FlowExportTests\.(?!IPFIX)|^WorkerTests\.(FetchTests|OlderMapTests)|ReverseNameSearchTests")
+# Begun first, or they would be left to run alone at the end.
+LONGEST = ["ShardEngineTests", "WorkerTests"]
 
 
 def side_by_side(jobs: Iterable[Callable[[], object]], at_once: int) -> None:
@@ -163,7 +165,7 @@ class Run:
         computing = collections.Counter(test.partition(".")[0] for test in tests if re.search(chosen, test) and not re.search(either, test))
         jobs += [
             partial(self.swift_tests, f"swift test ({module})", "--filter", rf"^{module}\.", "--skip", either, computes=True)
-            for module, _ in computing.most_common()]
+            for module in sorted(computing, key=lambda module: (module not in LONGEST, -computing[module]))]
         side_by_side(jobs, CORES + len(waiting))
 
     def swift(self) -> None:

@@ -23,6 +23,9 @@ require_swift || exit 1
 install_missing "${packages_build[@]}" "${packages_pages[@]}" "${packages_test[@]}" || exit 1
 # Programs whose packages would start services, or which are not in Debian. Tests without their program are skipped with a
 # message.
+unpack_python ruff 0.17.8 || echo "ruff is not there and could not be installed." &
+unpack_python mypy 2.5.0 || echo "mypy is not there and could not be installed." &
+unpack_python kubernetes-validate 1.37.0 || echo "kubernetes-validate is not there and could not be installed." &
 unpack etcd etcd-server || echo "etcd is not there and could not be unpacked."
 unpack promtool prometheus || echo "promtool is not there and could not be unpacked."
 unpack nfcapd nfdump || echo "nfcapd is not there and could not be unpacked."
@@ -30,9 +33,7 @@ unpack nfacctd pmacct || echo "nfacctd is not there and could not be unpacked."
 unpack gobgpd gobgpd || echo "gobgpd is not there and could not be unpacked."
 unpack bird bird2 || echo "bird is not there and could not be unpacked."
 unpack bgpd frr || echo "bgpd is not there and could not be unpacked."
-unpack_python ruff 0.17.8 || echo "ruff is not there and could not be installed."
-unpack_python mypy 2.5.0 || echo "mypy is not there and could not be installed."
-unpack_python kubernetes-validate 1.37.0 || echo "kubernetes-validate is not there and could not be installed."
+wait
 
 shared=$(cd "${WEIR_SHARED:-../shared}" 2>/dev/null && pwd)
 if [ -n "$shared" ] && [ -d "$shared/data/captures" ]; then
