@@ -39,7 +39,11 @@ extension IPAddress: CustomStringConvertible, LosslessStringConvertible {
     }
 
     private var groups: [UInt16] {
-        (0..<8).map { UInt16(truncatingIfNeeded: ($0 < 4 ? high : low) >> UInt64(48 - 16 * ($0 & 3))) }
+        (0..<8).map { (index: Int) in
+            let half = index < 4 ? high : low
+            let shift: Int = 48 - 16 * (index & 3)
+            return UInt16(truncatingIfNeeded: half >> shift)
+        }
     }
 
     /// The first longest run of at least two zero groups; empty when there is none.

@@ -28,9 +28,7 @@ package struct ShardSet: Hashable, Sendable {
 
     /// The shards in ascending order.
     package var shards: [Int] {
-        words.indices.flatMap { word in
-            (0..<64).lazy.filter { words[word] & 1 << UInt64($0) != 0 }.map { word * 64 + $0 }
-        }
+        (0..<words.count * 64).filter(contains)
     }
 }
 

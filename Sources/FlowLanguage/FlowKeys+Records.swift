@@ -111,13 +111,13 @@ extension FlowKeys {
     }
 
     private static func ports(_ side: String, ipv4: UInt32, ipv6: UInt32) -> [FlowKey] {
-        [("tcp", FieldShape.tcpPort), ("udp", .udpPort)].flatMap { name, shape in
+        [("tcp", FieldShape.tcpPort), ("udp", .udpPort)].flatMap { (name: String, shape: FieldShape) -> [FlowKey] in
             [
                 FlowKey(
-                    side + name + "sourceport", .number, .field(ipv4, lead: 16, shape), .field(ipv6, lead: 40, shape),
+                    "\(side)\(name)sourceport", .number, .field(ipv4, lead: 16, shape), .field(ipv6, lead: 40, shape),
                     numbered: true, from: "tunnel.src_port (\(ipv4), \(ipv6))"),
                 FlowKey(
-                    side + name + "destinationport", .number, .field(ipv4, lead: 20, shape),
+                    "\(side)\(name)destinationport", .number, .field(ipv4, lead: 20, shape),
                     .field(ipv6, lead: 44, shape), numbered: true, from: "tunnel.dst_port (\(ipv4), \(ipv6))"),
             ]
         }
