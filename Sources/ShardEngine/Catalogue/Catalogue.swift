@@ -10,6 +10,8 @@ package struct Catalogue: Sendable {
 
     /// Sorted by layout, so that the structures of one record stand together.
     let structures: [CompiledStructure]
+    /// Digest of their columns, which is part of every snapshot and of every comparison of copies.
+    let snapshotDigest: UInt64
     /// Structures of each layout, by the layout's index.
     private let structuresOfLayout: [Range<UInt8>]
     /// Alternative names: the requested name → the metric's name.
@@ -36,6 +38,7 @@ package struct Catalogue: Sendable {
         let sorted = rules.map { ($0.layoutID.index, CompiledStructure.compile($0)) }.enumerated()
             .ordered { ($0.element.0, $0.offset) < ($1.element.0, $1.offset) }.map(\.element)
         structures = sorted.map(\.1)
+        snapshotDigest = structures.snapshotDigest
         structuresOfLayout = CounterLayouts.all.indices.map { layout in
             let first = sorted.firstIndex { Int($0.0) >= layout } ?? sorted.count
             let end = sorted.firstIndex { Int($0.0) > layout } ?? sorted.count

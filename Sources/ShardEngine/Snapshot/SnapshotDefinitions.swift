@@ -64,11 +64,11 @@ extension ActiveThreshold {
     }
 }
 
-extension Catalogue {
+extension [CompiledStructure] {
     /// Digest of the columns of all structures.
-    fileprivate var snapshotDigest: UInt64 {
+    var snapshotDigest: UInt64 {
         var writer = WireWriter()
-        for structure in structures {
+        for structure in self {
             for count in [structure.numberCount, structure.counterWordCount, structure.textCount] { writer.write(count) }
             for column in structure.columns {
                 writer.write(text: column.prefix)
