@@ -84,9 +84,9 @@ extension Process {
     }
 
     /// The text of every kind of answer about flows.
-    fileprivate func flowAnswers(_ names: [String], at now: Int64) async throws -> [String] {
+    fileprivate func flowAnswers(_ names: [String], at now: Int64) async throws -> [AnswerLine] {
         let instant = Instant(nanoseconds: now)
-        var lines: [String] = []
+        var lines: [AnswerLine] = []
         for name in names {
             var keys: [String] = []
             for mode in [ActiveFlowsQuery.Mode.max, .min, .sum, .avg] {
@@ -113,10 +113,10 @@ extension Process {
                 )
             }
             for columns in [name, "null:\(name),sort:\(names[0]):-5"] {
-                for row in try await table(columns, at: now) { lines.append("\(columns): \(row)") }
+                for row in try await table(columns, at: now) { lines.append(AnswerLine(columns, row)) }
             }
         }
-        for row in try await rows(RowQuery(agents: .all, columns: .all, filter: .none), at: now) { lines.append("dump: \(row)") }
+        for row in try await rows(RowQuery(agents: .all, columns: .all, filter: .none), at: now) { lines.append(AnswerLine("dump", row)) }
         for (key, arrival) in try await coordinator.gather(KeyArrivalQuery(), at: Instant(nanoseconds: 0)).byName.sorted(by: {
             $0.key < $1.key
         }) { lines.append("\(key): \(arrival)") }
@@ -158,7 +158,7 @@ extension Process {
             stream.pause(pause)
             let arrivals = stream.seconds(8, agents: 20)
             let now = arrivals.last?.time ?? 0
-            var answers: [[String]] = []
+            var answers: [[AnswerLine]] = []
             for process in processes {
                 process.feed(arrivals)
                 await process.pool.drain()

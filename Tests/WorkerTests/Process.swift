@@ -71,10 +71,10 @@ struct Process {
         try await rows(try RowQuery.table(agents: .all, columns: columns, filter: .none), at: now)
     }
 
-    /// Every kind of answer as text, for comparing processes in every bit: numbers are printed with full precision.
-    func everything(at now: Int64) async throws -> [String] {
+    /// Every kind of answer, for comparing processes in every bit.
+    func everything(at now: Int64) async throws -> [AnswerLine] {
         let instant = Instant(nanoseconds: now)
-        var lines: [String] = []
+        var lines: [AnswerLine] = []
         let filters = [RowFilter.none, try RowFilter([(name: "ifname", pattern: "swp*"), (name: "ifspeed", pattern: "1e10")])]
         let terms = SameAnswer.metrics.flatMap { metric in Statistic.allCases.map { "\($0.rawValue):\(metric)" } } + ["max:2.ifspeed"]
         for filter in filters {
@@ -88,9 +88,9 @@ struct Process {
             "ifinoctets,null:ifname", "ifname,sort:ifinoctets:-7", "sort:ifspeed", "2.1.load_one,null:3.ifname", "hits,null:level",
             "null:host_name,sort:ifoperstatus:30",
         ] {
-            for row in try await table(columns, at: now) { lines.append("\(columns): \(row)") }
+            for row in try await table(columns, at: now) { lines.append(AnswerLine(columns, row)) }
         }
-        for row in try await rows(RowQuery(agents: .all, columns: .all, filter: .none), at: now) { lines.append("dump: \(row)") }
+        for row in try await rows(RowQuery(agents: .all, columns: .all, filter: .none), at: now) { lines.append(AnswerLine("dump", row)) }
         for agent in try await coordinator.gather(AgentQuery(agents: .all), at: instant) {
             let faults = agent.statistics.faults.map { "\($0.key) \($0.value)" }.sorted()
             var statistics = agent.statistics
