@@ -8,4 +8,14 @@ source "$top/deploy/packages.sh"
 
 # The compiler follows pointers through hundreds of megabytes: with its heap in large pages it takes a twentieth less time.
 export GLIBC_TUNABLES=${GLIBC_TUNABLES-glibc.malloc.hugetlb=1:glibc.malloc.top_pad=$((64 << 20))}
-exec swift build --package-path "$top" --scratch-path "$scratch/$1" "${@:2}" </dev/null
+
+# The package manager takes a file with another path or time for a changed one, and would compile every module of a new clone.
+# So it builds a copy, in which only those files are replaced whose content differs. Its messages name the originals.
+mkdir -p "$scratch/$1"
+folder=$(cd "$scratch/$1" && pwd -P)
+copy=$folder/sources
+exec {lock}>"$copy.lock"
+flock "$lock"
+rsync --recursive --copy-links --checksum --delete --exclude __pycache__ "$top"/{Package.swift,Sources,Tests} "$copy"
+swift build --package-path "$copy" --scratch-path "$folder" "${@:2}" </dev/null 2>&1 |
+    while IFS= read -r line; do printf '%s\n' "${line//"$copy"/"$top"}"; done

@@ -3,7 +3,7 @@
 # if everything is installed.
 
 # What the build requires. The Swift toolchain, 6.3 or later, is not in Debian; it is available at swift.org.
-packages_build=(libmaxminddb-dev libnghttp2-dev libssl-dev zlib1g-dev pkg-config git)
+packages_build=(libmaxminddb-dev libnghttp2-dev libssl-dev zlib1g-dev pkg-config git rsync)
 
 # What scripts of applications require when they run; the server itself does not.
 packages_apps=(libjavascriptcoregtk-4.1-0)
@@ -18,8 +18,8 @@ packages_test=(
 mapfile -t packages_pages < <(
     sed '/^#/d' "$(dirname "${BASH_SOURCE[0]}")/../Sources/WebUI/libraries.txt" | cut -d ' ' -f 2 | sort -u)
 
-# Builds are outside the clone, so that a second clone only compiles the project's own sources and downloads nothing. Two builds
-# in one folder wait for each other, and every kind of build has a subfolder.
+# Builds are outside the clone, so that a second clone downloads nothing and compiles only what differs. Two builds in one folder
+# wait for each other, and every kind of build has a subfolder.
 weir_cache="${XDG_CACHE_HOME:-${HOME:-/tmp}/.cache}/weir"
 scratch="${SWIFT_SCRATCH:-$weir_cache/build}"
 
