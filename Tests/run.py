@@ -94,7 +94,8 @@ class Run:
         elif outcome.status:
             self.books.report(name, outcome, failed=1, note=f"status {outcome.status}", details=outcome.log)
         else:
-            self.books.report(name, outcome, passed=1)
+            # A process test may leave single checks out, and says why.
+            self.books.report(name, outcome, passed=1, details="\n".join(re.findall(r"^skip .*", outcome.log, re.MULTILINE)))
         return outcome.status in (0, SKIPPED)
 
     def house(self) -> None:
