@@ -2,6 +2,7 @@
 the network is counted; and the server continues."""
 
 import random
+import shutil
 
 from weirtest import *
 
@@ -70,11 +71,10 @@ def ports():
 
 def rights(directory):
     """Errors without root's permissions: a low port, and an unreadable file."""
-    as_nobody = {"user": 65534, "group": 65534, "extra_groups": []} if os.geteuid() == 0 else {}
-    try:
-        subprocess.run([weir(), "--version"], check=True, stdout=subprocess.DEVNULL, cwd="/", **as_nobody)
-    except (OSError, subprocess.SubprocessError):
-        return skip("missing rights", "another user cannot run the binary from here")
+    as_nobody = {}
+    if os.geteuid() == 0:
+        # Other users may not access the folder of the build.
+        as_nobody = {"user": 65534, "group": 65534, "extra_groups": [], "executable": shutil.copy(weir(), directory)}
     secret = pathlib.Path(directory, "secret.pcap")
     secret.write_bytes(b"\xd4\xc3\xb2\xa1" + bytes(20))
     secret.chmod(0)
