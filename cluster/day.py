@@ -35,8 +35,6 @@ AGENTS, WORKERS, INGESTS = 120, 5, 2
 # From the begin of one fault to the begin of the next, unless the cluster needs longer.
 INTERVAL_SECONDS = 10.0
 RECOVERY_SECONDS = 90.0
-# When the sender pauses for longer, rates depend on the times of arrival, which are not the same for both.
-LATE_SECONDS = 1.5
 DEFINITIONS = 100
 PORTS = "/metric/ALL/sum:ifinutilization/json"
 RATES = "/dump/ALL/ifinutilization/json"
@@ -57,13 +55,6 @@ class Feed(Traffic):
     def wait_rounds(self, count: int) -> None:
         goal = self.rounds + count
         wait_until("traffic goes on", lambda: self.rounds >= goal, 60)
-
-    def pause_before_quiet_round(self) -> None:
-        """A rate over a pause is lower, and could be close to the threshold."""
-        self.pause()
-        if self.rounds % 2:
-            self.go_on()
-            self.pause()
 
 
 class Watch(Client):
@@ -314,9 +305,8 @@ def live(day: Day, alone: Server, feed: Feed, seconds: float) -> bool:
         has_lost = day.status()["lossEpoch"] > epoch
         # Two more rounds give all agents of shards that began anew a rate.
         feed.wait_rounds(2)
-        is_late = feed.longest_pause > LATE_SECONDS
         watch.has_traffic = False
-        feed.pause_before_quiet_round()
+        feed.pause()
         is_same = comes_true(lambda: rates(day.leader()) == rates(alone), 15)
         # With lost shards they may never agree; but what is still on its way must not be counted for the next fault.
         comes_true(lambda: ours.counts == theirs.counts, 5 if has_lost else 15)
@@ -324,13 +314,12 @@ def live(day: Day, alone: Server, feed: Feed, seconds: float) -> bool:
         ours.counts = theirs.counts.copy()
         feed.go_on()
         feed.wait_rounds(1)
-        feed.longest_pause, watch.has_traffic = 0.0, True
+        watch.has_traffic = True
         silent = watch.silent - silent
-        is_well = is_well and is_same and not silent and (has_lost or is_late or missing + twice == 0)
+        is_well = is_well and is_same and not silent and (has_lost or missing + twice == 0)
         print(
             f"{what}: whole after {took:.1f} s, partial for {watch.partial - partial:.1f} s, {watch.refused - refused} refused,"
             f" {'shards began anew' if has_lost else 'no shard lost'}, {missing} events missing, {twice} twice, answers {'agree' if is_same else 'DIFFER'}"
-            + (" (the sender was late: events may differ)" if is_late else "")
             + (f", {silent} ANSWERS LACKED PORTS WITHOUT A WORD" if silent else ""), flush=True)
         time.sleep(max(0.0, begin + INTERVAL_SECONDS - time.monotonic()))
     for client in clients:

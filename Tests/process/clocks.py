@@ -13,10 +13,11 @@ RELEASED = sorted(SHARED.glob("released/*/weir.xz"))
 class HostAgent(Agent):
     """Its uptime is in whole seconds, as hosts report it: then rates go by the times of arrival."""
 
-    def counter_datagram(self, round):
-        self.octets += SPEED // 8 * 20 // 100
-        sample = counters_sample(round + 1, 0, 1, generic_interface(1, SPEED, self.octets))
-        return datagram(self.address, next(self.sequence), sample, uptime=1000 * (round + 1))
+    def percent(self, round: int) -> int:
+        return 20
+
+    def uptime(self, milliseconds: int) -> int:
+        return milliseconds - milliseconds % 1000
 
 
 @contextlib.contextmanager
@@ -38,16 +39,14 @@ def look(server):
 
 
 def check_values(what, server, sender, rounds=6):
-    """The utilisation is 20 % all the time. A delayed sender may make two samples seem close together."""
+    """The utilisation is 20 % all the time. A delayed receiver may make two samples seem close together."""
     goal, seen = sender.rounds + rounds, []
     while sender.rounds < goal:
         seen.append(look(server))
         time.sleep(0.05)
     equal(f"{what}: all ports are there all the time", {ports for ports, _ in seen}, {AGENTS})
     largest = max(value for _, value in seen)
-    if sender.longest_pause > 1.5:
-        return skip(f"{what}: rates", f"the machine was too busy to send in time ({sender.longest_pause:.1f} s)")
-    return check(f"{what}: rates stay what they are", largest < 60, largest)
+    check(f"{what}: rates stay what they are", largest < 60, largest)
 
 
 def one_process(folder):

@@ -162,8 +162,6 @@ def events_while_the_store_is_lost():
         wait_until("traffic goes on", lambda: traffic.rounds >= goal, 60)
         traffic.stop()
         equal("no shard has lost anything", front.status()["lostShards"], 0)
-        if traffic.longest_pause > 1.9:
-            return skip("each event came once", f"the machine was too busy to send in time ({traffic.longest_pause:.1f} s)")
         expected = {agent.address: traffic.events_per_agent for agent in traffic.agents}
         wait_equal("each event came once",
                    lambda: collections.Counter(event["agent"] for event in front.json("/events/json?maxEvents=100000")), expected, 20)

@@ -47,8 +47,6 @@ class Load:
 
     def check_events(self, what):
         """Checks that every crossing was reported exactly once."""
-        if self.traffic.longest_pause > 1.9:
-            return skip(f"{what}: events", f"the machine was too busy to send in time ({self.traffic.longest_pause:.1f} s)")
         expected = AGENTS * self.traffic.events_per_agent
         try:
             wait_until("all events have come", lambda: len(self.poller.events) >= expected, 15)

@@ -23,13 +23,15 @@ def packet_sample(
 
 
 class Agent:
-    """One device with one port. In every second round, its counters show a rate above `THRESHOLD`."""
+    """One device with one port. In every second round, its counters show a rate above `THRESHOLD`. They go by the clock, like its
+    uptime, so the rates are the same however late a busy machine lets it send."""
 
     def __init__(self, number):
         self.address = f"10.77.{number // 250}.{number % 250 + 1}"
         source = socket.inet_aton(self.address)
         self.flows = bytearray(datagram(self.address, 0, packet_sample(0, source, b"\x0a\x63\x00\x01")))
         self.sequence, self.samples, self.octets = itertools.count(1), itertools.count(1), 0
+        self.started, self.polled_milliseconds = time.monotonic() - 1, 0
 
     def flow_datagram(self):
         # Replaces the sequence numbers of the datagram and of its only sample (section 5). The first one follows version, address
@@ -38,16 +40,24 @@ class Agent:
         struct.pack_into(">I", self.flows, 36, next(self.samples))
         return self.flows
 
-    def counter_datagram(self, round):
-        self.octets += SPEED // 8 * (80 if round % 2 else 5) // 100
+    def counter_datagram(self, round: int) -> bytes:
+        # An odd number is no whole second, with which the server would go by the times of arrival.
+        milliseconds = int(1000 * (time.monotonic() - self.started)) | 1
+        self.octets += SPEED // 8 * self.percent(round) * (milliseconds - self.polled_milliseconds) // (100 * 1000)
+        self.polled_milliseconds = milliseconds
         sample = counters_sample(round + 1, 0, 1, generic_interface(1, SPEED, self.octets))
-        # With an uptime in whole seconds, the server would use the arrival times instead, which are late when the machine is
-        # busy.
-        return datagram(self.address, next(self.sequence), sample, uptime=1000 * (round + 1) + 1)
+        return datagram(self.address, next(self.sequence), sample, uptime=self.uptime(milliseconds))
+
+    def percent(self, round: int) -> int:
+        """The utilisation of the port."""
+        return 80 if round % 2 else 5
+
+    def uptime(self, milliseconds: int) -> int:
+        return milliseconds
 
 
 class Traffic(threading.Thread):
-    """Sends until it is stopped, in complete rounds of one second. `pause` and `go_on` interrupt it between two rounds."""
+    """Sends until it is stopped, in complete rounds of at least a second. `pause` and `go_on` interrupt it between two rounds."""
 
     SLOTS = 200
 
@@ -57,10 +67,6 @@ class Traffic(threading.Thread):
         self.agents = [Agent(number) for number in range(agents)]
         self.flows_per_slot = max(0, datagrams_per_second - agents) // self.SLOTS
         self.sent = self.rounds = 0
-        # Longest interval between two counter samples of an agent. Above two seconds, rates depend on the arrival times, and
-        # crossings may be missed.
-        self.longest_pause = 0.0
-        self._slot_times = [None] * self.SLOTS
         self._end, self._may_go, self._rests = threading.Event(), threading.Event(), threading.Event()
         self._may_go.set()
 
@@ -70,9 +76,6 @@ class Traffic(threading.Thread):
             due = time.monotonic()
             while not self._end.is_set():
                 for slot in range(self.SLOTS):
-                    now, before = time.monotonic(), self._slot_times[slot]
-                    self._slot_times[slot] = now
-                    self.longest_pause = max(self.longest_pause, now - (before or now))
                     for agent in self.agents[slot::self.SLOTS]:
                         self.send(sender, agent.counter_datagram(self.rounds))
                     for agent in itertools.islice(turn, self.flows_per_slot):
