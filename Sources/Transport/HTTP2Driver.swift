@@ -35,7 +35,11 @@ final class HTTP2Driver {
     func receive(_ bytes: ByteBuffer) throws(HTTP2Error) {
         guard !isClosing else { return }
         try session.receive(bytes)
-        deliverEvents()
+        let events = session.takeEvents()
+        for event in events { owner?.handle(event) }
+        // A flood of resets is answered with GOAWAY, but new streams are accepted until that is written: it must not wait for the
+        // channel's further reads.
+        if events.contains(where: { if case .streamClosed = $0 { true } else { false } }) { flush() }
     }
 
     /// Schedules one flush for everything that is submitted until it runs.

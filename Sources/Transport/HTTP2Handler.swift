@@ -145,7 +145,7 @@ final class HTTP2Handler: ChannelDuplexHandler, HTTP2Owner {
         case .streamClosed(let id, let code): close(stream: id, code == 0 ? nil : PeerError(resetCode: code))
         case .pingAcknowledged(.liveness): liveness.acknowledged()
         case .pingAcknowledged(.shutdown): if isDraining { session.goAway() }
-        case .goAway: break  // // the client will open no more streams
+        case .goAway: break  // the client will open no more streams
         case .connectionError(let code):
             server.load.refuse(.malformed)
             ending = PeerError(.protocolError, "HTTP/2 connection error \(code)")

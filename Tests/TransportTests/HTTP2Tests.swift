@@ -76,15 +76,23 @@ import Testing
         }
     }
 
-    @Test func resetFloodEndsTheConnection() async throws {
+    /// With a backlog, as on a busy machine, the server reads several full buffers in a row.
+    @Test(arguments: [false, true], [0, 8] as [UInt32])
+    func resetFloodEndsTheConnection(withBacklog: Bool, code: UInt32) async throws {
         try await withServer { server in
             let client = try await connect(server)
             func asked(_ index: Int) -> [UInt8] {
                 let stream = UInt32(index) * 2 + 1
-                return H2.get(stream: stream, path: "/wait") + H2.frame(.reset, stream: stream, H2.word(8))
+                return H2.get(stream: stream, path: "/wait") + H2.frame(.reset, stream: stream, H2.word(code))
+            }
+            var writes = (0..<100).map { batch in (0..<100).flatMap { asked(batch * 100 + $0) } }
+            if withBacklog {
+                // Frames of an unknown type are ignored (RFC 9113, section 4.1), but make the buffers grow.
+                let ignored: [UInt8] = [0, 0x40, 0, 0xFA, 0, 0, 0, 0, 0] + [UInt8](repeating: 0, count: 0x4000)
+                writes = [Array((Array(repeating: ignored, count: 16) + writes).joined())]
             }
             let begin = ContinuousClock.now
-            for batch in 0..<100 { await client.sendIgnoringErrors((0..<100).flatMap { asked(batch * 100 + $0) }) }
+            for bytes in writes { await client.sendIgnoringErrors(bytes) }
             let received = try await client.receiveAll()
             #expect(H2.count(.goAway, in: received) == 1)
             // The allowed burst, what has been granted since, and what a single read from the socket may contain in addition.
