@@ -144,10 +144,13 @@ class Run:
             if not is_alone:
                 return self.come_again(name, outcome, details, lambda: self.swift_tests(name, *options))
         self.books.report(name, outcome, passed, failed, tests.skipped, f"{tests.total} tests", details)
-        # Tests that run side by side have no times of their own.
-        times = tests.seconds if computes else {name: outcome.seconds}
-        for test, seconds in times.items():
-            self.books.time(test, seconds)
+        if computes:
+            # Without the time in which they gave way to others.
+            for test, seconds in tests.seconds.items():
+                self.books.time(test, seconds * min(1, outcome.cpu_seconds / max(outcome.seconds, 0.1)))
+        else:
+            # Tests that run side by side have no times of their own.
+            self.books.time(name, outcome.seconds)
 
     def swift_modules(self, modules: list[str] | None = None) -> None:
         """Runs the tests of these modules, or of all. Those that compute have a process for each module and take turns in it,

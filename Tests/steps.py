@@ -60,7 +60,7 @@ class Books:
         """Prints the slowest tests and the totals, and returns the exit status."""
         slowest = sorted(self._times, reverse=True)[:SLOWEST_SHOWN]
         if slowest:
-            print("The slowest tests, by the clock:")
+            print("The slowest tests:")
             print("\n".join(f"     {seconds:6.1f} s  {name}" for seconds, name in slowest))
         minutes, seconds = divmod(round(time.monotonic() - self._began), 60)
         used = os.times()
