@@ -243,7 +243,9 @@ def everything(run: Run, parts: list[str]) -> None:
 
 def quick(run: Run) -> None:
     """Runs the tests that a change in one module may break: its own, those of dependent modules, and one test of the whole
-    program."""
+    program. Properties get fewer seeds."""
+    os.environ["FEW_SEEDS"] = "1"
+
     def tests() -> None:
         modules = affected_tests(changed_modules(TOP), TOP)
         if run.build_tests():

@@ -129,7 +129,7 @@ import Testing
     }
 
     /// Random changes to a record do no harm, and a shard that is restored from a copy has the same names.
-    @Test(arguments: 0..<4 as Range<UInt64>) func changed(seed: UInt64) throws {
+    @Test(arguments: seeds(4)) func changed(seed: UInt64) throws {
         try define(["host:macsource:host_name", "host:macsource:vir_host_name"])
         var random = SeededGenerator(seed: seed)
         for seconds in 0..<500 as Range<Int64> {

@@ -33,7 +33,7 @@ import Testing
             .max { $0.length < $1.length }
     }
 
-    @Test(arguments: 0..<40 as Range<UInt64>) func asTheObvious(_ seed: UInt64) throws {
+    @Test(arguments: seeds(40)) func asTheObvious(_ seed: UInt64) throws {
         var generator = SeededGenerator(seed: seed), table = RouteTable(), expected: [RoutedPrefix: LearnedRoute] = [:]
         // Every other table has several routes to a prefix.
         let paths = 0...UInt32(seed % 2 * 2)

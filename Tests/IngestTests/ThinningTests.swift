@@ -27,7 +27,7 @@ import Testing
 
     /// However the fill level changes, one datagram of each group in a shard is kept with the group's weight. The weights
     /// therefore add up to the number received, except for a bounded number in open groups.
-    @Test(arguments: 0..<30 as Range<UInt64>) func weightsAddUp(seed: UInt64) {
+    @Test(arguments: seeds(30)) func weightsAddUp(seed: UInt64) {
         var random = SeededGenerator(seed: seed)
         let shards = 5
         var thinning = Thinning(shardCount: shards)

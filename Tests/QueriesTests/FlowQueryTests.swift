@@ -100,7 +100,7 @@ extension Fabric {
 
     /// Compares every mode that needs no topology with a calculation from the locations of each flow, for several numbers of
     /// shards.
-    @Test(arguments: 0..<5 as Range<UInt64>) func likeTheSlowReference(seed: UInt64) throws {
+    @Test(arguments: seeds(5)) func likeTheSlowReference(seed: UInt64) throws {
         var random = SeededGenerator(seed: seed)
         let fabric = Fabric(shards: [1, 2, 7][Int(seed % 3)])
         try fabric.define("src", keys: ["ipsource"], n: 20)

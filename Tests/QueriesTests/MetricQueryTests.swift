@@ -106,7 +106,7 @@ extension Quartiles {
 
     /// However values are distributed over partial answers, and in whatever order these are merged, the result is identical in
     /// every bit.
-    @Test(arguments: 0..<20 as Range<UInt64>) func mergingIsCommutativeAndAssociative(seed: UInt64) throws {
+    @Test(arguments: seeds(20)) func mergingIsCommutativeAndAssociative(seed: UInt64) throws {
         var random = SeededGenerator(seed: seed)
         let parts = Int.random(in: 1...6, using: &random)
         let whole = Fabric(), split = Fabric(shards: parts)

@@ -29,7 +29,7 @@ import Testing
         return text.first == first && naive(pattern.dropFirst(), text.dropFirst())
     }
 
-    @Test(arguments: 0..<10 as Range<UInt64>) func matchTheNaiveMatcher(seed: UInt64) {
+    @Test(arguments: seeds(10)) func matchTheNaiveMatcher(seed: UInt64) {
         var random = SeededGenerator(seed: seed)
         func letters(_ alphabet: String, _ count: Int) -> String {
             String((0..<Int.random(in: 0...count, using: &random)).map { _ in alphabet.randomElement(using: &random) ?? "a" })

@@ -26,7 +26,7 @@ import Testing
             && counters.datagrams == counters.accepted + counters.duplicates + counters.refusedTotal
     }
 
-    @Test(arguments: 0..<8 as Range<UInt64>) func mutatedDatagrams(seed: UInt64) {
+    @Test(arguments: seeds(8)) func mutatedDatagrams(seed: UInt64) {
         var random = SeededGenerator(seed: seed)
         let shard = Shard()
         var arrival: Int64 = 1_700_000_000_000_000_000
@@ -53,7 +53,7 @@ import Testing
         }
     }
 
-    @Test(arguments: 0..<4 as Range<UInt64>) func randomBytes(seed: UInt64) {
+    @Test(arguments: seeds(4)) func randomBytes(seed: UInt64) {
         var random = SeededGenerator(seed: seed)
         let shard = Shard()
         for step: UInt64 in 1...2_000 {

@@ -20,7 +20,7 @@ import Testing
         }
     }
 
-    @Test(arguments: 0..<6 as Range<UInt64>) func nearUpToAMillion(seed: UInt64) {
+    @Test(arguments: seeds(6)) func nearUpToAMillion(seed: UInt64) {
         var random = SeededGenerator(seed: seed)
         var counter = DistinctCounter()
         for count in 1...(seed == 0 ? 1_000_000 : 100_000) {

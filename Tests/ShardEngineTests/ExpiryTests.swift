@@ -116,7 +116,7 @@ import Testing
         #expect(Sender.contents(of: sender.shard, at: sender.now) == Sender.contents(of: fresh.shard, at: fresh.now))
     }
 
-    @Test(arguments: 0..<20 as Range<UInt64>) func removalChangesNoAnswer(seed: UInt64) {
+    @Test(arguments: seeds(20)) func removalChangesNoAnswer(seed: UInt64) {
         var random = SeededGenerator(seed: seed)
         let (swept, kept) = (Shard(), Shard())
         var now: Int64 = 1_700_000_000_000_000_000

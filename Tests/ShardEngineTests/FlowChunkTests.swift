@@ -30,7 +30,7 @@ import Testing
     }
 
     /// Compares searching sixteen entries together with examining each one.
-    @Test(arguments: 0..<8 as Range<UInt64>) func placesAreFoundTogether(seed: UInt64) {
+    @Test(arguments: seeds(8)) func placesAreFoundTogether(seed: UInt64) {
         var random = SeededGenerator(seed: seed), chunks = FlowChunks()
         for _ in 0..<3 { chunks.append() }
         for place in chunks.allPlaces {
@@ -64,7 +64,7 @@ import Testing
     }
 
     /// Compares sixteen ages in one word with separate numbers.
-    @Test(arguments: 0..<8 as Range<UInt64>) func agesGrowTogether(seed: UInt64) {
+    @Test(arguments: seeds(8)) func agesGrowTogether(seed: UInt64) {
         var random = SeededGenerator(seed: seed), ages = FlowAges(), slow = [UInt64](repeating: 0, count: 16)
         for step in 0..<500 {
             if random.chance(2) {

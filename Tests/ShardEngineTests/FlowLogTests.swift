@@ -38,7 +38,7 @@ import Testing
         }.sorted()
     }
 
-    @Test(arguments: 0..<10 as Range<UInt64>) func againstTheReference(seed: UInt64) throws {
+    @Test(arguments: seeds(10)) func againstTheReference(seed: UInt64) throws {
         var random = SeededGenerator(seed: seed)
         let (activeTimeout, t, inactivity) = [(1, 0.1, 1.0), (8, 0.2, 2), (8, 1, 5), (3, 2, 3)][Int(seed % 4)]
         let definition = FlowDefinition(

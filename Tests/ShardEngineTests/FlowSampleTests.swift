@@ -117,7 +117,7 @@ extension ActiveFlow {
     }
 
     /// Compares means, extremes, latest and distinct values with calculations over all samples.
-    @Test(arguments: 0..<4 as Range<UInt64>) func furtherValues(seed: UInt64) throws {
+    @Test(arguments: seeds(4)) func furtherValues(seed: UInt64) throws {
         var random = SeededGenerator(seed: seed)
         let t = [0.5, 2, 10, 60][Int(seed)]
         let names = ["avg:ipttl", "min:ipttl", "max:ipttl", "last:ipttl", "count:ipdestination", "rate:frames"]

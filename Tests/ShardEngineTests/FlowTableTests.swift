@@ -69,7 +69,7 @@ private func key(_ number: Int, bytes: Int = 4) -> [UInt8] {
 }
 
 @Suite struct FlowTables {
-    @Test(arguments: 0..<12 as Range<UInt64>) func equalTheReferenceUpToTheCapacity(seed: UInt64) {
+    @Test(arguments: seeds(12)) func equalTheReferenceUpToTheCapacity(seed: UInt64) {
         var random = SeededGenerator(seed: seed)
         let t = [0.1, 2, 30, 600][Int(seed % 4)]
         let pair = Pair(t: t, n: [5, 6, 20][Int(seed % 3)])
@@ -90,7 +90,7 @@ private func key(_ number: Int, bytes: Int = 4) -> [UInt8] {
         }
     }
 
-    @Test(arguments: 0..<8 as Range<UInt64>) func keepTheLargeBeyondTheCapacity(seed: UInt64) {
+    @Test(arguments: seeds(8)) func keepTheLargeBeyondTheCapacity(seed: UInt64) {
         var random = SeededGenerator(seed: seed)
         let pair = Pair(t: 600, n: 5)
         let capacity = pair.table.shape.capacity
@@ -121,7 +121,7 @@ private func key(_ number: Int, bytes: Int = 4) -> [UInt8] {
         }
     }
 
-    @Test(arguments: 0..<8 as Range<UInt64>) func cleanUpsChangeNothing(seed: UInt64) {
+    @Test(arguments: seeds(8)) func cleanUpsChangeNothing(seed: UInt64) {
         var random = SeededGenerator(seed: seed)
         let one = Pair(t: 0.5, n: 5), other = Pair(t: 0.5, n: 5)
         for step in 0..<1_500 {

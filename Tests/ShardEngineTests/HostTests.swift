@@ -129,7 +129,7 @@ extension Sender {
     }
 
     /// For random packets, with or without clean-ups, the result is the hosts whose last packet is at most five minutes old.
-    @Test(arguments: 0..<6 as Range<UInt64>) func likeASlowReference(seed: UInt64) throws {
+    @Test(arguments: seeds(6)) func likeASlowReference(seed: UInt64) throws {
         var random = SeededGenerator(seed: seed)
         let shards = [Shard.lasting, Shard.lasting]
         for shard in shards { try shard.put(fabric) }

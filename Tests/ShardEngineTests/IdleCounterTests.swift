@@ -7,7 +7,7 @@ import Testing
 @testable import ShardEngine
 
 @Suite struct IdleCounters {
-    @Test(arguments: 0..<20 as Range<UInt64>) func haveTheValuesOfOthers(seed: UInt64) throws {
+    @Test(arguments: seeds(20)) func haveTheValuesOfOthers(seed: UInt64) throws {
         var random = SeededGenerator(seed: seed)
         let catalogue = Catalogue.standard, index = try #require(catalogue.structures(of: .interfaceCounters).first)
         let structure = catalogue.structures[Int(index)]

@@ -9,7 +9,7 @@ import Testing
 import Wire
 
 @Suite struct Lookahead {
-    @Test(arguments: 0..<8 as Range<UInt64>) func announcementsChangeNothing(seed: UInt64) throws {
+    @Test(arguments: seeds(8)) func announcementsChangeNothing(seed: UInt64) throws {
         let note = Comment(rawValue: "seed \(seed)")
         var random = SeededGenerator(seed: seed), stream = MixedStream(seed: seed)
         let (plain, announced) = (try Shard.underTest(processSeed: 1), try Shard.underTest(processSeed: 1))

@@ -14,7 +14,7 @@ import Testing
             name: "t\(number)", metric: metric, level: level, byFlow: random.chance(2), timeoutSeconds: [0, 0.5, 4][number / 3 % 3])
     }
 
-    @Test(arguments: 0..<6 as Range<UInt64>) func eachSaysWhatItWouldSayAlone(seed: UInt64) throws {
+    @Test(arguments: seeds(6)) func eachSaysWhatItWouldSayAlone(seed: UInt64) throws {
         var random = SeededGenerator(seed: seed)
         let thresholds = (10..<40).map { ManyThresholds.threshold($0, &random) }
         let flows = try [("rate", "bytes"), ("last", "last:bytes")].map {

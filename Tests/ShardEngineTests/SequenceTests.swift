@@ -59,7 +59,7 @@ import Testing
         }
     }
 
-    @Test(arguments: 0..<60 as Range<UInt64>) func matchTheModel(seed: UInt64) {
+    @Test(arguments: seeds(60)) func matchTheModel(seed: UInt64) {
         var random = SeededGenerator(seed: seed)
         var sequence = DatagramSequence(), model = Model()
         var number = random.chance(2) ? UInt32.max - 50 : UInt32.random(in: 0...100_000, using: &random)

@@ -12,7 +12,7 @@ import Wire
 
 @Suite struct Snapshots {
     /// Compares the moved shard with the original one, and with one of which no snapshot was taken.
-    @Test(arguments: 0..<4 as Range<UInt64>) func movedShardsGoOn(seed: UInt64) throws {
+    @Test(arguments: seeds(4)) func movedShardsGoOn(seed: UInt64) throws {
         let note = Comment(rawValue: "seed \(seed)")
         var random = SeededGenerator(seed: seed), stream = MixedStream(seed: seed)
         let (left, undisturbed) = (try Shard.underTest(processSeed: 1), try Shard.underTest(processSeed: 2))
@@ -123,7 +123,7 @@ import Wire
     }
 
     /// If a changed piece is accepted, the resulting state can be used and written again.
-    @Test(arguments: 0..<3 as Range<UInt64>) func changedPieces(seed: UInt64) throws {
+    @Test(arguments: seeds(3)) func changedPieces(seed: UInt64) throws {
         var (pieces, stream) = try subject(30)
         let rest = stream.arrivals(60)
         var random = SeededGenerator(seed: seed), accepted = 0

@@ -16,7 +16,7 @@ import Testing
     /// Without definitions samples are only counted, and without a topology no hosts are learned.
     enum Setting: CaseIterable { case everything, noTopology, topologyOnly, nothing }
 
-    @Test(arguments: Setting.allCases, 0..<3 as Range<UInt64>)
+    @Test(arguments: Setting.allCases, seeds(3))
     func sameStateAsFromParts(_ setting: Setting, seed: UInt64) throws {
         let note = Comment(rawValue: "\(setting), seed \(seed)")
         var random = SeededGenerator(seed: seed), now = 1_700_000_000 * second

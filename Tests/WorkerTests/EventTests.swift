@@ -5,6 +5,7 @@ import Coordinator
 import DatagramBuilding
 import Datagrams
 import FlowLanguage
+import SeededRandom
 import ShardEngine
 import Testing
 import Worker
@@ -36,7 +37,7 @@ import Worker
         ]
     }
 
-    @Test(arguments: 0..<3 as Range<UInt64>) func overAnySplit(seed: UInt64) async throws {
+    @Test(arguments: seeds(3)) func overAnySplit(seed: UInt64) async throws {
         var stream = StreamGenerator(seed: seed, agents: 40)
         let arrivals = [60, 200, 30].map { stream.seconds($0) }
         var first: (events: [String], flows: [String])?

@@ -146,7 +146,7 @@ extension Process {
         }
     }
 
-    @Test(arguments: 0..<3 as Range<UInt64>) func overAnySplit(seed: UInt64) async throws {
+    @Test(arguments: seeds(3)) func overAnySplit(seed: UInt64) async throws {
         let layouts: [(executors: Int, shards: Int)] = [(1, 1), (2, 2), (3, 7)]
         let processes = layouts.map { Process(executors: $0.executors, shards: $0.shards) }
         defer { for process in processes { process.stop() } }
@@ -179,7 +179,7 @@ extension Process {
 
     /// If the largest rate decides, most flows are skipped; otherwise rates are added up by the flow's number instead of its
     /// key. The answer must be the same as with a ranking of all flows.
-    @Test(arguments: 0..<4 as Range<UInt64>) func theLargestAreThoseOfAllRanked(seed: UInt64) async throws {
+    @Test(arguments: seeds(4)) func theLargestAreThoseOfAllRanked(seed: UInt64) async throws {
         let process = Process(executors: 1 + Int(seed % 3), shards: 5)
         defer { process.stop() }
         let definitions = try SameFlows.definitions()

@@ -132,7 +132,7 @@ private struct ReferencedFlow {
     }
 
     /// More flows than are shown, and as many as a data source can hold.
-    @Test(arguments: 0..<6 as Range<UInt64>) func ratesLargestAndMerging(seed: UInt64) async throws {
+    @Test(arguments: seeds(6)) func ratesLargestAndMerging(seed: UInt64) async throws {
         var flows = ReferencedFlow.all()
         let process = try await start(flows, FlowReference.layouts[Int(seed) % FlowReference.layouts.count])
         defer { process.stop() }
@@ -191,7 +191,7 @@ private struct ReferencedFlow {
 
     /// With more flows than a data source can hold, a reported rate is at most the true one, and lacks no more than the error
     /// bound of Space-Saving. A flow with more than twice that bound is always present if it is among the largest.
-    @Test(arguments: 0..<5 as Range<UInt64>) func beyondWhatIsKept(seed: UInt64) async throws {
+    @Test(arguments: seeds(5)) func beyondWhatIsKept(seed: UInt64) async throws {
         var flows = ReferencedFlow.all().filter { ["pair", "agent"].contains($0.key) }
         let process = try await start(flows, FlowReference.layouts[Int(seed) % FlowReference.layouts.count])
         defer { process.stop() }

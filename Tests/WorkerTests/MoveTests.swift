@@ -56,7 +56,7 @@ private final class LaggingWorker {
 @Suite struct Moves {
     private static let shards = 5
 
-    @Test(arguments: 0..<12 as Range<UInt64>) func nothingIsLostOrCountedTwice(seed: UInt64) async throws {
+    @Test(arguments: seeds(12)) func nothingIsLostOrCountedTwice(seed: UInt64) async throws {
         var random = SeededGenerator(seed: seed)
         var stream = StreamGenerator(seed: seed, agents: 30)
         let old = LaggingWorker(shards: Self.shards), new = LaggingWorker(shards: Self.shards)

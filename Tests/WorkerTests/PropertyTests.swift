@@ -8,6 +8,7 @@ import Datagrams
 import ExactStatistics
 import Queries
 import SFlow
+import SeededRandom
 import ShardEngine
 import Testing
 import Worker
@@ -19,7 +20,7 @@ import Worker
     ]
 
     /// The slow reference does not know restarting agents: the shard engine's tests check their values case by case.
-    @Test(arguments: 0..<2 as Range<UInt64>, [true, false]) func overAnySplit(seed: UInt64, restarts: Bool) async throws {
+    @Test(arguments: seeds(2), [true, false]) func overAnySplit(seed: UInt64, restarts: Bool) async throws {
         let layouts: [(executors: Int, shards: Int)] = [(1, 1), (1, 2), (2, 2), (3, 7)]
         let processes = layouts.map { Process(executors: $0.executors, shards: $0.shards) }
         defer { for process in processes { process.stop() } }

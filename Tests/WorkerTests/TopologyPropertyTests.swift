@@ -58,7 +58,7 @@ import Worker
         return lines
     }
 
-    @Test(arguments: 0..<3 as Range<UInt64>) func overAnySplit(seed: UInt64) async throws {
+    @Test(arguments: seeds(3)) func overAnySplit(seed: UInt64) async throws {
         let layouts: [(executors: Int, shards: Int)] = [(1, 1), (1, 2), (3, 7)]
         let processes = layouts.map { Process(executors: $0.executors, shards: $0.shards) }
         defer { for process in processes { process.stop() } }
