@@ -34,8 +34,12 @@ class Trickle(threading.Thread):
 
 def wait_share(cluster, name):
     wait_until(f"{name} has its share", lambda: primaries(cluster).get(name, 0) > 1024 // 5, 40)
-    # Waits until no shard is being moved.
-    wait_until("the map stands still", lambda: len({cluster.front.status()["epoch"] for _ in range(20)}) == 1, 40)
+    wait_until("no shard moves, and all nodes know it", lambda: is_at_rest(cluster.front.status()), 40)
+
+
+def is_at_rest(status):
+    """The map that ends some moves begins the next ones, so none is missed between two of them."""
+    return not status["handovers"] and all(m["epoch"] >= status["epoch"] for m in status["members"] if m["state"] == "up")
 
 
 def moved(define, capture, one, replicas):
