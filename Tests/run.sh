@@ -2,7 +2,7 @@
 # All tests, from a fresh clone on Debian 12 with a Swift toolchain; installs what they need.
 #
 #     bash Tests/run.sh                     everything
-#     bash Tests/run.sh --quick             what the changes since the last commit may break
+#     bash Tests/run.sh --quick             what the changes since the last commit may break, with fewer seeds
 #     bash Tests/run.sh --only house        one part: house, swift, process or fuzz
 #     bash Tests/run.sh --filter Decoder    the Swift tests whose name matches (as swift test --filter does)
 #
