@@ -77,6 +77,7 @@ package enum ProtectionRoute {
         add(
             "sflow_protection_stale_mitigations", "gauge", "Withdrawn rules and routes that routers may still apply.",
             [([], Double(Set(report.stale.map(\.name)).count))])
+        add("sflow_protection_enabled", "gauge", "1 while at least one prefix is protected.", [([], report.isDetecting ? 1 : 0)])
         add(
             "sflow_protection_partial", "gauge", "1 while detection misses the samples of some shards.",
             [([], report.isDetecting && report.blindSpot != nil ? 1 : 0)])
