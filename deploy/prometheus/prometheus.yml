@@ -5,6 +5,7 @@
 # and so its series end.
 global:
   scrape_interval: 15s
+  evaluation_interval: 15s
 
 rule_files:
   - rules.yml
@@ -37,32 +38,115 @@ scrape_configs:
     static_configs:
       - targets: ["localhost:8008"]
 
-  # Flows. A scrape defines its flow: the first returns nothing yet, and five minutes without one remove it. `maxFlows` bounds
-  # the series of a scrape; the series of a day are as many as there were different large flows.
-  - job_name: weir-flows-pairs
+  # Traffic into and out of the fabric. Summing over the edge ports counts each packet once; it needs a topology.
+  - job_name: weir-edge
     <<: *connection
-    metrics_path: /app/prometheus/scripts/export.js/flows/ALL/txt
+    metrics_path: /app/prometheus/scripts/export.js/statistics/edge/EDGE/sum:ifinoctets,sum:ifoutoctets/txt
+    params:
+      iftype: [ethernetCsmacd]
+    static_configs:
+      - targets: ["localhost:8008"]
+
+  # Flows. A scrape defines its flow: the first returns nothing yet, and five minutes without one remove it. `n` bounds the flows
+  # per port and `maxFlows` the series of a scrape; the series of a day are as many as there were different large flows.
+  - job_name: weir-flows-pairs
+    # Two targets share each definition. weir_flow_* is a flow's rate at its busiest port, which is a lower bound. weir_edge_* is
+    # its sum over the edge ports, which needs a topology.
+    <<: &flows
+      <<: *connection
+      metrics_path: /app/prometheus/scripts/export.js/flows/ALL/txt
+      static_configs:
+        - targets: ["localhost:8008"]
+        - targets: ["localhost:8008"]
+          labels: { aggregation: edge, __param_aggMode: edge }
+      relabel_configs:
+        - source_labels: [aggregation, __param_metric]
+          regex: edge;weir_flow_(.+)
+          target_label: __param_metric
+          replacement: weir_edge_$1
     params:
       metric: [weir_flow_pair_bits]
-      key: ["ipsource,ipdestination"]
+      key: ["or:ipsource:ip6source,or:ipdestination:ip6destination"]
       label: ["src,dst"]
       value: [bytes]
       scale: ["8"]
+      n: ["20"]
       maxFlows: ["20"]
       minValue: ["1000"]
-    static_configs:
-      - targets: ["localhost:8008"]
-  - job_name: weir-flows-protocols
-    <<: *connection
-    metrics_path: /app/prometheus/scripts/export.js/flows/ALL/txt
+  - job_name: weir-flows-sources
+    <<: *flows
     params:
-      metric: [weir_flow_protocol_bits]
-      key: [stack]
-      label: [stack]
+      metric: [weir_flow_source_bits]
+      key: ["or:ipsource:ip6source"]
+      label: ["src"]
       value: [bytes]
       scale: ["8"]
-    static_configs:
-      - targets: ["localhost:8008"]
+      n: ["20"]
+      maxFlows: ["20"]
+  - job_name: weir-flows-protocols
+    <<: *flows
+    params:
+      metric: [weir_flow_protocol_bits]
+      key: ["stack"]
+      label: ["stack"]
+      value: [bytes]
+      scale: ["8"]
+      n: ["20"]
+      maxFlows: ["20"]
+  - job_name: weir-flows-networks
+    <<: *flows
+    params:
+      metric: [weir_flow_network_bits]
+      key: ["or:[mask:ipsource:24]:[mask:ip6source:48],or:[mask:ipdestination:24]:[mask:ip6destination:48]"]
+      label: ["src,dst"]
+      value: [bytes]
+      scale: ["8"]
+      n: ["50"]
+      maxFlows: ["50"]
+  - job_name: weir-flows-source-networks
+    <<: *flows
+    params:
+      metric: [weir_flow_source_network_bits]
+      key: ["or:[mask:ipsource:24]:[mask:ip6source:48]"]
+      label: ["src"]
+      value: [bytes]
+      scale: ["8"]
+      n: ["50"]
+      maxFlows: ["50"]
+
+  # Countries and autonomous systems: empty unless the server has the databases (geo.country, geo.asn).
+  - job_name: weir-flows-countries
+    <<: *flows
+    params:
+      metric: [weir_flow_country_bits]
+      key: ["country:[or:ipsource:ip6source],country:[or:ipdestination:ip6destination]"]
+      label: ["src,dst"]
+      value: [bytes]
+      scale: ["8"]
+      n: ["20"]
+      maxFlows: ["20"]
+  - job_name: weir-flows-source-countries
+    <<: *flows
+    params:
+      metric: [weir_flow_source_country_bits]
+      key: ["country:[or:ipsource:ip6source]"]
+      label: ["src"]
+      value: [bytes]
+      scale: ["8"]
+      n: ["20"]
+      maxFlows: ["20"]
+  - job_name: weir-flows-systems
+    <<: *flows
+    params:
+      metric: [weir_flow_as_bits]
+      key: ["asn:[or:ipsource:ip6source]"]
+      label: ["src"]
+      value: [bytes]
+      scale: ["8"]
+      n: ["20"]
+      maxFlows: ["20"]
+
+  # Drop notifications. Only one switch reports each drop, so these are summed over all ports.
   - job_name: weir-flows-drops
     <<: *connection
     metrics_path: /app/prometheus/scripts/export.js/flows/ALL/txt
@@ -72,42 +156,6 @@ scrape_configs:
       label: ["reason"]
       value: [frames]
       dropped: ["true"]
-    static_configs:
-      - targets: ["localhost:8008"]
-
-  # Countries and autonomous systems: silent unless the server has the databases (geo.country, geo.asn).
-  - job_name: weir-flows-countries
-    <<: *connection
-    metrics_path: /app/prometheus/scripts/export.js/flows/ALL/txt
-    params:
-      metric: [weir_flow_country_bits]
-      key: ["country:ipsource,country:ipdestination"]
-      label: ["src,dst"]
-      value: [bytes]
-      scale: ["8"]
-    static_configs:
-      - targets: ["localhost:8008"]
-  - job_name: weir-flows-systems
-    <<: *connection
-    metrics_path: /app/prometheus/scripts/export.js/flows/ALL/txt
-    params:
-      metric: [weir_flow_as_bits]
-      key: ["asn:ipsource"]
-      label: ["src"]
-      value: [bytes]
-      scale: ["8"]
-    static_configs:
-      - targets: ["localhost:8008"]
-  - job_name: weir-flows-networks
-    <<: *connection
-    metrics_path: /app/prometheus/scripts/export.js/flows/ALL/txt
-    params:
-      metric: [weir_flow_network_bits]
-      key: ["mask:ipsource:24,mask:ipdestination:24"]
-      label: ["src,dst"]
-      value: [bytes]
-      scale: ["8"]
-      maxFlows: ["50"]
     static_configs:
       - targets: ["localhost:8008"]
 
@@ -139,7 +187,7 @@ scrape_configs:
     static_configs:
       - targets: ["localhost:8008"]
 
-  # The cluster; a single server has no such path, so leave this job out there.
+  # The cluster. A single server has no such path: there this job fails, which the dashboards and rules ignore.
   - job_name: weir-cluster
     <<: *connection
     metrics_path: /prometheus/cluster/txt

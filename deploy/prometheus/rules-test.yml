@@ -55,7 +55,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical }
             exp_annotations:
-              summary: "The fabric carries 1.6kbit/s, less than half of the past hour's mean"
+              summary: "Traffic has fallen to 21 % of the past hour's mean"
 
   - name: incomplete
     interval: 1m
@@ -94,6 +94,24 @@ tests:
       - expr: weir:complete
         eval_time: 3m
         exp_samples: [{ labels: 'weir:complete{instance="one"}', value: 1 }]
+
+  - name: results are partial if Weir does not respond, or if only the fabric checks report missing shards
+    interval: 1m
+    input_series:
+      - series: 'up{job="weir-analyzer", instance="leaderless"}'
+        values: 0x5
+      - series: 'sflow_cluster_shards_missing{job="weir-cluster", instance="leaderless"}'
+        values: 0x5
+      - series: 'up{job="weir-analyzer", instance="no-cluster-job"}'
+        values: 1x5
+      - series: 'sflow_fabric_partial{job="weir-fabric", instance="no-cluster-job"}'
+        values: 1x5
+    promql_expr_test:
+      - expr: weir:complete
+        eval_time: 2m
+        exp_samples:
+          - { labels: 'weir:complete{instance="leaderless"}', value: 0 }
+          - { labels: 'weir:complete{instance="no-cluster-job"}', value: 0 }
 
   - name: a single server is complete without any cluster metrics
     interval: 1m

@@ -2,13 +2,14 @@
 groups:
   - name: weir-recorded
     rules:
-      # 1 while answers are about the whole fabric, 0 while agents are missing because their shards have no worker or
-      # have just lost their state. A single server is complete whenever it answers. What adds up over agents must wait for this:
-      # a sum over half of the fabric looks like an outage.
+      # 1 while results cover the whole fabric. 0 while Weir does not respond, or agents are missing because their shards have no
+      # worker or have just lost their state. Alerts on sums must wait for this: a sum over half of the fabric looks like an outage.
       - record: weir:complete
         expr: >-
-          (sflow_cluster_shards_missing + sflow_cluster_shards_warming == bool 0) or (sflow_cluster_shards_missing == bool 0)
-          or (max by (instance) (up{job="weir-analyzer"}) unless on (instance) sflow_cluster_shards_missing)
+          min by (instance) (
+            (sflow_cluster_shards_missing + sflow_cluster_shards_warming == bool 0) or (sflow_cluster_shards_missing == bool 0)
+            or on (instance) (1 - sflow_fabric_partial) or up{job="weir-analyzer"})
+      # Counts a packet at every hop, so compare it only with its own past. The fabric's traffic is sflow_sum_ifinoctets{group="edge"}.
       - record: weir:fabric_in_bits:sum
         expr: 8 * sum(sflow_ifinoctets) and on () (min(weir:complete) == 1)
 
@@ -169,8 +170,8 @@ groups:
           summary: "{{ $labels.host }} {{ $labels.ifname }} has {{ $value | humanize }} errors/s"
       - alert: FabricTrafficHalved
         # Absent while incomplete: see weir:fabric_in_bits:sum.
-        expr: weir:fabric_in_bits:sum < 0.5 * avg_over_time(weir:fabric_in_bits:sum[1h] offset 5m)
+        expr: 100 * weir:fabric_in_bits:sum / avg_over_time(weir:fabric_in_bits:sum[1h] offset 5m) < 50
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "The fabric carries {{ $value | humanize }}bit/s, less than half of the past hour's mean"
+          summary: "Traffic has fallen to {{ $value | printf `%.0f` }} % of the past hour's mean"
