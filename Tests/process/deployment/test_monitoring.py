@@ -1,5 +1,5 @@
-"""Tests deploy/prometheus and deploy/grafana with the real programs: promtool checks configuration and rules, Prometheus scrapes
-a real cluster with that configuration, and every expression of the rules and dashboards is evaluated there."""
+"""Tests deploy/prometheus with the real programs: promtool checks configuration and rules, and Prometheus scrapes a real cluster
+with that configuration and evaluates the rules. The tests of deploy/grafana are in ../dashboards."""
 
 import re
 import shutil
@@ -11,13 +11,8 @@ from weirtest.clusters import *
 pytestmark = pytest.mark.timeout(240)
 
 DEPLOY = ROOT / "deploy"
-DATABASES = ROOT / "Tests/AddressDatabasesTests/Databases"
 PROMTOOL = os.environ.get("PROMTOOL") or shutil.which("promtool")
 PROMETHEUS = os.environ.get("PROMETHEUS") or shutil.which("prometheus")
-# Jobs that require address databases. The tests' databases only have documentation addresses, so that these jobs scrape a server
-# with such traffic.
-GEOGRAPHY = {"weir-flows-countries", "weir-flows-systems"}
-SECONDS = "2s"
 BGP = ["--http-hostname", "127.0.0.1", "--bgp-start", "--bgp-address", "127.0.0.1", "--bgp-port", "0"]
 
 
@@ -25,17 +20,12 @@ def run(*command):
     return subprocess.run(command, capture_output=True, text=True, timeout=60)
 
 
-def configuration(directory, ports):
-    """deploy/prometheus/prometheus.yml with other ports and a shorter interval, and otherwise unchanged."""
-    text = (DEPLOY / "prometheus/prometheus.yml").read_text()
-    text = re.sub(r"scrape_interval: \w+", f"scrape_interval: {SECONDS}", text)
-    text = text.replace("global:", f"global:\n  evaluation_interval: {SECONDS}")
-    parts = re.split(r"(?=  - job_name: )", text)
-    for number, part in enumerate(parts):
-        if job := re.match(r"  - job_name: (\S+)", part):
-            port = ports["geography" if job[1] in GEOGRAPHY else "cluster"]
-            parts[number] = part.replace("localhost:8008", f"127.0.0.1:{port}")
-    (directory / "prometheus.yml").write_text("".join(parts))
+def configuration(directory, port, seconds=2, smoothing=15):
+    """deploy/prometheus/prometheus.yml with another port, shorter intervals and smoothing time, and otherwise unchanged."""
+    text = (DEPLOY / "prometheus/prometheus.yml").read_text().replace("localhost:8008", f"127.0.0.1:{port}")
+    text = re.sub(r"_interval: \w+", f"_interval: {seconds}s", text)
+    text = re.sub(r"( +)value: .*\n", rf'\g<0>\1t: ["{smoothing}"]\n', text)
+    (directory / "prometheus.yml").write_text(text)
     shutil.copy(DEPLOY / "prometheus/rules.yml", directory)
     return set(re.findall(r"job_name: (\S+)", text))
 
@@ -48,12 +38,12 @@ def free_port():
 
 
 @contextlib.contextmanager
-def prometheus(directory):
+def prometheus(directory, *options):
     port = free_port()
     with open(directory / "log", "w") as log:
         process = subprocess.Popen(
             [PROMETHEUS, f"--config.file={directory}/prometheus.yml", f"--storage.tsdb.path={directory}/data",
-             f"--web.listen-address=127.0.0.1:{port}"], stdout=log, stderr=log)
+             f"--web.listen-address=127.0.0.1:{port}", *options], stdout=log, stderr=log)
     try:
         yield port
     finally:
@@ -73,36 +63,6 @@ def ask(port, path, **parameters):
 def value(port, expression):
     answer = ask(port, "query", query=expression)
     return answer["data"]["result"] if answer and answer["status"] == "success" else None
-
-
-def sampled_packet(number, source, destination):
-    """A datagram with one sample, at a rate of 1 in 100, of a TCP packet with 1000 bytes."""
-    ip = struct.pack(">BBHHHBBH4s4s", 0x45, 0, 986, number & 0xFFFF, 0, 64, 6, 0,
-                     socket.inet_aton(source), socket.inet_aton(destination))
-    packet = bytes(12) + b"\x08\x00" + ip + struct.pack(">HHIIBBHHH", 1024, 443, 0, 0, 0x50, 0x10, 1024, 0, 0)
-    header = framed(1, struct.pack(">III", 1, 1000, 4) + opaque(packet))
-    sample = framed(1, struct.pack(">IIIIIIII", number, 1, 100, 100 * number, 0, 1, 2, 1) + header)
-    return datagram("192.0.2.99", number, sample)
-
-
-@contextlib.contextmanager
-def travelling(server):
-    """Sends packets from one documentation network to another, ten per second, until the end."""
-    ends = threading.Event()
-
-    def send():
-        number = 0
-        while not ends.wait(0.1):
-            number += 1
-            send_udp(server.sflow, [sampled_packet(number, "192.0.2.1", "198.51.100.7")])
-
-    thread = threading.Thread(target=send)
-    thread.start()
-    try:
-        yield
-    finally:
-        ends.set()
-        thread.join()
 
 
 def peering(cluster, server):
@@ -210,18 +170,16 @@ def test_monitoring():
     checked_by_promtool()
     with temporary_directory() as name, clustered(
             workers=2, coordinators=2, replicas=2, options=["--prometheus-type", *BGP]) as cluster, serving(
-            *BGP, "--sflow-port", "0", "--geo-country", DATABASES / "country.mmdb", "--geo-asn", DATABASES / "asn.mmdb") as server:
+            *BGP, "--sflow-port", "0") as server:
         cluster.add_ingest("ingest-1", "--demo")
         wait_until("the cluster has agents", lambda: cluster.front.json("/metric/ALL/max:ifinoctets/json")[0]["metricN"], 30)
         cluster_text(cluster)
         peering(cluster, server)
         folder = pathlib.Path(name)
-        jobs = configuration(folder, {"cluster": cluster.front.http, "geography": server.http})
-        with travelling(server), prometheus(folder) as port:
+        jobs = configuration(folder, cluster.front.http)
+        with prometheus(folder) as port:
             wait_until("Prometheus answers", lambda: ask(port, "targets"), 30)
             wait_until("every job is scraped", lambda: {
                 t["labels"]["job"] for t in ask(port, "targets")["data"]["activeTargets"] if t["health"] == "up"} == jobs, 30)
-            boards = sorted((DEPLOY / "grafana").glob("*.json"))
-            equal("there are seven dashboards", len(boards), 7)
-            evaluate(port, boards)
+            wait_until("the rules have recorded the traffic", lambda: value(port, "weir:fabric_in_bits:sum"), 30)
             rules(port)
