@@ -78,10 +78,8 @@ package struct FabricSurvey: Sendable {
     }
 
     /// Releases the packet counts, which a shard in this process would otherwise have to copy at its next poll.
-    mutating func removeSlots() {
-        for device in inventory.devices.indices {
-            for port in inventory.devices[device].ports.indices { inventory.devices[device].ports[port].counters.removeSlots() }
-        }
+    mutating func removeSeries() {
+        for device in inventory.devices.indices { inventory.devices[device].series = [] }
     }
 
     /// `configured`, `discovered` or `none`.

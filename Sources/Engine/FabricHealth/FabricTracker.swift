@@ -13,12 +13,15 @@ package struct FabricReport: Sendable {
     package let isComplete: Bool
     /// Whether agents have reported for long enough that their problems would be known.
     package let isSettled: Bool
-    package let survey: FabricSurvey
+    package fileprivate(set) var survey: FabricSurvey
 }
 
 package struct FabricTracker: Sendable {
     package private(set) var report: FabricReport
-    private var survey: FabricSurvey
+    private var survey: FabricSurvey {
+        _read { yield report.survey }
+        _modify { yield &report.survey }
+    }
     /// The last time at which a shard was missing or had lost its state. Unit: nanoseconds since the Unix epoch.
     private var lastGap: Int64 = 0
 
@@ -28,8 +31,16 @@ package struct FabricTracker: Sendable {
     private static let absentPortsMax = 200_000
 
     package init() {
-        survey = FabricSurvey([], isComplete: false, topology: .empty, reported: [], after: nil, at: 0)
+        let survey = FabricSurvey([], isComplete: false, topology: .empty, reported: [], after: nil, at: 0)
         report = FabricReport(time: 0, problems: [], isComplete: false, isSettled: false, survey: survey)
+    }
+
+    /// Called with each page of the next survey, whose ports replace those of the last one: the fabric is then in memory only once.
+    /// A silent switch retains its last known ports.
+    package mutating func replacePorts(of devices: [DeviceState], at now: Int64) {
+        for device in devices where !device.isSilent(at: now) {
+            if let index = survey.inventory.indexOfAgent[device.agent] { survey.inventory.devices[index].ports = device.ports }
+        }
     }
 
     /// Repeats the checks that need all ports. Call `update` next.
@@ -60,7 +71,7 @@ package struct FabricTracker: Sendable {
         survey = FabricSurvey(
             all.filter { device in !device.isSilent(at: now) || device.hostName.flatMap { appeared[$0] } ?? 0 <= device.lastArrival },
             isComplete: isComplete, topology: topology, reported: reported, after: survey, at: now)
-        survey.removeSlots()
+        survey.removeSeries()
     }
 
     /// - Parameters:

@@ -47,7 +47,6 @@ extension FabricSurvey {
                     device.agent == address || isOwnMAC && device.adapters.contains { $0.mac == observation.mac }
                 }
                 let lldp = inventory[Endpoint(device: inventory.indexOfAgent[observation.agent] ?? 0, ifIndex: observation.ifIndex)]?.lldp
-                    .first
                 let isAttached = (best ?? 0) < 2
                 return .members([
                     "location": inventory.location(agent: observation.agent, ifIndex: observation.ifIndex).json,

@@ -44,7 +44,7 @@ package struct Inventory: Sendable {
     subscript(endpoint: Endpoint) -> PortState? { index(of: endpoint).map { devices[endpoint.device].ports[$0] } }
 
     /// nil for a LAG without counters of its own.
-    func counters(_ endpoint: Endpoint) -> PortCounters? { index(of: endpoint).map { devices[endpoint.device].ports[$0].counters } }
+    func counters(_ endpoint: Endpoint) -> PortPoll? { index(of: endpoint).map { devices[endpoint.device].ports[$0].counters } }
 
     /// The members of a LAG, or else the port itself.
     func physicalPorts(_ endpoint: Endpoint) -> [Endpoint] { lags[endpoint] ?? [endpoint] }

@@ -83,7 +83,10 @@ struct LinkDiscovery {
     }
 
     func forEachPort(_ body: (_ device: Int, PortState) -> Void) {
-        for (index, device) in inventory.devices.enumerated() where !device.isHost { for port in device.ports { body(index, port) } }
+        for (index, device) in inventory.devices.enumerated() where !device.isHost {
+            // By index, because an iterator would copy each port.
+            for port in device.ports.indices { body(index, device.ports[port]) }
+        }
     }
 
     // MARK: LAGs
@@ -91,7 +94,7 @@ struct LinkDiscovery {
     private var lacpLinks: [FabricLink] {
         var ports = UniqueIndex<[UInt64], Endpoint>(), found: [(Endpoint, LACPNeighbor)] = []
         forEachPort { device, port in
-            guard let lacp = port.lacp.first, isCurrent(lacp.seen, at: port) else { return }
+            guard let lacp = port.lacp, isCurrent(lacp.seen, at: port) else { return }
             found.append((Endpoint(device: device, ifIndex: port.ifIndex), lacp))
             ports.add([lacp.local, lacp.remote], Endpoint(device: device, ifIndex: port.ifIndex))
         }
@@ -123,7 +126,7 @@ struct LinkDiscovery {
     private func lldpLinks(_ reported: [ReportedNeighbor]) -> [[FabricLink]] {
         var sampled: [(Endpoint, LLDPNeighbor)] = []
         forEachPort { device, port in
-            guard let neighbor = port.lldp.first, isCurrent(neighbor.seen, at: port) else { return }
+            guard let neighbor = port.lldp, isCurrent(neighbor.seen, at: port) else { return }
             sampled.append((Endpoint(device: device, ifIndex: port.ifIndex), neighbor))
         }
         guard !reported.isEmpty || !sampled.isEmpty else { return [] }

@@ -106,7 +106,7 @@ extension Inventory {
     /// nil unless it is up, with a known rate and speed.
     private func member(_ end: Endpoint, peer: Endpoint?) -> LoadSharingGroup.Member? {
         let ports = physicalPorts(end), up = ports.compactMap(counters).filter { $0.status == .up }
-        func sum(_ value: (PortCounters) -> Float) -> Double { up.reduce(0) { $0 + Double(value($1)) } }
+        func sum(_ value: (PortPoll) -> Float) -> Double { up.reduce(0) { $0 + Double(value($1)) } }
         let rate = sum(\.outputRate), speed = sum(\.speed)
         guard speed > 0, rate.isFinite else { return nil }
         return LoadSharingGroup.Member(

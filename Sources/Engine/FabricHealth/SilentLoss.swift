@@ -61,30 +61,36 @@ extension Inventory {
     /// From the shortest to the longest; empty if the ends cannot be compared.
     func lossWindows(from sender: Endpoint, to receiver: Endpoint) -> [LossWindow] {
         // Servers count offloaded segments as one packet, and the members of an MLAG lead to different switches.
-        let senders = physicalPorts(sender).compactMap(counters), receivers = physicalPorts(receiver).compactMap(counters)
+        let senders = physicalPorts(sender).compactMap(series), receivers = physicalPorts(receiver).compactMap(series)
         guard !devices[sender.device].isHost, !devices[receiver.device].isHost, !senders.isEmpty, senders.count == receivers.count
         else { return [] }
-        let ports = senders + receivers, pollingSeconds = Double(ports.reduce(0) { max($0, $1.longestInterval) })
+        let ports = senders + receivers, pollingSeconds = Double(ports.reduce(0) { max($0, $1.series.longestInterval) })
         var windows: [LossWindow] = [], slots: [(sent: Double, received: Double)] = []
-        for level in 0..<PortCounters.levelCount {
-            let common = ports.reduce(0..<Int64.max) { $0.clamped(to: $1.slotNumbers(level: level)) }
+        for level in 0..<PacketSeries.levelCount {
+            let common = ports.reduce(0..<Int64.max) { $0.clamped(to: $1.series.slotNumbers(level: level, polled: $1.polled)) }
             guard common.count >= LossWindow.lengths[0] else { continue }
             slots.removeAll(keepingCapacity: true)
             for number in common {
                 var slot = (sent: 0.0, received: 0.0)
                 for index in senders.indices {
-                    slot.sent += Double(senders[index].packets(inSlot: number, level: level).sent)
-                    slot.received += Double(receivers[index].packets(inSlot: number, level: level).received)
+                    slot.sent += Double(senders[index].series.packets(inSlot: number, level: level).sent)
+                    slot.received += Double(receivers[index].series.packets(inSlot: number, level: level).received)
                 }
                 slots.append(slot)
             }
-            let length = PortCounters.slotLength(level: level)
+            let length = PacketSeries.slotLength(level: level)
             for count in LossWindow.lengths where count <= slots.count {
                 windows.append(
                     LossWindow(slots.suffix(count), end: common.upperBound * length, slotLength: length, pollingSeconds: pollingSeconds))
             }
         }
         return windows
+    }
+
+    /// nil also for a switch that only an earlier survey has seen.
+    private func series(_ port: Endpoint) -> (series: PacketSeries, polled: Int64)? {
+        guard let index = index(of: port), !devices[port.device].series.isEmpty else { return nil }
+        return (devices[port.device].series[index], devices[port.device].ports[index].counters.polled)
     }
 
     /// Proof that two ports are not the only ones on their segment.

@@ -9,7 +9,7 @@ package struct FabricQuery: GatheredQuery {
         package var devices: [DeviceState] = []
         /// Number of shards that responded. Workers of earlier releases do not know the query, and contribute none.
         package var shardCount = 0
-        /// Number of data sources of all their agents.
+        /// Number of data sources of these devices.
         package var sourceCount = 0
     }
 
@@ -27,10 +27,19 @@ package struct FabricQuery: GatheredQuery {
 
     package func answer(of shards: [Shard], at instant: Instant) -> Answer {
         var answer = Answer(shardCount: shards.count)
-        shards.forEachView(at: instant) { view in
+        func add(_ view: AgentView) {
             answer.sourceCount += view.agent.sources.count
-            let hash = (view.agent.address.high ^ view.agent.address.low) &* 0x9E37_79B9_7F4A_7C15
-            if (hash >> 32) % UInt64(pageCount) == page { answer.devices.append(view.deviceState(allPorts: allPorts)) }
+            answer.devices.append(view.deviceState(allPorts: allPorts))
+        }
+        guard pageCount > 1 else {
+            shards.forEachView(at: instant, add)
+            return answer
+        }
+        // Only the addresses of other pages' agents are read: the agents themselves are not in the cache.
+        for shard in shards {
+            for address in shard.agents.keys where (address.stableHash >> 32) % UInt64(pageCount) == page {
+                if let view = shard.agents[address].map({ AgentView($0, at: instant, of: shard) }), view.isVisible { add(view) }
+            }
         }
         return answer
     }

@@ -103,13 +103,15 @@ package actor FabricMonitor {
             at: instant.nanoseconds)
     }
 
-    private nonisolated func gather(at instant: Instant, allPorts: Bool) async throws -> FabricQuery.Answer {
+    private func gather(at instant: Instant, allPorts: Bool) async throws -> FabricQuery.Answer {
         let faults = try await queries.gather(FabricQuery(allPorts: false), at: instant)
         guard allPorts else { return faults }
         let pageCount = UInt32(min(faults.sourceCount / FabricMonitor.pageSize + 1, 1_000))
         var pages: [FabricQuery.Answer] = []
         for page in 0..<pageCount {
-            pages.append(try await queries.gather(FabricQuery(allPorts: true, page: page, pageCount: pageCount), at: instant))
+            let response = try await queries.gather(FabricQuery(allPorts: true, page: page, pageCount: pageCount), at: instant)
+            tracker.replacePorts(of: response.devices, at: instant.nanoseconds)
+            pages.append(response)
         }
         let query = FabricQuery(allPorts: true)
         var all = query.sorted(query.merge(pages))

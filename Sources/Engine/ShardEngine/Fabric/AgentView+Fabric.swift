@@ -18,8 +18,11 @@ package struct DeviceState: Sendable {
     package var adapters: [NetworkAdapter] = []
     /// Ordered by ifIndex.
     package var ports: [PortState] = []
+    /// Indexed like `ports`, or empty.
+    package var series: [PacketSeries] = []
 }
 
+/// The coordinator retains one for every port of the fabric, so the properties are ordered to need little padding.
 package struct PortState: Sendable {
     /// The port's LAG.
     package struct Aggregation: Hashable, Sendable {
@@ -28,22 +31,37 @@ package struct PortState: Sendable {
         package let actor: MACAddress?, partner: MACAddress?
     }
 
-    package let ifIndex: UInt32
+    /// What most ports do not have.
+    final class Details: Sendable {
+        let link: String?, node: String?
+        let aggregation: Aggregation?
+        let faults: PortFaults?
+        /// At most one of each. Arrays are smaller than optionals, and nearly always empty.
+        let lldp: [LLDPNeighbor], lacp: [LACPNeighbor]
+
+        init(link: String?, node: String?, aggregation: Aggregation?, faults: PortFaults?, lldp: [LLDPNeighbor], lacp: [LACPNeighbor]) {
+            (self.link, self.node, self.aggregation, self.faults, self.lldp, self.lacp) = (link, node, aggregation, faults, lldp, lacp)
+        }
+    }
+
     /// The name in the configured topology, or else the one that the agent reports.
     package var name: String?
-    /// The configured link that ends at the port or at its LAG.
-    package var link: String?
-    /// Its node in the configured topology, if the agent has several.
-    package var node: String?
+    var details: Details?
+    package var frames = PortFrames()
+    /// The status is unknown if they have expired.
+    package var counters = PortPoll()
     /// Whether a sample has named it as its output. Rarely true by mistake.
     package var isOutput = false
-    package var aggregation: Aggregation?
-    /// The status is unknown if they have expired.
-    package var counters = PortCounters()
-    package var frames = PortFrames()
-    package var faults: PortFaults?
-    /// At most one of each. Arrays are smaller than optionals, and nearly always empty.
-    package var lldp: [LLDPNeighbor] = [], lacp: [LACPNeighbor] = []
+    package let ifIndex: UInt32
+
+    /// The configured link that ends at the port or at its LAG.
+    package var link: String? { details?.link }
+    /// Its node in the configured topology, if the agent has several.
+    package var node: String? { details?.node }
+    package var aggregation: Aggregation? { details?.aggregation }
+    package var faults: PortFaults? { details?.faults }
+    package var lldp: LLDPNeighbor? { details?.lldp.first }
+    package var lacp: LACPNeighbor? { details?.lacp.first }
 }
 
 extension AgentView {
@@ -57,39 +75,46 @@ extension AgentView {
         // Before its first packet sample, a server is recognized by reporting CPU load and few interfaces.
         state.isHost =
             !agent.fabric.forwards
-            && (agent.fabric.hasSampled || agent.reports(.load) && agent.fabric.counters.count { $0.polled > 0 } <= 4)
+            && (agent.fabric.hasSampled || agent.reports(.load) && agent.fabric.counters.count { $0.last.polled > 0 } <= 4)
         let hasLAGs = agent.reports(.aggregate)
         let sources = allPorts ? agent.sortedSources : agent.fabric.faults.keys.ordered { agent.sources[$0] < agent.sources[$1] }
         let table = agent.table(MetricName.speed.columns[0].table)
+        var names: [String?] = []
+        readInterfaceNames(into: &names)
         state.ports.reserveCapacity(sources.count)
+        if allPorts { state.series.reserveCapacity(sources.count) }
         for source in sources {
             guard let ifIndex = ifIndex(ofSource: source) else { continue }
-            var port = PortState(ifIndex: ifIndex, name: interfaceName(ofSource: source))
+            var port = PortState(name: names.isEmpty ? nil : names[source], ifIndex: ifIndex)
+            var link: String?, node: String?, faults: PortFaults?, series = PacketSeries()
             if state.node != nil {
                 let place = self.port(source)
-                (port.name, port.link) = (place?.port ?? port.name, place?.link ?? (hasLAGs ? link(source) : nil))
-                if place?.node != state.node { port.node = place?.node }
+                (port.name, link) = (place?.port ?? port.name, place?.link ?? (hasLAGs ? self.link(source) : nil))
+                if place?.node != state.node { node = place?.node }
             }
             let row = table.flatMap { agent.tables[$0].row(ofSource: source) }
             if let table, let row, source < agent.fabric.counters.count,
                 agent.tables[table].isVisible(row, asOf: instant.nanoseconds, expiry: expiry)
             {
-                port.counters = agent.fabric.counters[source]
-                if port.counters.hasFaults { port.faults = agent.fabric.faults[source] }
+                (port.counters, series) = (agent.fabric.counters[source].last, agent.fabric.counters[source].series)
+                if agent.fabric.counters[source].hasFaults { faults = agent.fabric.faults[source] }
             }
-            if hasLAGs { port.aggregation = aggregation(ofSource: source) }
-            if allPorts { addNeighbors(to: &port, source: source) } else { port.counters.removeSlots() }
+            let aggregation = hasLAGs ? aggregation(ofSource: source) : nil
+            let lldp = allPorts ? agent.fabric.lldp[source] : nil, lacp = allPorts ? agent.fabric.lacp[source] : nil
+            if link != nil || node != nil || aggregation != nil || faults != nil || lldp != nil || lacp != nil {
+                port.details = PortState.Details(
+                    link: link, node: node, aggregation: aggregation, faults: faults, lldp: lldp.map { [$0] } ?? [],
+                    lacp: lacp.map { [$0] } ?? [])
+            }
+            if allPorts {
+                port.isOutput = agent.inspectionSchedule.isOutput(ifIndex)
+                if source < agent.fabric.frames.count { port.frames = agent.fabric.frames[source] }
+                state.series.append(series)
+            }
             state.ports.append(port)
         }
         if allPorts { state.adapters = agent.fabric.adapters }
         return state
-    }
-
-    private func addNeighbors(to port: inout PortState, source: Int) {
-        port.isOutput = agent.inspectionSchedule.isOutput(port.ifIndex)
-        if source < agent.fabric.frames.count { port.frames = agent.fabric.frames[source] }
-        if let neighbor = agent.fabric.lldp[source] { port.lldp = [neighbor] }
-        if let neighbor = agent.fabric.lacp[source] { port.lacp = [neighbor] }
     }
 
     private func aggregation(ofSource source: Int) -> PortState.Aggregation? {

@@ -54,7 +54,7 @@ extension FabricInspection {
         if dataSource.classNumber == 0, ifIndex != 0 { dataSource = DataSource(classNumber: 0, index: ifIndex) }
         guard let source, let (table, offset) = updatedRow(columns.table, source: source) else { return }
         agent.fabric.counters.open(source, of: agent.sources.count, with: PortCounters())
-        let last = agent.fabric.counters[source].polled
+        let last = agent.fabric.counters[source].last.polled
         guard arrival - last >= FabricInspection.intervalMin else { return }
         // It falls gradually, because agents also send counters out of turn when a port changes its status.
         if last > 0 {
@@ -63,7 +63,7 @@ extension FabricInspection {
 
         func number(_ column: Int) -> Double { agent.tables[table].numbers[offset + column] }
         let speed = number(columns.speed), input = 8 * number(columns.input.octets), output = 8 * number(columns.output.octets)
-        let bits = try body.uint32(at: 20), status: PortCounters.Status = bits & 2 != 0 ? .up : bits & 1 != 0 ? .down : .disabled
+        let bits = try body.uint32(at: 20), status: PortPoll.Status = bits & 2 != 0 ? .up : bits & 1 != 0 ? .down : .disabled
         if agent.fabric.counters[source].update(status, try totals(body), speed: speed, input: input, output: output, at: arrival) {
             agent.fabric.faults[source, default: PortFaults()].noteTransition(at: arrival)
         }
@@ -85,7 +85,7 @@ extension FabricInspection {
     private func expireFaults(source: Int, isDown: Bool) {
         agent.fabric.faults[source]?.expire(at: arrival)
         guard let faults = agent.fabric.faults[source], faults.active.isEmpty, faults.transitions.isEmpty,
-            !isDown || !agent.fabric.counters[source].hasChanged
+            !isDown || !agent.fabric.counters[source].last.hasChanged
         else { return }
         agent.fabric.faults[source] = nil
         agent.fabric.counters[source].hasFaults = false
@@ -154,15 +154,15 @@ extension FabricInspection {
 extension PortCounters {
     /// - Returns: whether the port went up or down.
     fileprivate mutating func update(
-        _ new: Status, _ totals: Totals?, speed: Double, input: Double, output: Double, at arrival: Int64
+        _ new: PortPoll.Status, _ totals: Totals?, speed: Double, input: Double, output: Double, at arrival: Int64
     ) -> Bool {
-        let isTransition = status != .unknown && (status == .up) != (new == .up)
-        if new != status { (status, statusSince) = (new, arrival) }
-        if isTransition { (hasChanged, hasFaults) = (true, true) }
+        let isTransition = last.status != .unknown && (last.status == .up) != (new == .up)
+        if new != last.status { (last.status, last.statusSince) = (new, arrival) }
+        if isTransition { (last.hasChanged, hasFaults) = (true, true) }
         // Packets in flight are lost when a link goes down, which is not silent.
         count(new == .up ? totals : nil, at: arrival)
-        (self.speed, inputRate, previousOutputRate, outputRate) = (speed > 0 ? Float(speed) : .nan, Float(input), outputRate, Float(output))
-        polled = arrival
+        (last.speed, last.previousOutputRate) = (speed > 0 ? Float(speed) : .nan, last.outputRate)
+        (last.inputRate, last.outputRate, last.polled) = (Float(input), Float(output), arrival)
         return isTransition
     }
 }

@@ -31,18 +31,16 @@ extension FabricInspection {
         if sample.input.kind == .single, sample.output.kind != .internal { agent.fabric.forwards = true }
         // A sample that names a subinterface or a LAG instead of its port may be an egress sample. Its addresses then alternate
         // with those of ingress samples, which prevents a link instead of causing a false one.
-        guard let port = openFrames(sample.port) else { return }
+        guard let port = source(ofPort: sample.port) else { return }
         try? read(datagram.extracting(packet), port: port, isIngress: sample.direction == .ingress)
     }
 
-    private func openFrames(_ ifIndex: UInt32?) -> Int? {
+    private func source(ofPort ifIndex: UInt32?) -> Int? {
         guard let ifIndex else { return nil }
         // The port's series of flow samples is probably cached, unlike that of its counters.
         let dataSource = DataSource(classNumber: 0, index: ifIndex), hint = agent.instanceTable.hint(.flow, dataSource)
         let isHinted = agent.instanceTable.series[ifThere: hint.place]?.key.dataSource == dataSource
-        guard let source = isHinted ? hint.source : agent.source(ofInterface: ifIndex) else { return nil }
-        agent.fabric.frames.open(source, of: agent.sources.count, with: PortFrames())
-        return source
+        return isHinted ? hint.source : agent.source(ofInterface: ifIndex)
     }
 
     private func read(_ frame: RawSpan, port: Int, isIngress: Bool) throws(OutOfBounds) {
@@ -61,6 +59,7 @@ extension FabricInspection {
                 traits.insert(.decrementedTTL)
             }
             let pair = PortFrames.Pair(remote: source, local: destination)
+            agent.fabric.frames.open(port, of: agent.sources.count, with: PortFrames())
             agent.fabric.frames[port].note(isIngress ? pair : pair.mirrored, traits, at: agent.lastArrival)
         } else if isIngress, type == 0x88CC, destination.bits == 0x0180_C200_000E {
             // Only this destination address is never forwarded by bridges.

@@ -65,21 +65,34 @@ extension InspectionSchedule: WireCodable {
     }
 }
 
-extension PortCounters.Status: WireCodable {}
+extension PortPoll.Status: WireCodable {}
 extension PortFault.Kind: WireCodable {}
 
-extension PortCounters: WireCodable {
+extension PortPoll: WireCodable {
     package func encode(into writer: inout WireWriter) {
         writer.write(status)
-        writer.write(hasFaults)
         guard status != .unknown else { return }
-        for flag in [hasChanged, totals != nil, !slots.isEmpty] { writer.write(flag) }
-        for time in [polled, statusSince, seriesStart] { writer.write(time) }
-        for number in [longestInterval, speed, inputRate, outputRate, previousOutputRate] { writer.write(float: number) }
-        if let totals {
-            for packets in [totals.sentPackets, totals.receivedPackets] { writer.write(packets) }
-            for octets in [totals.sentOctets, totals.receivedOctets] { writer.write(octets) }
-        }
+        writer.write(hasChanged)
+        for time in [polled, statusSince] { writer.write(time) }
+        for number in [speed, inputRate, outputRate, previousOutputRate] { writer.write(float: number) }
+    }
+
+    package init(from reader: inout WireReader) throws(WireError) {
+        status = try reader.value()
+        guard status != .unknown else { return }
+        (hasChanged, polled, statusSince) = (try reader.value(), try reader.time(), try reader.time())
+        (speed, inputRate, outputRate, previousOutputRate) = (
+            try reader.float(), try reader.float(), try reader.float(), try reader.float()
+        )
+    }
+}
+
+extension PacketSeries: WireCodable {
+    package func encode(into writer: inout WireWriter) {
+        writer.write(start)
+        guard start > 0 else { return }
+        writer.write(float: longestInterval)
+        writer.write(!slots.isEmpty)
         for slot in slots {
             writer.write(float: slot.sent)
             writer.write(float: slot.received)
@@ -87,22 +100,31 @@ extension PortCounters: WireCodable {
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
-        (status, hasFaults) = (try reader.value(), try reader.value())
-        guard status != .unknown else { return }
-        hasChanged = try reader.value()
-        let hasTotals: Bool = try reader.value(), hasSlots: Bool = try reader.value()
-        (polled, statusSince, seriesStart, longestInterval) = (try reader.time(), try reader.time(), try reader.time(), try reader.float())
-        (speed, inputRate, outputRate, previousOutputRate) = (
-            try reader.float(), try reader.float(), try reader.float(), try reader.float()
-        )
-        if hasTotals {
-            totals = Totals(
-                sentPackets: try reader.value(), receivedPackets: try reader.value(), sentOctets: try reader.value(),
-                receivedOctets: try reader.value())
-        }
-        guard hasSlots else { return }
-        slots = Array(repeating: Packets(), count: PortCounters.levelCount * PortCounters.ringCount)
+        start = try reader.time()
+        guard start > 0 else { return }
+        longestInterval = try reader.float()
+        guard try reader.value(Bool.self) else { return }
+        slots = Array(repeating: Packets(), count: PacketSeries.levelCount * PacketSeries.ringCount)
         for index in slots.indices { slots[index] = Packets(sent: try reader.float(), received: try reader.float()) }
+    }
+}
+
+extension PortCounters: WireCodable {
+    func encode(into writer: inout WireWriter) {
+        writer.write(last)
+        writer.write(hasFaults)
+        writer.write(series)
+        guard series.start > 0 else { return }
+        for packets in [totals.sentPackets, totals.receivedPackets] { writer.write(packets) }
+        for octets in [totals.sentOctets, totals.receivedOctets] { writer.write(octets) }
+    }
+
+    init(from reader: inout WireReader) throws(WireError) {
+        (last, hasFaults, series) = (try reader.value(), try reader.value(), try reader.value())
+        guard series.start > 0 else { return }
+        totals = Totals(
+            sentPackets: try reader.value(), receivedPackets: try reader.value(), sentOctets: try reader.value(),
+            receivedOctets: try reader.value())
     }
 }
 
@@ -111,7 +133,8 @@ extension PortFrames: WireCodable {
         writer.write(samples)
         guard samples > 0 else { return }
         for mac in [pair.remote, pair.local, previous.remote, previous.local] { writer.write(mac: mac) }
-        for time in [seen, changed, alternated] { writer.write(time) }
+        for time in [seen, changed] { writer.write(time) }
+        writer.write(isAlternating)
         writer.write(byte: traits.rawValue)
     }
 
@@ -120,7 +143,8 @@ extension PortFrames: WireCodable {
         guard samples > 0 else { return }
         pair = Pair(remote: try reader.mac(), local: try reader.mac())
         previous = Pair(remote: try reader.mac(), local: try reader.mac())
-        (seen, changed, alternated, traits) = (try reader.time(), try reader.time(), try reader.time(), Traits(rawValue: try reader.byte()))
+        (seen, changed, isAlternating) = (try reader.time(), try reader.time(), try reader.value())
+        traits = Traits(rawValue: try reader.byte())
     }
 }
 
@@ -199,23 +223,36 @@ extension PortState.Aggregation: WireCodable {
     }
 }
 
-extension PortState: WireCodable {
-    package func encode(into writer: inout WireWriter) {
-        writer.write(ifIndex)
-        for text in [name, link, node] { writer.write(text) }
-        writer.write(isOutput)
+extension PortState.Details: WireCodable {
+    func encode(into writer: inout WireWriter) {
+        for text in [link, node] { writer.write(text) }
         writer.write(aggregation)
-        writer.write(counters)
-        writer.write(frames)
         writer.write(faults)
         writer.write(lldp)
         writer.write(lacp)
     }
 
+    convenience init(from reader: inout WireReader) throws(WireError) {
+        self.init(
+            link: try reader.value(), node: try reader.value(), aggregation: try reader.value(), faults: try reader.value(),
+            lldp: try reader.value(), lacp: try reader.value())
+    }
+}
+
+extension PortState: WireCodable {
+    package func encode(into writer: inout WireWriter) {
+        writer.write(name)
+        writer.write(details)
+        writer.write(frames)
+        writer.write(counters)
+        writer.write(isOutput)
+        writer.write(ifIndex)
+    }
+
     package init(from reader: inout WireReader) throws(WireError) {
-        (ifIndex, name, link, node) = (try reader.value(), try reader.value(), try reader.value(), try reader.value())
-        (isOutput, aggregation, counters, frames) = (try reader.value(), try reader.value(), try reader.value(), try reader.value())
-        (faults, lldp, lacp) = (try reader.value(), try reader.value(), try reader.value())
+        self.init(
+            name: try reader.value(), details: try reader.value(), frames: try reader.value(), counters: try reader.value(),
+            isOutput: try reader.value(), ifIndex: try reader.value())
     }
 }
 
@@ -227,12 +264,15 @@ extension DeviceState: WireCodable {
         writer.write(isHost)
         writer.write(adapters)
         writer.write(ports)
+        writer.write(series)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
         (agent, firstArrival, lastArrival, pollingInterval) = (try reader.value(), try reader.time(), try reader.time(), try reader.time())
         (hostName, node, isHost) = (try reader.value(), try reader.value(), try reader.value())
-        (adapters, ports) = (try reader.value(), try reader.value())
-        guard pollingInterval <= Expiry.slowRhythms.upperBound else { throw reader.fault(.badValue) }
+        (adapters, ports, series) = (try reader.value(), try reader.value(), try reader.value())
+        guard pollingInterval <= Expiry.slowRhythms.upperBound, series.isEmpty || series.count == ports.count else {
+            throw reader.fault(.badValue)
+        }
     }
 }

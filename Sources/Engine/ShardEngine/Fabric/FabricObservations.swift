@@ -31,8 +31,16 @@ package struct NetworkAdapter: Hashable, Sendable {
 package struct PortFrames: Sendable, BitwiseCopyable {
     /// The addresses at the two ends: source and destination of a received frame.
     package struct Pair: Hashable, Sendable, BitwiseCopyable {
-        package let remote: MACAddress, local: MACAddress
+        /// The upper 32 bits of each address, and the lower 16 bits of both: 12 bytes instead of 16.
+        private let remoteHigh: UInt32, localHigh: UInt32, low: UInt32
 
+        init(remote: MACAddress, local: MACAddress) {
+            (remoteHigh, localHigh) = (UInt32(truncatingIfNeeded: remote.bits >> 16), UInt32(truncatingIfNeeded: local.bits >> 16))
+            low = UInt32(truncatingIfNeeded: remote.bits << 16 | local.bits & 0xFFFF)
+        }
+
+        package var remote: MACAddress { MACAddress(UInt64(remoteHigh) << 16 | UInt64(low >> 16)) }
+        package var local: MACAddress { MACAddress(UInt64(localHigh) << 16 | UInt64(low & 0xFFFF)) }
         package var mirrored: Pair { Pair(remote: local, local: remote) }
         static let none = Pair(remote: MACAddress(0), local: MACAddress(0))
     }
@@ -52,18 +60,18 @@ package struct PortFrames: Sendable, BitwiseCopyable {
     package internal(set) var pair = Pair.none, previous = Pair.none
     /// The last sample, and the last change of `pair`; 0 for never. Unit: nanoseconds since the Unix epoch.
     package internal(set) var seen: Int64 = 0, changed: Int64 = 0
-    /// The last change that followed another within `memory`: a sign of several neighbors rather than of a moved cable.
-    var alternated: Int64 = 0
     /// Number of samples since `pair` changed.
     package internal(set) var samples: UInt32 = 0
     package internal(set) var traits: Traits = []
+    /// Whether the last change followed another within `memory`: a sign of several neighbors rather than of a moved cable.
+    var isAlternating = false
 
     /// Unit: nanoseconds.
     private static let memory: Int64 = 3_600_000_000_000, confirmation: Int64 = 60_000_000_000
 
     mutating func note(_ new: Pair, _ newTraits: Traits, at arrival: Int64) {
         if new != pair {
-            if changed > 0, arrival - changed < PortFrames.memory { alternated = arrival }
+            isAlternating = changed > 0 && arrival - changed < PortFrames.memory
             if samples > 0 { changed = arrival }
             (previous, pair, samples, traits) = (pair, new, 0, [])
         }
@@ -75,7 +83,7 @@ package struct PortFrames: Sendable, BitwiseCopyable {
     /// Whether the port has one neighbor, as far as the samples show.
     package var isPointToPoint: Bool {
         guard changed > 0 else { return samples > 0 }
-        return samples >= 4 && seen - changed >= PortFrames.confirmation && (alternated == 0 || seen - alternated >= PortFrames.memory)
+        return samples >= 4 && seen - changed >= (isAlternating ? PortFrames.memory : PortFrames.confirmation)
     }
 }
 

@@ -1,85 +1,102 @@
 // A port's status, load and packet counts over time.
-//
-// The two ends of a link are polled at different times, so their counters cannot be compared directly. Each end therefore
-// distributes its packets over the same slots of wall-clock time, by linear interpolation.
 
-package struct PortCounters: Sendable {
-    package enum Status: UInt8, Sendable { case unknown, up, down, disabled }
+/// What the latest polls of a port show.
+package struct PortPoll: Sendable, BitwiseCopyable {
+    package enum Status: UInt8, Sendable, BitwiseCopyable { case unknown, up, down, disabled }
 
+    /// The last poll, and the first one with this status. Unit: nanoseconds since the Unix epoch.
+    package internal(set) var polled: Int64 = 0, statusSince: Int64 = 0
+    /// NaN if unknown. Unit: bits per second.
+    package internal(set) var speed = Float.nan, inputRate = Float.nan, outputRate = Float.nan, previousOutputRate = Float.nan
+    package internal(set) var status = Status.unknown
+    /// Whether the status has changed since the first poll.
+    package internal(set) var hasChanged = false
+}
+
+/// The two ends of a link are polled at different times, so their counters cannot be compared directly. Each end therefore
+/// distributes its packets over the same slots of wall-clock time, by linear interpolation.
+package struct PacketSeries: Sendable {
     /// Unicast packets in one slot.
     package struct Packets: Sendable, BitwiseCopyable {
         package var sent: Float = 0, received: Float = 0
     }
 
+    /// One ring per slot length; empty while the port has been idle.
+    var slots: [Packets] = []
+    /// The first poll of the uninterrupted series; 0 if the port does not count packets. Unit: nanoseconds since the Unix epoch.
+    var start: Int64 = 0
+    /// The longest recent time between two polls. Unit: seconds.
+    package internal(set) var longestInterval: Float = 0
+
+    package static let levelCount = 3
+    /// Ten complete slots are compared, the other end may be behind, and the newest slot is incomplete.
+    static let ringCount = 13
+
+    /// 20, 80 and 320 seconds. Unit: nanoseconds.
+    package static func slotLength(level: Int) -> Int64 { 20_000_000_000 << (2 * level) }
+
+    /// The complete slots that are retained, as multiples of their length since the Unix epoch.
+    /// - Parameter polled: the port's last poll.
+    package func slotNumbers(level: Int, polled: Int64) -> Range<Int64> {
+        let length = PacketSeries.slotLength(level: level), current = polled / length
+        return start == 0 ? 0..<0 : min(current, max(start / length + 1, current - Int64(PacketSeries.ringCount - 1)))..<current
+    }
+
+    package func packets(inSlot number: Int64, level: Int) -> Packets {
+        slots.isEmpty ? Packets() : slots[PacketSeries.index(number, level: level)]
+    }
+
+    private static func index(_ number: Int64, level: Int) -> Int { level * ringCount + Int(number % Int64(ringCount)) }
+
+    /// Adds the packets between two polls.
+    fileprivate mutating func add(_ packets: Packets, from polled: Int64, to arrival: Int64) {
+        let interval = Float(arrival - polled)
+        longestInterval = max(interval / 1e9, 0.95 * longestInterval)
+        if slots.isEmpty {
+            guard packets.sent + packets.received > 0 else { return }
+            slots = Array(repeating: Packets(), count: PacketSeries.levelCount * PacketSeries.ringCount)
+        }
+        for level in 0..<PacketSeries.levelCount {
+            let length = PacketSeries.slotLength(level: level), first = polled / length
+            for number in first...arrival / length {
+                let index = PacketSeries.index(number, level: level), start = number * length
+                let share = Float(min(arrival - start, length) - max(polled - start, 0)) / interval
+                if number > first { slots[index] = Packets() }
+                slots[index].sent += share * packets.sent
+                slots[index].received += share * packets.received
+            }
+        }
+    }
+}
+
+/// A shard's state of one port.
+struct PortCounters: Sendable {
     /// The counters of one if_counters record. Errors and discards are accounted for, so that they do not appear as silent loss.
     struct Totals: Sendable {
         var sentPackets: UInt32 = 0, receivedPackets: UInt32 = 0
         var sentOctets: UInt64 = 0, receivedOctets: UInt64 = 0
     }
 
-    package internal(set) var status = Status.unknown
-    /// Whether the status has changed since the first poll.
-    package internal(set) var hasChanged = false
+    var last = PortPoll()
     /// Whether the agent's `faults` has an entry for the port.
     var hasFaults = false
-    /// The longest recent time between two polls. Unit: seconds.
-    package internal(set) var longestInterval: Float = 0
-    /// The last poll, the first one with this status, and the first one of the uninterrupted series of `totals`. Unit: nanoseconds
-    /// since the Unix epoch.
-    package internal(set) var polled: Int64 = 0, statusSince: Int64 = 0, seriesStart: Int64 = 0
-    /// NaN if unknown. Unit: bits per second.
-    package internal(set) var speed = Float.nan, inputRate = Float.nan, outputRate = Float.nan, previousOutputRate = Float.nan
-    /// nil if the port does not count packets.
-    var totals: Totals?
-    /// One ring per slot length; empty while the port has been idle.
-    var slots: [Packets] = []
+    var series = PacketSeries()
+    /// Of the last poll; valid if the series has started.
+    var totals = Totals()
 
-    package static let levelCount = 3
-    /// Ten complete slots are compared, the other end may be behind, and the newest slot is incomplete.
-    static let ringCount = 13
     /// Unit: nanoseconds.
     private static let intervalMax: Int64 = 300_000_000_000
 
-    /// 20, 80 and 320 seconds. Unit: nanoseconds.
-    package static func slotLength(level: Int) -> Int64 { 20_000_000_000 << (2 * level) }
-
-    /// The complete slots that are retained, as multiples of their length since the Unix epoch.
-    package func slotNumbers(level: Int) -> Range<Int64> {
-        let length = PortCounters.slotLength(level: level), current = polled / length
-        return totals == nil ? 0..<0 : min(current, max(seriesStart / length + 1, current - Int64(PortCounters.ringCount - 1)))..<current
-    }
-
-    package func packets(inSlot number: Int64, level: Int) -> Packets {
-        slots.isEmpty ? Packets() : slots[PortCounters.index(number, level: level)]
-    }
-
-    package mutating func removeSlots() { (slots, totals) = ([], nil) }
-
-    private static func index(_ number: Int64, level: Int) -> Int { level * ringCount + Int(number % Int64(ringCount)) }
-
-    /// Continues the series with a poll later than `polled`, or starts another if the counters were reset.
+    /// Continues the series with a poll later than the last one, or starts another if the counters were reset.
+    /// - Parameter new: nil if the port does not count packets.
     mutating func count(_ new: Totals?, at arrival: Int64) {
+        guard let new else { return series = PacketSeries() }
         defer { totals = new }
-        let interval = arrival - polled
-        guard let old = totals, let new, interval <= PortCounters.intervalMax,
-            let sent = growth(new.sentPackets &- old.sentPackets, octets: (old.sentOctets, new.sentOctets)),
-            let received = growth(new.receivedPackets &- old.receivedPackets, octets: (old.receivedOctets, new.receivedOctets))
-        else { return (seriesStart, longestInterval, slots) = (arrival, 0, []) }
-        longestInterval = max(Float(interval) / 1e9, 0.95 * longestInterval)
-        if slots.isEmpty {
-            guard sent + received > 0 else { return }
-            slots = Array(repeating: Packets(), count: PortCounters.levelCount * PortCounters.ringCount)
-        }
-        for level in 0..<PortCounters.levelCount {
-            let length = PortCounters.slotLength(level: level), first = polled / length
-            for number in first...arrival / length {
-                let index = PortCounters.index(number, level: level), start = number * length
-                let share = Float(min(arrival - start, length) - max(polled - start, 0)) / Float(interval)
-                if number > first { slots[index] = Packets() }
-                slots[index].sent += share * sent
-                slots[index].received += share * received
-            }
-        }
+        guard series.start > 0, arrival - last.polled <= PortCounters.intervalMax,
+            let sent = growth(new.sentPackets &- totals.sentPackets, octets: (totals.sentOctets, new.sentOctets)),
+            let received = growth(new.receivedPackets &- totals.receivedPackets, octets: (totals.receivedOctets, new.receivedOctets))
+        else { return series = PacketSeries(start: arrival) }
+        series.add(PacketSeries.Packets(sent: sent, received: received), from: last.polled, to: arrival)
     }
 
     /// nil if the counters were reset, or if the 32-bit packet counter may have wrapped more than once.
