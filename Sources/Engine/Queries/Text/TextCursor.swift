@@ -17,6 +17,8 @@ package struct TextCursor: Sendable {
     private static let pageBytes = 64 << 10
     /// Number of agents after which a page is complete, whatever they have: few may match the filter.
     private static let pageAgents = 2_048
+    /// Number of agents that are prefetched together.
+    private static let agentsAhead = 8
 
     package init(_ query: TextQuery, at instant: Instant) {
         self.query = query
@@ -43,6 +45,10 @@ package struct TextCursor: Sendable {
             guard doneCount < agents.count else {
                 (section, doneCount) = (section + 1, 0)
                 continue
+            }
+            if doneCount % TextCursor.agentsAhead == 0, case .lines(let families) = query.form {
+                let next = agents[doneCount...].prefix(TextCursor.agentsAhead).compactMap { shards[$0.shard].agents[$0.place] }
+                for reference in families[section].metrics { next.prefetchValues(of: reference.metric) }
             }
             let (shard, address, text) = agents[doneCount]
             doneCount += 1

@@ -26,6 +26,11 @@ package struct TextMerge: Sendable {
 
     /// The text up to where another page is required; nil at the end.
     package mutating func next() -> TextPage? {
+        // A single source needs no merging, and so no copy.
+        if parts.count == 1, parts[0].first != nil {
+            defer { parts[0] = Part() }
+            return parts[0].page
+        }
         var text = TextPage()
         while !parts.contains(where: \.isStarving) {
             var first: (part: Int, block: TextPage.Block)?

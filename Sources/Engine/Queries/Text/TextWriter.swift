@@ -55,6 +55,7 @@ struct LineWriter: TextWriter {
         guard readNumbers(of: families[section], view) else { return }
         let sources = view.agent.sources, start = families[section].name.utf8 + text.labels
         let selectsAll = query.agents == .all && query.filter.conditions.isEmpty
+        let hasAliases = view.polledNames != nil
         view.readInterfaceNames(into: &interfaceNames)
         for source in view.agent.sortedSources where !numbers[source].isNaN {
             guard selectsAll || query.agents.selects(view, source: source) && query.filter.selects(view, source: source) else { continue }
@@ -64,7 +65,7 @@ struct LineWriter: TextWriter {
                 if number.classNumber == 0, !interfaceNames.isEmpty { labels.interfaceName = interfaceNames[source] }
                 if number.classNumber == 3 { labels.guestName = view.guestName(ofSource: source) }
             }
-            writeLine(start, text, name, labels, alias: view.interfaceAlias(ofSource: source), numbers[source])
+            writeLine(start, text, name, labels, alias: hasAliases ? view.interfaceAlias(ofSource: source) : nil, numbers[source])
         }
     }
 
