@@ -70,7 +70,7 @@ package final class HistoryService: Sendable {
             }
             maintenance.hasCheckedClock = true
             let unsaved = store.unsaved, waited = monotonicNow - maintenance.lastFlush
-            let bytes = unsaved.blocks.joined().reduce(0) { $0 + $1.usedBytes - $1.persistedBytes.load(ordering: .relaxed) }
+            let bytes = unsaved.blocks.joined().reduce(0) { $0 + $1.unsavedBytes }
             let isUrgent = bytes > store.bytesMax / 8 && !writer.hasFailed
             guard isLast || isUrgent || waited >= (bytes > 0 ? HistoryService.flushInterval : HistoryService.idleFlushInterval) else {
                 return

@@ -74,7 +74,7 @@ struct Frame {
     }
 
     /// - Parameter agentHashes: nil for all agents.
-    func mayContain(_ agentHashes: [UInt64]?) -> Bool { agentHashes?.contains(where: hashes.contains) ?? true }
+    func mayContain(_ agentHashes: [ClosedRange<UInt64>]?) -> Bool { agentHashes?.contains { $0.overlaps(hashes) } ?? true }
 }
 
 struct DamagedSegment: Error {}

@@ -4,6 +4,7 @@
 internal import Bytes
 internal import DataFiles
 internal import History
+internal import Logging
 internal import Wire
 
 struct Segment: Sendable {
@@ -24,7 +25,31 @@ struct SegmentIndex: Sendable {
     var until: Int64 = 0
     var metadata = HistoryMetadata()
 
-    static let fileName = "index"
+    /// The index is written twice, because it cannot be rebuilt: segments do not show which shards were recorded when.
+    static let fileNames = ["index", "index.backup"]
+
+    /// The first file that is intact; an empty index if there is none.
+    static func read(in directory: DataDirectory, logger: Logger) throws -> SegmentIndex {
+        var isDamaged = false
+        for name in fileNames {
+            do {
+                guard let index: SegmentIndex = try VersionedFile.read(name, in: directory) else { continue }
+                if name != fileNames[0] {
+                    logger.warning(
+                        "The history's index is damaged or missing; using its backup", metadata: ["directory": "\(directory.path)"])
+                }
+                return index
+            } catch is DamagedSegment {
+                isDamaged = true
+            }
+        }
+        if isDamaged {
+            logger.error(
+                "The history's index is damaged and has no intact backup; starting with an empty history",
+                metadata: ["directory": "\(directory.path)"])
+        }
+        return SegmentIndex()
+    }
 }
 
 /// A file with a version and a checksum. This envelope is the same in all versions.

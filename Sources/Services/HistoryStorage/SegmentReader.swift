@@ -19,7 +19,7 @@ struct SegmentReader: DiskSnapshot {
 
     func missing(of layer: Int) -> Intervals { index.missing[layer] }
 
-    func cost(of layer: Int, in interval: Range<Int64>, agentHashes: [UInt64]?) -> Int {
+    func cost(of layer: Int, in interval: Range<Int64>, agentHashes: [ClosedRange<UInt64>]?) -> Int {
         let segments = index.segments[layer].filter { $0.extent.interval.overlaps(interval) }
         guard !segments.isEmpty else { return 0 }
         // One batch shows which share of the frames the agents need.
@@ -36,7 +36,7 @@ struct SegmentReader: DiskSnapshot {
     }
 
     func read(
-        _ layer: Int, in interval: Range<Int64>, agentHashes: [UInt64]?, isCancelled: () -> Bool, _ body: (RawSpan) -> Void
+        _ layer: Int, in interval: Range<Int64>, agentHashes: [ClosedRange<UInt64>]?, isCancelled: () -> Bool, _ body: (RawSpan) -> Void
     ) -> Intervals {
         var unreadable = Intervals()
         for segment in index.segments[layer] where segment.extent.interval.overlaps(interval) && !isCancelled() {
@@ -74,7 +74,7 @@ private struct SegmentFile {
     }
 
     /// - Returns: whether all frames of the agents were intact.
-    func read(_ header: BatchHeader, at offset: Int, agentHashes: [UInt64]?, _ body: (RawSpan) -> Void) -> Bool {
+    func read(_ header: BatchHeader, at offset: Int, agentHashes: [ClosedRange<UInt64>]?, _ body: (RawSpan) -> Void) -> Bool {
         guard let frames = try? frames(of: header, at: offset) else { return false }
         var isIntact = true
         for frame in frames where frame.mayContain(agentHashes) {

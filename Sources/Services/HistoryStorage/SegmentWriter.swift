@@ -28,12 +28,7 @@ final class SegmentWriter {
     init(path: String, bytesMax: Int, store: HistoryStore, logger: Logger) throws {
         (self.bytesMax, self.store, self.logger) = (bytesMax, store, logger)
         directory = try DataDirectory(path: path)
-        do {
-            index = try VersionedFile.read(SegmentIndex.fileName, in: directory) ?? SegmentIndex()
-        } catch is DamagedSegment {
-            logger.error("The history's index is damaged; starting with an empty history", metadata: ["directory": "\(path)"])
-            index = SegmentIndex()
-        }
+        index = try SegmentIndex.read(in: directory, logger: logger)
         let listed = Set(index.segments.joined().map(\.name))
         for name in fileNames(in: path) where name.hasSuffix(Segment.suffix) && !listed.contains(name) {
             if Int(name.dropLast(Segment.suffix.count)) != nil { try? directory.remove(name) }
@@ -60,7 +55,7 @@ final class SegmentWriter {
         }
         while layerBytes.reduce(0, +) > bytesMax, let segment = removeOldest() { deleted.append(segment) }
         do {
-            try VersionedFile.write(index, to: SegmentIndex.fileName, in: directory)
+            for name in SegmentIndex.fileNames { try VersionedFile.write(index, to: name, in: directory) }
             let profiles = store.profiles
             if profiles.version != profilesVersion { try VersionedFile.write(profiles, to: SegmentWriter.profilesName, in: directory) }
             profilesVersion = profiles.version
@@ -83,11 +78,16 @@ final class SegmentWriter {
         error = failure?.message
     }
 
-    private func write(_ blocks: [Block], to layer: Int, floor: Int64) throws(StoreError) {
+    private func write(_ blocks: [UnsavedBlock], to layer: Int, floor: Int64) throws(StoreError) {
         var batch = BatchEncoder()
-        for (number, block) in blocks.enumerated() {
-            batch.add(block, floor: floor)
-            guard batch.extent?.bytes ?? 0 >= min(2 * segmentBytes, 16 << 20) || number == blocks.count - 1 else { continue }
+        let batchBytes = min(2 * segmentBytes, max(1 << 20, store.workingBytes / 2), 16 << 20)
+        for (number, unsaved) in blocks.enumerated() {
+            if let block = unsaved.block {
+                batch.add(block, floor: floor)
+            } else {
+                index.missing[layer].insert(unsaved.interval.clamped(to: floor..<Int64.max))
+            }
+            guard batch.extent?.bytes ?? 0 >= batchBytes || number == blocks.count - 1 else { continue }
             if let extent = batch.extent { try append(batch.encoded(extent), extent, to: layer) }
             batch.markPersisted()
             batch = BatchEncoder()

@@ -1,6 +1,7 @@
 """Port counters of the past: single polls, rollups, aggregates, and older ones from Prometheus."""
 
 import csv
+import itertools
 import shutil
 
 import pytest
@@ -48,6 +49,23 @@ def test_rollups(directory):
         equal("they retain the peak", spike["maxPoints"], [100e6] + [1e6] * 6)
         check("and the mean", abs(spike["points"][0] / 2.98e6 - 1) < 1e-3, spike)
         check("without holes between tiers", all(abs(point / 5e6 - 1) < 1e-6 for point in steady["points"]), steady)
+
+
+def test_rollups_in_partitions(directory):
+    """More ports than one pass of a rollup holds, read from memory and from disk."""
+    agents, ports = 60, 400
+
+    def datagrams():
+        for poll in range(18):
+            samples = [counters_sample(poll + 1, 0, port, generic_interface(port, in_octets=20 * 10**6 * poll)) for port in range(1, ports + 1)]
+            for agent, first in itertools.product(range(agents), range(0, ports, 10)):
+                address, second = f"10.0.1.{agent}", 100 + 20 * poll + agent // 3
+                yield second, address, datagram(address, poll * 40 + first // 10 + 1, *samples[first:first + 10], uptime=1000 * second + 1)
+
+    with replayed(capture(directory / "a.pcap", datagrams()), "--history-memory", "16M", "--history-dir", directory / "history") as server:
+        result = server.json(f"/history/metric/ALL/sum:ifinoctets/json?from={START + 100_000}&to={START + 400_000}&step=100s")
+        equal("rollups were read", result["resolution"], 300_000)
+        equal("they have every port once", result["series"][0]["points"][1], agents * ports * 1e6)
 
 
 @pytest.mark.skipif(not shutil.which("promtool"), reason="Prometheus is not installed")

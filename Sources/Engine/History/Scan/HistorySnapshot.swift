@@ -80,7 +80,7 @@ final class HistorySnapshot {
         let hashes = agents.map { $0.map(\.stableHash) }
         return parts.reduce(0) { sum, part in
             let (older, newer) = split(part)
-            var bytes = older.isEmpty ? 0 : disk?.cost(of: part.layer, in: older, agentHashes: hashes) ?? 0
+            var bytes = older.isEmpty ? 0 : disk?.cost(of: part.layer, in: older, agentHashes: hashes?.map { $0...$0 }) ?? 0
             forEachBlock(of: part.layer, in: newer, agentHashes: hashes) { block, extent in
                 guard let agents else { return bytes += Int(Double(extent.bytes) * extent.share(in: newer)) }
                 block.withBytes { Entry.forEach(in: $0) { entry, _ in if agents.contains(entry.agent) { bytes += entry.byteCount } } }
@@ -90,29 +90,39 @@ final class HistorySnapshot {
     }
 
     /// Calls `body` with the entries of the parts and their payloads, in no particular order. The snapshot cannot be used afterwards:
-    /// it releases the blocks before it reads the disk, so that a long scan does not retain evicted memory.
-    /// - Parameter agents: nil for all.
+    /// it releases each block as soon as possible, so that a long scan retains little evicted memory.
+    /// - Parameters:
+    ///   - agents: nil for all.
+    ///   - hashRange: selects a partition of all agents, by their `stableHash`.
     /// - Returns: the times whose entries could not be read.
-    func read(_ parts: [Part], agents: Set<IPAddress>?, isCancelled: () -> Bool, _ body: (Entry, RawSpan, Part) -> Void) -> Intervals {
+    func read(
+        _ parts: [Part], agents: Set<IPAddress>?, hashRange: ClosedRange<UInt64>? = nil, isCancelled: () -> Bool,
+        _ body: (Entry, RawSpan, Part) -> Void
+    ) -> Intervals {
         let hashes = agents.map { $0.map(\.stableHash) }
         func visit(_ bytes: RawSpan, _ part: Part, _ interval: Range<Int64>) {
             Entry.forEach(in: bytes) { entry, offset in
-                guard interval.contains(entry.arrival), agents?.contains(entry.agent) ?? true else { return }
+                guard interval.contains(entry.arrival), agents?.contains(entry.agent) ?? true,
+                    hashRange?.contains(entry.agent.stableHash) ?? true
+                else { return }
                 body(entry, bytes.extracting(offset + Entry.headerBytes..<offset + entry.byteCount), part)
             }
         }
+        var pending: [(block: Block, part: Part)] = []
         for part in parts {
-            let newer = split(part).newer
-            forEachBlock(of: part.layer, in: newer, agentHashes: hashes) { block, _ in
-                if !isCancelled() { block.withBytes { visit($0, part, newer) } }
-            }
+            forEachBlock(of: part.layer, in: split(part).newer, agentHashes: hashes) { block, _ in pending.append((block, part)) }
         }
         blocks = []
+        pending.reverse()
+        while let (block, part) = pending.popLast() {
+            if !isCancelled() { block.withBytes { visit($0, part, split(part).newer) } }
+        }
         var unreadable = Intervals()
+        let ranges = hashes?.map { $0...$0 } ?? hashRange.map { [$0] }
         for part in parts {
             let older = split(part).older
             guard let disk, !older.isEmpty else { continue }
-            let damaged = disk.read(part.layer, in: older, agentHashes: hashes, isCancelled: isCancelled) { visit($0, part, older) }
+            let damaged = disk.read(part.layer, in: older, agentHashes: ranges, isCancelled: isCancelled) { visit($0, part, older) }
             unreadable.formUnion(damaged.clamped(to: older))
         }
         return unreadable

@@ -23,6 +23,7 @@ package struct Extent: Sendable {
 @safe
 package final class Block: @unchecked Sendable {
     let capacity: Int
+    private let memory: BlockMemory
     private let base: UnsafeMutableRawPointer
     private let byteCount = Atomic(0)
     private let first = Atomic(Int64.max), last = Atomic<Int64>(0), rarity = Atomic(Int.max)
@@ -31,12 +32,12 @@ package final class Block: @unchecked Sendable {
     /// Number of bytes that are on disk.
     package let persistedBytes = Atomic(0)
 
-    init(capacity: Int) {
-        self.capacity = capacity
-        unsafe base = UnsafeMutableRawPointer.allocate(byteCount: capacity, alignment: 64)
+    init(capacity: Int, in memory: BlockMemory) {
+        (self.capacity, self.memory) = (capacity, memory)
+        unsafe base = memory.allocate(capacity)
     }
 
-    deinit { unsafe base.deallocate() }
+    deinit { unsafe memory.deallocate(base, byteCount: capacity) }
 
     package var usedBytes: Int { byteCount.load(ordering: .acquiring) }
 

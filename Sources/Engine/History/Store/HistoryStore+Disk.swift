@@ -19,20 +19,34 @@ package protocol DiskSnapshot: Sendable {
 
     /// The number of bytes in memory that take as long to scan as this part of the segments.
     /// - Parameter agentHashes: nil for all agents.
-    func cost(of layer: Int, in interval: Range<Int64>, agentHashes: [UInt64]?) -> Int
+    func cost(of layer: Int, in interval: Range<Int64>, agentHashes: [ClosedRange<UInt64>]?) -> Int
 
     /// Calls `body` with runs of entries, which include those of this interval and these agents.
     /// - Parameter agentHashes: nil for all agents.
     /// - Returns: the times whose entries could not be read.
     func read(
-        _ layer: Int, in interval: Range<Int64>, agentHashes: [UInt64]?, isCancelled: () -> Bool, _ body: (RawSpan) -> Void
+        _ layer: Int, in interval: Range<Int64>, agentHashes: [ClosedRange<UInt64>]?, isCancelled: () -> Bool, _ body: (RawSpan) -> Void
     ) -> Intervals
+}
+
+/// A block with bytes that are not on disk. The reference is weak, so that a slow disk does not keep evicted blocks in memory.
+package struct UnsavedBlock {
+    package private(set) weak var block: Block?
+    package let interval: Range<Int64>
+    package let unsavedBytes: Int
+
+    fileprivate init?(_ block: Block) {
+        guard let extent = block.extent else { return nil }
+        (interval, unsavedBytes) = (extent.interval, extent.bytes - block.persistedBytes.load(ordering: .relaxed))
+        guard unsavedBytes > 0 else { return nil }
+        self.block = block
+    }
 }
 
 /// What has to be written next.
 package struct UnsavedHistory {
     /// By layer: blocks with bytes that are not on disk, and the times of entries that were evicted before they were written.
-    package let blocks: [[Block]], lost: [Intervals]
+    package let blocks: [[UnsavedBlock]], lost: [Intervals]
     package let metadata: HistoryMetadata
     /// Entries before `floor` must not be written: the disk has those times already.
     package let floor: Int64, until: Int64
@@ -49,7 +63,7 @@ extension HistoryStore {
         var metadata = state.metadata
         metadata.holdings = metadata.holdings.ended(seen: seen?.clamped(to: state.floor..<historyTimeMax))
         return UnsavedHistory(
-            blocks: state.layers.map { ($0.sealed + $0.open).filter { $0.persistedBytes.load(ordering: .relaxed) < $0.usedBytes } },
+            blocks: state.layers.map { ($0.sealed + $0.open).compactMap(UnsavedBlock.init) },
             lost: state.layers.map(\.lost), metadata: metadata, floor: state.floor, until: max(state.floor, seen?.upperBound ?? 0))
     }
 

@@ -7,7 +7,7 @@ internal import Synchronization
 
 package final class HistoryStore: Sendable {
     package let bytesMax: Int
-    private let blockBytes: Int
+    private let memory: BlockMemory
     let state = Mutex(State())
     /// The earliest arrival, and for each executor the time up to which it has recorded everything.
     private let oldest = Atomic(Int64.max)
@@ -31,7 +31,8 @@ package final class HistoryStore: Sendable {
     struct State {
         var layers = Array(repeating: Blocks(), count: Layer.count)
         var sealedBytes = Array(repeating: 0, count: Layer.count)
-        var bytes = 0
+        /// Of all blocks, and the limit for that.
+        var bytes = 0, bytesMax = 0
         var metadata = HistoryMetadata()
         /// Pins whose datagrams have not been copied yet.
         var pendingPins: [IPAddress: Intervals] = [:]
@@ -47,9 +48,14 @@ package final class HistoryStore: Sendable {
     package init(bytesMax: Int, writers: Int) {
         self.bytesMax = bytesMax
         progress = (0..<writers).map { _ in Progress() }
-        blockBytes = min(max(bytesMax / (writers + 1) / (8 * Layer.count), 4 << 10), 64 << 10)
+        let blockBytes = min(bytesMax / (writers + 1) / (8 * Layer.count), 64 << 10)
+        memory = BlockMemory(blockBytes: blockBytes, bytesMax: bytesMax)
     }
 
+    /// The part of the budget that is reserved for computing rollups and writing to disk.
+    package var workingBytes: Int { bytesMax / 32 }
+
+    /// The size of the blocks.
     package var bytes: Int { state.withLock { $0.bytes } }
 
     // MARK: Blocks
@@ -57,13 +63,16 @@ package final class HistoryStore: Sendable {
     /// Seals a block and returns a new one, for which the oldest are evicted.
     func replace(_ full: Block?, in layer: Int, minimumBytes: Int) -> Block {
         if let full { seal(full, in: layer) }
-        let block = Block(capacity: max(blockBytes, minimumBytes))
-        state.withLock { state in
+        let capacity = max(memory.blockBytes, minimumBytes)
+        return state.withLock { state in
+            state.bytes += capacity
+            // The agents' names count as well, but must not displace everything else.
+            state.bytesMax = bytesMax - workingBytes - min(state.profiles.byteCount, bytesMax / 4)
+            while state.bytes > state.bytesMax, let layer = Layer.toShrink(bytes: state.sealedBytes) { state.evict(from: layer) }
+            let block = Block(capacity: capacity, in: memory)
             state.layers[layer].open.append(block)
-            state.bytes += block.capacity
-            while state.bytes > bytesMax, let layer = Layer.toShrink(bytes: state.sealedBytes) { state.evict(from: layer) }
+            return block
         }
-        return block
     }
 
     func seal(_ block: Block, in layer: Int) {

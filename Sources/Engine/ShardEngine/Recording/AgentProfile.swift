@@ -6,7 +6,7 @@ package import Wire
 
 package struct AgentProfile: Equatable, Sendable {
     package private(set) var hostName: String?
-    package private(set) var interfaceNames: [UInt32: String] = [:]
+    package private(set) var interfaceNames = InterfaceNames()
     /// The interfaces of each LAG: the aggregate, then its members.
     package private(set) var lags: [[UInt32]] = []
     /// Attributes of the machine, and of the owner of each MAC address, by metric name.
@@ -17,9 +17,12 @@ package struct AgentProfile: Equatable, Sendable {
 
     package init(_ view: AgentView) {
         hostName = view.hostName
-        for source in view.agent.sources.indices {
-            if let ifIndex = view.ifIndex(ofSource: source) { interfaceNames[ifIndex] = view.interfaceName(ofSource: source) }
+        var names: [String?] = [], entries: [(key: UInt32, value: String)] = []
+        view.readInterfaceNames(into: &names)
+        for source in names.isEmpty ? [] : view.agent.sortedSources {
+            if let name = names[source], let ifIndex = view.ifIndex(ofSource: source) { entries.append((ifIndex, name)) }
         }
+        interfaceNames = InterfaceNames(ordered: entries)
         lags = view.lags.ordered { $0.lexicographicallyPrecedes($1) }
         var attributes: [Int: [String: String]] = [:]
         for (name, metric) in SampleNames.hostAttributes {
@@ -34,15 +37,18 @@ package struct AgentProfile: Equatable, Sendable {
         }
     }
 
+    /// An estimate of the memory.
+    package var byteCount: Int { 300 + interfaceNames.byteCount + 64 * lags.count + 500 * ((machine.isEmpty ? 0 : 1) + hosts.count) }
+
     package func host(with mac: MACAddress) -> [String: String]? { hosts[mac.bits] }
 
     /// Adds what has expired in the live tables since an earlier profile was taken.
     package func completed(from earlier: AgentProfile) -> AgentProfile {
         var profile = self
         profile.hostName = hostName ?? earlier.hostName
-        if interfaceNames.isEmpty, lags.isEmpty { profile.lags = earlier.lags }
+        if interfaceNames.count == 0, lags.isEmpty { profile.lags = earlier.lags }
         if machine.isEmpty { profile.machine = earlier.machine }
-        if earlier.interfaceNames.count < Limits.sourcesPerAgent { profile.interfaceNames.merge(earlier.interfaceNames) { own, _ in own } }
+        if earlier.interfaceNames.count < Limits.sourcesPerAgent { profile.interfaceNames.complete(from: earlier.interfaceNames) }
         if earlier.hosts.count < Limits.adaptersPerAgent { profile.hosts.merge(earlier.hosts) { own, _ in own } }
         return profile
     }
