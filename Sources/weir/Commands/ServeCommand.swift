@@ -151,6 +151,9 @@ struct ServeCommand {
         if !set.thresholds.isEmpty || set.flows.contains(where: { $0.value.log }) {
             await pool.drain()
             await pool.advance(to: settings.replayPace == .fast ? time : time - arrivalDelayNanoseconds)
+        } else if settings.historyDir != nil {
+            // Otherwise the shards may process a backlog faster than the history is written, and evict it first.
+            await pool.drain()
         }
         order?.release()
     }
