@@ -47,14 +47,15 @@ package final class LocalHistoryHost: HistoryHost {
     package func run() async {
         var pause = 2
         while (try? await Task.sleep(for: .seconds(pause))) != nil {
-            await updateNames()
+            // The names of forged agents, which send one datagram each, would outlast their eviction at the memory limit.
+            await updateNames(of: .all, datagramsMin: 2)
             pause = min(30, pause * 2)
         }
     }
 
     package func updateNames() async { await updateNames(of: .all) }
 
-    private func updateNames(of selector: AgentSelector) async {
+    private func updateNames(of selector: AgentSelector, datagramsMin: UInt64 = 0) async {
         let listed: Set<IPAddress>? = if case .listed(let addresses, let names) = selector, names.isEmpty { addresses } else { nil }
         for executor in executors {
             let agents = await executor.run { shards in
@@ -64,10 +65,9 @@ package final class LocalHistoryHost: HistoryHost {
             }
             for start in stride(from: 0, to: agents.count, by: LocalHistoryHost.agentsPerJob) {
                 let profiles = await executor.run { shards in
-                    agents[start...].prefix(LocalHistoryHost.agentsPerJob).compactMap { index, address in
-                        shards[index].agents[address].map {
-                            (address, AgentProfile(AgentView($0, at: Instant(nanoseconds: $0.lastArrival), of: shards[index])))
-                        }
+                    agents[start...].prefix(LocalHistoryHost.agentsPerJob).compactMap { index, address -> (IPAddress, AgentProfile)? in
+                        guard let agent = shards[index].agents[address], agent.statistics.datagrams >= datagramsMin else { return nil }
+                        return (address, AgentProfile(AgentView(agent, at: Instant(nanoseconds: agent.lastArrival), of: shards[index])))
                     }
                 }
                 service.store.update(profiles)
