@@ -49,9 +49,9 @@ package struct MemoryLimit: Sendable {
     private static let agentBytes = 8_192
 
     /// The history grows to its budget whatever is evicted, so the rest of that budget counts as used.
-    private var reservedBytes: Int { pool.history.map { max(0, $0.service.store.bytesMax - $0.service.store.bytes) } ?? 0 }
-    private var residentBytes: Int { ProcessMemory.resident + reservedBytes }
-    private var allocatedBytes: Int { ProcessMemory.allocated + reservedBytes }
+    private var residentBytes: Int { ProcessMemory.resident + (pool.history?.service.store.unusedBytes ?? 0) }
+    /// The allocator does not count the history's blocks.
+    private var allocatedBytes: Int { ProcessMemory.allocated + (pool.history?.service.store.blockBytesMax ?? 0) }
 
     private var isResidentReached: Bool { residentBytes > bytesMax / 100 * MemoryLimit.resident }
     private var isReached: Bool { isResidentReached && allocatedBytes > bytesMax / 100 * MemoryLimit.allocated }

@@ -18,17 +18,20 @@ final class BlockMemory: @unchecked Sendable {
         var untouched = 0
     }
 
-    private static let pageBytes = 4 << 10, largePageBytes = 2 << 20
+    private static let pageBytes = 4 << 10
 
     /// - Parameter blockBytes: rounded down to whole pages.
     init(blockBytes: Int, bytesMax: Int) {
         self.blockBytes = max(1, blockBytes / BlockMemory.pageBytes) * BlockMemory.pageBytes
         regionBytes = bytesMax
-        unsafe region = UnsafeMutableRawPointer.allocate(byteCount: bytesMax, alignment: BlockMemory.largePageBytes)
-        unsafe prefer_large_pages(region, bytesMax / BlockMemory.largePageBytes * BlockMemory.largePageBytes)
+        guard let mapped = unsafe mmap(nil, bytesMax, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0),
+            Int(bitPattern: mapped) != -1
+        else { fatalError("Failed to reserve \(bytesMax) bytes of address space for the history; reduce --history-memory") }
+        unsafe region = mapped
+        unsafe prefer_large_pages(region, bytesMax)
     }
 
-    deinit { unsafe region.deallocate() }
+    deinit { unsafe munmap(region, regionBytes) }
 
     /// Larger blocks come from the allocator, and so do others while scans are still reading evicted ones.
     func allocate(_ byteCount: Int) -> UnsafeMutableRawPointer {

@@ -50,6 +50,7 @@ package final class HistoryStore: Sendable {
         progress = (0..<writers).map { _ in Progress() }
         let blockBytes = min(bytesMax / (writers + 1) / (8 * Layer.count), 64 << 10)
         memory = BlockMemory(blockBytes: blockBytes, bytesMax: bytesMax)
+        state.withLock { $0.bytesMax = bytesMax - workingBytes }
     }
 
     /// The part of the budget that is reserved for computing rollups and writing to disk.
@@ -57,6 +58,10 @@ package final class HistoryStore: Sendable {
 
     /// The size of the blocks.
     package var bytes: Int { state.withLock { $0.bytes } }
+
+    /// The size to which the blocks grow, and how much of it is left.
+    package var blockBytesMax: Int { state.withLock { $0.bytesMax } }
+    package var unusedBytes: Int { state.withLock { max(0, $0.bytesMax - $0.bytes) } }
 
     // MARK: Blocks
 
