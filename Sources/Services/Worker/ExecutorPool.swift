@@ -22,18 +22,16 @@ package final class ExecutorPool: DatagramSink, Sendable {
     ///   - executorCount: number of threads, from one to `shardCount`.
     ///   - shardCount: number of shards, at least one.
     ///   - events: receives the shards' reports; nil drops them.
-    ///   - gatheringTime: how long datagrams wait for more under load, unless a query comes. Only for a source that does not itself
-    ///     wait for its batches to return. Unit: nanoseconds.
     package init(
         executors executorCount: Int, shards shardCount: Int, expiry: Expiry, catalogue: Catalogue,
-        room: AgentRoom = AgentRoom(), events: (any EventSink)? = nil, history: HistoryService? = nil, gatheringTime: Int64 = 0
+        room: AgentRoom = AgentRoom(), events: (any EventSink)? = nil, history: HistoryService? = nil
     ) {
         (self.room, self.expiry) = (room, expiry)
         let shardCount = max(1, shardCount)
         let executorCount = max(1, min(executorCount, shardCount))
         self.shardCount = shardCount
         let executors = (0..<executorCount).map { index in
-            ShardExecutor(index: index, of: executorCount, events: events, history: history?.store, gatheringTime: gatheringTime) {
+            ShardExecutor(index: index, of: executorCount, events: events, history: history?.store) {
                 let memory = IngestMemory(recorder: history.map { Recorder($0.store) })
                 return stride(from: index, to: shardCount, by: executorCount).map { _ in
                     Shard(expiry: expiry, catalogue: catalogue, memory: memory, room: room)

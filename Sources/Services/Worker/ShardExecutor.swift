@@ -15,7 +15,6 @@ package final class ShardExecutor: Sendable {
     let executorCount: Int
     private let events: (any EventSink)?
     let history: HistoryStore?
-    private let gatheringTime: Int64
     private let queue = Mutex<Queue>(Queue())
     private let wakeUp = Semaphore()
     private let stopped = Semaphore()
@@ -50,8 +49,6 @@ package final class ShardExecutor: Sendable {
         fileprivate let datagrams: DatagramQueue
         fileprivate var touched: [Int] = []
         fileprivate var newest = Int64.min
-        /// When they are processed at the latest. Unit: nanoseconds since the machine has started.
-        fileprivate var deadline: Int64 = 0
         /// Whether shards other than those of a batch may have reports.
         fileprivate var mayAllReport = true
 
@@ -92,9 +89,6 @@ package final class ShardExecutor: Sendable {
     /// Half of the receiver's batches, so that it can fill the others meanwhile.
     private static let batchesTogetherMax = 64
 
-    /// With fewer datagrams the load is too low to gain from waiting for more.
-    private static let gatheringCountMin = 32
-
     /// Time between two removals of expired values, by the arrivals of datagrams. Unit: nanoseconds.
     fileprivate static let sweepInterval: Int64 = 60_000_000_000
 
@@ -105,17 +99,15 @@ package final class ShardExecutor: Sendable {
 
     /// - Parameters:
     ///   - events: receives the shards' reports.
-    ///   - gatheringTime: see `ExecutorPool.init`.
     ///   - makeShards: called on the executor's own thread.
     package init(
-        index: Int, of executorCount: Int, events: (any EventSink)?, history: HistoryStore? = nil, gatheringTime: Int64 = 0,
+        index: Int, of executorCount: Int, events: (any EventSink)?, history: HistoryStore? = nil,
         makeShards: @escaping @Sendable () -> [Shard]
     ) {
         self.index = index
         self.executorCount = executorCount
         self.events = events
         self.history = history
-        self.gatheringTime = gatheringTime
         startThread(named: "weir-shard-\(index)") { [self] in
             run(Owned(shards: makeShards()))
             stopped.signal()
@@ -205,11 +197,6 @@ package final class ShardExecutor: Sendable {
                     owned.mayAllReport = true
                 }
             }
-            let gathers = gatheringTime > 0 && owned.datagrams.count >= ShardExecutor.gatheringCountMin && !isStopping
-            if gathers, case let remaining = owned.deadline - SteadyClock.sinceBoot, remaining > 0 {
-                wakeUp.wait(nanoseconds: remaining)
-                continue
-            }
             ingestTaken(owned)
             if jobs.isEmpty {
                 if isStopping { return }
@@ -236,7 +223,6 @@ package final class ShardExecutor: Sendable {
         }
         owned.lateness.note(oldest: oldest, newest: newest)
         history?.note(arrival: oldest)
-        if owned.batches.isEmpty { owned.deadline = SteadyClock.sinceBoot + gatheringTime }
         owned.batches.append(batch)
         owned.newest = max(owned.newest, newest)
     }

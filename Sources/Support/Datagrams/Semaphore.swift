@@ -9,7 +9,4 @@ package final class Semaphore: Sendable {
 
     package func signal() { semaphore.signal() }
     package func wait() { semaphore.wait() }
-
-    /// Waits for a signal, but at most so long.
-    package func wait(nanoseconds: Int64) { _ = semaphore.wait(timeout: .now() + .nanoseconds(Int(nanoseconds))) }
 }

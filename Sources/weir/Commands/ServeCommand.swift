@@ -119,9 +119,7 @@ struct ServeCommand {
         let executors = executorCount(settings)
         return ExecutorPool(
             executors: executors, shards: settings.shards > 0 ? settings.shards : executors, expiry: expiry(settings),
-            catalogue: standardCatalogue(settings), room: AgentRoom(agentsMax: settings.agentsMax), events: events, history: history,
-            // Saves CPU under load, but delays threshold events.
-            gatheringTime: settings.replay == nil && !settings.demo ? 20_000_000 : 0)
+            catalogue: standardCatalogue(settings), room: AgentRoom(agentsMax: settings.agentsMax), events: events, history: history)
     }
 
     /// Starts the definitions, which are in force when this returns.

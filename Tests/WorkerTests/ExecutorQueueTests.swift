@@ -1,4 +1,4 @@
-// Under load an executor waits for more datagrams, but never makes a query or a shutdown wait, and never beyond its deadline.
+// An executor processes the batches that have queued up together, and never waits for more: that would delay threshold events.
 
 import Bytes
 import DatagramBuilding
@@ -9,18 +9,14 @@ import Synchronization
 import Testing
 import Worker
 
-@Suite struct GatheringTests {
+@Suite struct ExecutorQueueTests {
     private final class Finished: Sendable { let count = Atomic(0) }
 
-    private static let hour: Int64 = 3_600_000_000_000
     private let batches = BatchPool(batches: 4, capacityBytes: 1 << 16, envelopesPerBatch: 64)
     private let finished = Finished()
+    private let pool = ExecutorPool(executors: 1, shards: 1, expiry: .standard, catalogue: .standard)
 
-    private func pool(gatheringTime: Int64) -> ExecutorPool {
-        ExecutorPool(executors: 1, shards: 1, expiry: .standard, catalogue: .standard, gatheringTime: gatheringTime)
-    }
-
-    private func send(_ agents: ClosedRange<UInt32>, to pool: ExecutorPool) {
+    private func send(_ agents: ClosedRange<UInt32>) {
         let batch = batches.take()
         for (index, agent) in agents.enumerated() {
             let bytes = Datagram(agent: IPAddress(v4: agent), sequence: 1, uptime: 1_000, []).bytes
@@ -32,20 +28,17 @@ import Worker
     }
 
     @Test func queriesAndShutdownSeeWaitingDatagrams() async {
-        let pool = pool(gatheringTime: Self.hour)
-        send(1...50, to: pool)
-        send(51...100, to: pool)
+        send(1...50)
+        send(51...100)
         #expect(await pool.executors[0].run { $0[0].agents.count } == 100)
-        send(101...150, to: pool)
+        send(101...150)
         pool.stop()
         #expect(finished.count.load(ordering: .relaxed) == 3)
     }
 
-    @Test(arguments: [(1_000_000, 50), (hour, 5)] as [(Int64, UInt32)])
-    func processedAtTheDeadlineOrAtOnceIfFew(gatheringTime: Int64, count: UInt32) async throws {
-        let pool = pool(gatheringTime: gatheringTime)
+    @Test(arguments: [5, 50] as [UInt32]) func processedWithoutAQueryOrFurtherDatagrams(count: UInt32) async throws {
         defer { pool.stop() }
-        send(1...count, to: pool)
+        send(1...count)
         #expect(try await comesTrue { finished.count.load(ordering: .relaxed) == 1 })
     }
 }
