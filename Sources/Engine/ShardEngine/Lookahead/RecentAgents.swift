@@ -3,8 +3,8 @@
 
 internal import Bytes
 
-/// A direct-mapped cache from address to agent. It must be told of every change to the shard's table of agents. Complexity:
-/// O(1).
+/// A cache from address to agent, with bounded linear probing. It must be told of every change to the shard's table of agents.
+/// Complexity: O(1).
 struct RecentAgents: ~Copyable {
     struct Entry: BitwiseCopyable {
         var address = IPAddress(v4: 0)
@@ -13,7 +13,9 @@ struct RecentAgents: ~Copyable {
         var agent: Uncounted<Agent>?
     }
 
-    private static let placesMax = 4096
+    private static let placesMax = 65_536
+    /// An agent that is not found gets no prefetching, so collisions must not evict it.
+    private static let probesMax = 8
 
     private var entries = Slab<Entry>()
     private var generation: UInt32 = 1
@@ -22,7 +24,7 @@ struct RecentAgents: ~Copyable {
 
     func find(_ address: IPAddress) -> Uncounted<Agent>? {
         if let agent = agent(in: last, address) { return agent }
-        return entries.count > 0 ? agent(in: entries[slot(of: address)], address) : nil
+        return entries.count > 0 ? agent(in: entries[slot(for: address)], address) : nil
     }
 
     @inline(__always)
@@ -41,7 +43,7 @@ struct RecentAgents: ~Copyable {
             entries = Slab(repeating: Entry(), count: 2 * count)
         }
         last = Entry(address: agent.address, generation: generation, agent: Uncounted(agent))
-        entries[slot(of: agent.address)] = last
+        entries[slot(for: agent.address)] = last
     }
 
     /// Invalidates all entries. Must be called for every change of the table of agents.
@@ -54,8 +56,14 @@ struct RecentAgents: ~Copyable {
         generation += 1
     }
 
-    /// The hash is not seeded, though agents choose their addresses: a collision costs only a look-up in the shard's table.
-    private func slot(of address: IPAddress) -> Int {
-        Int(truncatingIfNeeded: ((address.low ^ address.high) &* 0x9E37_79B9_7F4A_7C15) >> 40) & (entries.count - 1)
+    /// The slot that has the address, or else the one that it should get. The hash is not seeded, though agents choose their addresses:
+    /// a miss costs only a look-up in the shard's table.
+    private func slot(for address: IPAddress) -> Int {
+        let mask = entries.count &- 1, first = Int(truncatingIfNeeded: address.stableHash >> 32)
+        for probe in 0..<RecentAgents.probesMax {
+            let slot = (first &+ probe) & mask
+            if entries[slot].generation != generation || agent(in: entries[slot], address) != nil { return slot }
+        }
+        return first & mask
     }
 }
