@@ -35,9 +35,24 @@ struct CachedResult: BitwiseCopyable {
     var result = Value.null
 }
 
+extension SlabWindow where Element == CachedResult {
+    /// - Parameter input: not null. It must determine the result.
+    @inline(__always)
+    fileprivate func result(for input: Value, _ compute: () -> Value?) -> Value? {
+        let slot = Int(truncatingIfNeeded: ((input.low &+ input.high &<< 12) &* 0x9E37_79B9_7F4A_7C15) >> 59)
+        if self[slot].input == input { return self[slot].result }
+        guard let result = compute() else { return nil }
+        self[slot] = CachedResult(input: input, result: result)
+        return result
+    }
+}
+
 extension BatchEvaluator {
     @inline(__always)
-    func value(_ column: Int, _ row: Int) -> Value { values[column &* SampleRows.capacity &+ row] }
+    func values(of column: Int) -> PerRow<Value> { PerRow(values, from: column &* SampleRows.capacity) }
+
+    @inline(__always)
+    private func cache(of column: Int) -> SlabWindow<32, CachedResult> { SlabWindow(caches, from: column &* CachedResult.slots) }
 
     /// Makes sure that a column has been computed for the rows.
     @inline(__always)
@@ -56,6 +71,7 @@ extension BatchEvaluator {
         switch plan.columns[column].kind {
         case .key(let key): read(key, column, rows)
         case .function(let isCached): apply(column, rows, isCached: isCached)
+        case .range(let least, let most): range(least, most, column, rows)
         case .group: group(column, rows)
         case .or: firstPresent(column, rows)
         case .null: withDefault(column, rows)
@@ -67,21 +83,20 @@ extension BatchEvaluator {
     // MARK: Keys
 
     private func read(_ key: CommonKey, _ column: Int, _ rows: RowSet) -> Selection {
-        let found = rows & samples.rows(with: key.presence)
+        let found = rows & samples.rows(with: key.presence), sample = PerRow(samples.rows), cache = cache(of: column)
         var outcome: Selection
         switch key.reading {
         case .field(let kind, let bit, let width): outcome = readField(kind, bit: Int(bit), width: width, key.presence, column, found)
-        case .etherType: outcome = set(column, found) { .number(samples.bytes.bigEndianWord(at: Int(samples.rows[$0].network) &- 2) >> 48) }
-        case .agent: outcome = set(column, found) { .address(samples.rows[$0].agent) }
-        case .input: outcome = set(column, found) { .number(samples.rows[$0].input) }
-        case .output: outcome = set(column, found) { .number(samples.rows[$0].output) }
-        case .bytes: outcome = set(column, found) { .number(samples.rows[$0].frameBytes) }
+        case .etherType: outcome = set(column, found) { .number(samples.bytes.bigEndianWord(at: Int(sample[$0].headers[1]) &- 2) >> 48) }
+        case .agent: outcome = set(column, found) { .address(sample[$0].agent) }
+        case .input: outcome = set(column, found) { .number(sample[$0].input) }
+        case .output: outcome = set(column, found) { .number(sample[$0].output) }
+        case .bytes: outcome = set(column, found) { .number(sample[$0].frameBytes) }
         case .frames: outcome = set(column, found) { _ in .number(1 as UInt8) }
-        case .samplingRate: outcome = set(column, found) { .number(samples.rows[$0].scale) }
-        case .byShape:
-            outcome = set(column, found) { row in cached(.number(samples.rows[row].shape), column) { interpret(column, row) } }
+        case .samplingRate: outcome = set(column, found) { .number(sample[$0].scale) }
+        case .byShape: outcome = set(column, found) { row in cache.result(for: .number(sample[row].shape)) { interpret(column, row) } }
         case .byDirection:
-            outcome = set(column, found) { row in cached(.number(samples.rows[row].direction.rawValue), column) { interpret(column, row) } }
+            outcome = set(column, found) { row in cache.result(for: .number(sample[row].direction.rawValue)) { interpret(column, row) } }
         case .interpreted: outcome = set(column, found) { interpret(column, $0) }
         }
         let others = rows & ~samples.common | samples.rows(outcome.absent(among: rows & samples.common), withRecords: key.records)
@@ -89,19 +104,20 @@ extension BatchEvaluator {
         return outcome
     }
 
-    @inline(__always)
+    @inline(never)
     private func readField(
         _ kind: Value.Kind, bit: Int, width: UInt8, _ presence: CommonKey.Presence, _ column: Int, _ rows: RowSet
     ) -> Selection {
-        let isNetwork = presence == .ipv4 || presence == .ipv6, isTransport = presence == .tcp || presence == .udp
-        let skipped = UInt64(bit & 7), unused = 64 &- UInt64(width), digits = kind == .bits ? width : 0
-        rows.forEachRow { row in
-            let header = isNetwork ? samples.rows[row].network : isTransport ? samples.rows[row].transport : samples.rows[row].ethernet
-            let offset = Int(header) &+ bit >> 3, word = samples.bytes.bigEndianWord(at: offset)
-            values[column &* SampleRows.capacity &+ row] =
-                kind == .ipv6
-                ? Value(.ipv6, low: samples.bytes.bigEndianWord(at: offset &+ 8), high: word)
-                : Value(kind, width: digits, low: (word &<< skipped) &>> unused)
+        let header = presence == .ipv4 || presence == .ipv6 ? 1 : presence == .tcp || presence == .udp ? 2 : 0
+        let skipped = UInt64(bit & 7), unused = 64 &- UInt64(width), digits = kind == .bits ? width : 0, sample = PerRow(samples.rows)
+        func word(_ row: Int, _ offset: Int = 0) -> UInt64 {
+            samples.bytes.bigEndianWord(at: Int(sample[row].headers[header]) &+ bit >> 3 &+ offset)
+        }
+        let results = values(of: column)
+        if kind == .ipv6 {
+            rows.forEachRow { results[$0] = Value(.ipv6, low: word($0, 8), high: word($0)) }
+        } else {
+            rows.forEachRow { results[$0] = Value(kind, width: digits, low: (word($0) &<< skipped) &>> unused) }
         }
         return Selection(present: rows)
     }
@@ -128,7 +144,15 @@ extension BatchEvaluator {
                 let input = texts.copy(input, to: &scratch.text)
                 return adopt(flow.apply(op, to: input, agent: samples.rows[row].agent, &scratch))
             }
-            return transform(column, rows) { input, row in isCached ? cached(input, column) { result(input, row) } : result(input, row) }
+            let cache = cache(of: column)
+            return transform(column, rows) { input, row in isCached ? cache.result(for: input) { result(input, row) } : result(input, row) }
+        }
+    }
+
+    @inline(never)
+    private func range(_ least: UInt64, _ most: UInt64, _ column: Int, _ rows: RowSet) -> Selection {
+        transform(column, rows) { input, _ in
+            .boolean((input.kind == .number ? input.low : input.integer(texts.bytes)).map { $0 >= least && $0 <= most })
         }
     }
 
@@ -136,15 +160,16 @@ extension BatchEvaluator {
     private func group(_ column: Int, _ rows: RowSet) -> Selection {
         plan.columns[column].flow.with { flow in
             let op = flow.program.ops[Int(plan.columns[column].expression)], operand = plan.lists[plan.columns[column].operands.start]
+            let addresses = values(of: operand), cache = cache(of: column)
             var outcome = evaluate(operand, rows), unlabelled = outcome.present
             outcome.present = 0
             for index in Int(op.table)..<Int(op.table + op.tableCount) {
                 guard let group = flow.groups[index] else { continue }
                 let labelled = set(column, unlabelled) { row in
                     var choice = LabelChoice()
-                    guard let address = value(operand, row).address, let label = group.place(of: address, &choice) else { return .null }
+                    guard let address = addresses[row].address, let label = group.place(of: address, &choice) else { return .null }
                     guard !choice.hasMore else { return nil }
-                    return cached(.number(UInt64(index << 32 | label)), column) { adopt(label: group.labels[label]) }
+                    return cache.result(for: .number(UInt64(index << 32 | label))) { adopt(label: group.labels[label]) }
                 }
                 outcome.formUnion(labelled)
                 unlabelled = labelled.absent(among: unlabelled)
@@ -163,7 +188,7 @@ extension BatchEvaluator {
 
     private func withDefault(_ column: Int, _ rows: RowSet) -> Selection {
         var outcome = copy(plan.lists[plan.columns[column].operands.start], to: column, rows)
-        let replacement = cached(.boolean(true), column) {
+        let replacement = cache(of: column).result(for: .boolean(true)) {
             plan.columns[column].flow.with { flow in
                 adopt(label: flow.program.literals[Int(flow.program.ops[Int(plan.columns[column].expression)].table)])
             }
@@ -182,15 +207,17 @@ extension BatchEvaluator {
 
     // MARK: Comparisons
 
+    @inline(never)
     private func compare(_ test: Test, _ column: Int, _ rows: RowSet) -> Selection {
         let operand = plan.lists[plan.columns[column].operands.start], subject = evaluate(operand, rows)
         var isTrue = test.code == .isNull || test.code == .isOneOf && test.includesNull ? subject.absent(among: rows) : 0
         guard test.code != .isNull else { return Selection(present: isTrue, undecided: subject.undecided) }
+        let inputs = values(of: operand), cache = cache(of: column)
         subject.present.forEachRow { row in
-            let input = value(operand, row)
+            let input = inputs[row]
             let isMatch =
                 test.code == .isNumber && input.kind == .number
-                ? input.low == test.constant : cached(input, column) { holds(test, input, column) }?.low == 1
+                ? input.low == test.constant : cache.result(for: input) { holds(test, input, column) }?.low == 1
             isTrue |= isMatch ? RowSet(row: row) : 0
         }
         return Selection(present: isTrue, undecided: subject.undecided)
@@ -209,39 +236,28 @@ extension BatchEvaluator {
     /// - Parameter value: returns nil for an undecided row.
     @inline(__always)
     private func set(_ column: Int, _ rows: RowSet, _ value: (_ row: Int) -> Value?) -> Selection {
-        var outcome = Selection()
+        let results = values(of: column)
+        var undecided: RowSet = 0, null: RowSet = 0
         rows.forEachRow { row in
-            guard let value = value(row) else { return outcome.undecided |= RowSet(row: row) }
-            values[column &* SampleRows.capacity &+ row] = value
-            outcome.present |= value.isNull ? 0 : RowSet(row: row)
+            guard let value = value(row) else { return undecided |= RowSet(row: row) }
+            if value.isNull { null |= RowSet(row: row) } else { results[row] = value }
         }
-        return outcome
+        return Selection(present: rows & ~(undecided | null), undecided: undecided)
     }
 
     /// Sets a column's values from those of its first operand; null stays null.
     @inline(__always)
     private func transform(_ column: Int, _ rows: RowSet, _ result: (Value, _ row: Int) -> Value?) -> Selection {
-        let operand = plan.lists[plan.columns[column].operands.start]
+        let operand = plan.lists[plan.columns[column].operands.start], inputs = values(of: operand)
         var outcome = evaluate(operand, rows)
-        outcome.narrow(to: set(column, outcome.present) { result(value(operand, $0), $0) })
+        outcome.narrow(to: set(column, outcome.present) { result(inputs[$0], $0) })
         return outcome
     }
 
     private func copy(_ source: Int, to column: Int, _ rows: RowSet) -> Selection {
-        let outcome = evaluate(source, rows)
-        outcome.present.forEachRow { values[column &* SampleRows.capacity &+ $0] = value(source, $0) }
+        let outcome = evaluate(source, rows), inputs = values(of: source), results = values(of: column)
+        outcome.present.forEachRow { results[$0] = inputs[$0] }
         return outcome
-    }
-
-    /// - Parameter input: not null. It must determine the result.
-    @inline(__always)
-    private func cached(_ input: Value, _ column: Int, _ result: () -> Value?) -> Value? {
-        let hash = (input.low &+ input.high &<< 12) &* 0x9E37_79B9_7F4A_7C15
-        let slot = column &* CachedResult.slots &+ Int(truncatingIfNeeded: hash >> 59)
-        if caches[slot].input == input { return caches[slot].result }
-        guard let result = result() else { return nil }
-        caches[slot] = CachedResult(input: input, result: result)
-        return result
     }
 
     /// Takes a result from the interpreter's working memory. nil if its text does not fit, or if it is one of several labels.

@@ -23,6 +23,8 @@ package final class BatchEvaluator {
     var scratch = Scratch()
     /// For each step of the current filter, the rows that reach it.
     private var reaching: Slab<RowSet>
+    /// The values of the current definition's keys.
+    private var keys = Slab<PerRow<Value>>()
     private let interpreted = FlowMatch()
 
     /// - Parameter flows: must share their groups, maps and databases.
@@ -52,12 +54,18 @@ package final class BatchEvaluator {
         let candidates = definition.isForNotifications ? samples.notifications : samples.all & ~samples.notifications
         let rows = definition.hasColumns ? select(candidates, definition) : Selection(undecided: candidates)
         guard rows.present | rows.undecided != 0 else { return }
+        keys.removeAll()
+        for key in definition.keys.indices { keys.append(values(of: plan.lists[key])) }
         definition.flow.with { flow in
-            let value = flow.value
-            (rows.present | rows.undecided).forEachRow { row in
-                if rows.present & RowSet(row: row) != 0, appendHit(row, definition, value, flow, to: hits) { return }
-                if definition.usesNames, let bound = withNames(row) { return interpret(row, bound, into: hits) }
-                interpret(row, flow, into: hits)
+            var left = rows.present | rows.undecided
+            while left != 0 {
+                // All rows before the next undecided one.
+                let undecided = left & rows.undecided, decided = left & ~undecided & (undecided &- 1)
+                if decided != 0 { left ^= decided ^ appendHits(decided, definition.values, flow, to: hits) }
+                guard left != 0 else { break }
+                let row = left.trailingZeroBitCount
+                interpret(row, definition.usesNames ? withNames(row) ?? flow : flow, into: hits)
+                left &= left &- 1
             }
             hits.hashKeys(from: first, seed: flow.seed)
         }
@@ -100,28 +108,33 @@ package final class BatchEvaluator {
         return result
     }
 
-    /// - Returns: false, having appended nothing, if the interpreter must decide.
-    @inline(__always)
-    private func appendHit(
-        _ row: Int, _ definition: BatchPlan.Definition, _ program: ValueProgram, _ flow: CompiledFlow, to hits: FlowHits
-    ) -> Bool {
-        let operand = program.operand(value(plan.lists[definition.values.start], row), text: texts.bytes, probe: &scratch.probe)
-        let keyOffset = hits.keys.count, keyCount = definition.keys.end &- definition.keys.start
-        for key in definition.keys.indices { hits.keys.pack(value(plan.lists[key], row), text: texts.bytes) }
+    /// Appends hits up to the first row that the interpreter must decide.
+    /// - Returns: that row and the later ones.
+    @inline(never)
+    private func appendHits(_ rows: RowSet, _ list: BatchPlan.List, _ flow: CompiledFlow, to hits: FlowHits) -> RowSet {
+        let program = flow.value, operands = values(of: plan.lists[list.start]), sample = PerRow(samples.rows)
         // The interpreter truncates texts when a key approaches its limit.
-        guard operand.isPresent, hits.keys.count &- keyOffset <= FlowLimits.packedKeyBytes &- KeyTag.fixedBytesMax &* keyCount else {
-            hits.keys.truncate(to: keyOffset)
-            return false
+        let keyCount = keys.count, keyBytesMax = FlowLimits.packedKeyBytes &- KeyTag.fixedBytesMax &* keyCount
+        var left = rows
+        while left != 0 {
+            let row = left.trailingZeroBitCount, keyOffset = hits.keys.count
+            let operand = program.operand(operands[row], text: texts.bytes, probe: &scratch.probe)
+            for key in 0..<keyCount { hits.keys.pack(keys[key][row], text: texts.bytes) }
+            guard operand.isPresent, hits.keys.count &- keyOffset <= keyBytesMax else {
+                hits.keys.truncate(to: keyOffset)
+                break
+            }
+            if !flow.hasOneNumber { setOperands(row, list, flow, in: hits) }
+            hits.append(row: row, keyOffset: keyOffset, value: operand.number, scale: sample[row].scale)
+            left &= left &- 1
         }
-        if !flow.hasOneNumber { setOperands(row, definition.values, flow, in: hits) }
-        hits.append(row: row, keyOffset: keyOffset, value: operand.number, scale: samples.rows[row].scale)
-        return true
+        return left
     }
 
     @inline(never)
     private func setOperands(_ row: Int, _ list: BatchPlan.List, _ flow: CompiledFlow, in hits: FlowHits) {
         for (index, entry) in list.indices.enumerated() {
-            let column = plan.lists[entry], value = states[column].rows.present & RowSet(row: row) != 0 ? value(column, row) : .null
+            let column = plan.lists[entry], value = states[column].rows.present & RowSet(row: row) != 0 ? values(of: column)[row] : .null
             hits.setOperand(index, flow.program.values[index].operand(value, text: texts.bytes, probe: &scratch.probe))
         }
     }

@@ -8,6 +8,7 @@ struct Column: BitwiseCopyable {
         case key(CommonKey)
         /// A function of one operand. Results are cached where they depend on nothing else and take long to compute.
         case function(isCached: Bool)
+        case range(least: UInt64, most: UInt64)
         case group, or, null
         /// The operands are a test and two values.
         case conditional
@@ -92,7 +93,7 @@ struct BatchPlan: ~Copyable {
         case .conditional:
             let test = Test(code: .isOneOf, expression: operands[0], table: op.table, onTrue: Test.accept, onFalse: Test.reject)
             inputs = [column(test, signature + [UInt8(ascii: "?")], of: flow)] + operands.dropFirst().map { column($0, of: flow) }
-        case .function, .group, .or, .null: inputs = operands.map { column($0, of: flow) }
+        case .function, .range, .group, .or, .null: inputs = operands.map { column($0, of: flow) }
         }
         return add(Column(kind: kind, flow: Uncounted(flow), expression: expression, operands: list(inputs)), signature)
     }
@@ -123,7 +124,8 @@ extension Column.Kind {
             case .first where op.number != 0: .key(.byShape)
             case .concatenation, .equal, .link, .interfaceName, .node, .host: .key(.interpreted)
             case .map, .prefix, .suffix, .first, .uri: .function(isCached: true)
-            case .mask, .bits, .range, .country, .autonomousSystem, .oui, .dns: .function(isCached: false)
+            case .range: .range(least: op.number, most: op.secondNumber)
+            case .mask, .bits, .country, .autonomousSystem, .oui, .dns: .function(isCached: false)
             case .group: .group
             case .or: .or
             case .null: .null

@@ -8,19 +8,23 @@ package struct FlowHit: BitwiseCopyable {
     package internal(set) var value = 0.0, scale: UInt32 = 1
     /// Index in the `SampleRows`.
     package internal(set) var row: Int32 = 0
-    /// Offset of the packed key in the bytes of `FlowHits.withKeys`.
+    /// Offset of the packed key in the bytes of `FlowHits.withKeys`. Sixteen zeros follow it, so it can be read in complete words.
     package internal(set) var keyOffset: Int32 = 0
 }
+
+/// One element for each hit.
+package typealias PerHit<Element: BitwiseCopyable> = SlabWindow<256, Element>
 
 package final class FlowHits {
     package static let capacity = 4 * SampleRows.capacity
     /// Room for the keys of one definition. The evaluator may exceed the limit of a key before it notices. Unit: bytes.
-    private static let definitionBytes = SampleRows.capacity * FlowLimits.packedKeyBytes + FlowLimits.keys * (TextPool.textBytesMax + 3)
+    private static let definitionBytes =
+        SampleRows.capacity * (FlowLimits.packedKeyBytes + 16) + FlowLimits.keys * (TextPool.textBytesMax + 3)
 
     /// The first `count` are valid.
     package var items = Slab(repeating: FlowHit(), count: capacity)
     package internal(set) var count = 0
-    var keys = FixedBytes(capacity: definitionBytes + 16 << 10)
+    var keys = FixedBytes(capacity: definitionBytes + 32 << 10)
     /// All values of the hits, `operandsMax` for each. Not set for a definition that has only one number.
     private var operands = Slab(repeating: FlowOperand.absent, count: capacity * operandsMax)
     private static let operandsMax = 1 + FlowLimits.values
@@ -64,6 +68,7 @@ package final class FlowHits {
             key: FlowKeyHead(hash: 0, start: 0, next: 0, byteCount: keys.count &- keyOffset), value: value, scale: scale,
             row: Int32(truncatingIfNeeded: row), keyOffset: Int32(truncatingIfNeeded: keyOffset))
         count &+= 1
+        keys.appendPadding()
     }
 
     func append(_ match: FlowMatch, row: Int) {
@@ -76,9 +81,9 @@ package final class FlowHits {
 
     /// A separate pass, because reading a word right after writing parts of it stalls the processor.
     func hashKeys(from first: Int, seed: UInt64) {
+        let hits = PerHit(items)
         for index in first..<count {
-            let start = Int(items[index].keyOffset)
-            items[index].key = keys.head(start..<start &+ items[index].key.byteCount, seed: seed)
+            hits[index].key = keys.paddedHead(at: Int(hits[index].keyOffset), byteCount: hits[index].key.byteCount, seed: seed)
         }
     }
 }

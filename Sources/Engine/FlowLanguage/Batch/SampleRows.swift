@@ -11,6 +11,9 @@ package import SFlow
 /// A set of rows: one bit each, the first row in the lowest bit.
 typealias RowSet = UInt64
 
+/// One element for each row.
+typealias PerRow<Element: BitwiseCopyable> = SlabWindow<64, Element>
+
 extension RowSet {
     @inline(__always)
     init(row: Int) { self = 1 &<< RowSet(truncatingIfNeeded: row) }
@@ -30,9 +33,9 @@ extension RowSet {
 ///     rows.nextFacts.with { … }; rows.appendFacts(in: datagram)
 package final class SampleRows {
     struct Row: BitwiseCopyable {
-        /// Offsets in `bytes`: of the datagram, and of the sampled packet's headers.
+        /// Offsets in `bytes`: of the datagram, and of the sampled packet's Ethernet, network and transport headers.
         var datagramStart: Int32 = 0, datagramEnd: Int32 = 0
-        var ethernet: Int32 = 0, network: Int32 = 0, transport: Int32 = 0
+        var headers = InlineArray<3, Int32>(repeating: 0)
         /// Offset of the sample in its datagram.
         var sample: Int32 = 0
         var input: UInt32 = 0, output: UInt32 = 0
@@ -100,9 +103,11 @@ package final class SampleRows {
         guard range.upperBound <= datagram.byteCount, let packet = PlainPacket(datagram.extracting(range)) else { return SampleContents() }
         let shape = packet.shape, start = copy?.lowerBound ?? bytes.count, ethernet = start &+ range.lowerBound
         rows[count] = Row(
-            datagramStart: Int32(start), datagramEnd: Int32(start &+ datagram.byteCount), ethernet: Int32(truncatingIfNeeded: ethernet),
-            network: Int32(truncatingIfNeeded: ethernet &+ shape.networkOffset),
-            transport: Int32(truncatingIfNeeded: ethernet &+ shape.transportOffset), sample: offset, input: sample.input,
+            datagramStart: Int32(start), datagramEnd: Int32(start &+ datagram.byteCount),
+            headers: [
+                Int32(truncatingIfNeeded: ethernet), Int32(truncatingIfNeeded: ethernet &+ shape.networkOffset),
+                Int32(truncatingIfNeeded: ethernet &+ shape.transportOffset),
+            ], sample: offset, input: sample.input,
             output: sample.output, scale: SampleFacts.weighted(max(sample.samplingRate, 1), by: weight), weight: weight,
             frameBytes: packet.frameBytes(frameLength: sample.frameLength, capturedLength: range.count), records: sample.layouts,
             agent: agent, shape: shape.number, direction: sample.direction)

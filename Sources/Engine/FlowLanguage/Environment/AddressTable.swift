@@ -93,8 +93,7 @@ struct PrefixTree: Sendable {
         var index = 0
         repeat {
             let node = nodes[index]
-            let (sharedHigh, sharedLow) = PrefixTree.masked(high, low, node.length)
-            guard sharedHigh == node.high, sharedLow == node.low else { break }
+            guard PrefixTree.sharedBits(high, low, node.high, node.low) >= node.length else { break }
             if node.labels != .none { found = node.labels }
             guard node.length < bits else { break }
             index = Int(PrefixTree.bit(high, low, node.length) ? node.one : node.zero)

@@ -50,10 +50,10 @@ struct FixedBytes: ~Copyable, @unchecked Sendable {
         count &+= 1
     }
 
-    /// Appends the `byteCount` highest bytes of `word`, highest first, or nothing if they do not fit.
+    /// Appends the `byteCount` (0 to 8) highest bytes of `word`, highest first, or nothing if they do not fit.
     @inline(__always)
     mutating func append(highBytesOf word: UInt64, _ byteCount: Int) {
-        guard byteCount >= 0, byteCount <= 8, byteCount <= capacity &- count else { return }
+        guard UInt(bitPattern: byteCount) <= UInt(bitPattern: free) else { return }
         // In bounds: count + 8 <= capacity + slackBytes.
         unsafe base.storeBytes(of: word.bigEndian, toByteOffset: count, as: UInt64.self)
         count &+= byteCount
@@ -122,28 +122,33 @@ struct FixedBytes: ~Copyable, @unchecked Sendable {
     @inline(__always)
     borrowing func hash(_ range: Range<Int>, seed: UInt64) -> UInt64 {
         precondition(range.lowerBound >= 0 && range.upperBound <= count, "BUG: a range outside the buffer")
-        var state = seed ^ FixedBytes.firstState
-        var offset = range.lowerBound
-        while range.upperBound &- offset > 16 {
-            state = FixedBytes.fold(word(offset) ^ 0xA076_1D64_78BD_642F, word(offset &+ 8) ^ state)
-            offset &+= 16
-        }
-        let rest = range.upperBound &- offset
+        let (state, offset) = rounds(from: range.lowerBound, to: range.upperBound, seed: seed), rest = range.upperBound &- offset
         return FixedBytes.finish(state, masked(offset, rest), masked(offset &+ 8, rest &- 8), range.upperBound &- range.lowerBound)
     }
 
     /// The bytes in use as a key, with its hash.
     @inline(__always)
-    borrowing func head(seed: UInt64) -> FlowKeyHead { head(0..<count, seed: seed) }
+    borrowing func head(seed: UInt64) -> FlowKeyHead {
+        FlowKeyHead(hash: hash(seed: seed), start: masked(0, count).byteSwapped, next: masked(8, count &- 8).byteSwapped, byteCount: count)
+    }
 
+    /// Appends sixteen zeros, or nothing if they do not fit.
     @inline(__always)
-    borrowing func head(_ range: Range<Int>, seed: UInt64) -> FlowKeyHead {
-        precondition(range.lowerBound >= 0 && range.upperBound <= count, "BUG: a range outside the buffer")
-        let byteCount = range.upperBound &- range.lowerBound
-        let low = masked(range.lowerBound, byteCount), high = masked(range.lowerBound &+ 8, byteCount &- 8)
+    mutating func appendPadding() {
+        guard free >= 16 else { return }
+        // In bounds: checked above.
+        unsafe base.storeBytes(of: (0, 0), toByteOffset: count, as: (UInt64, UInt64).self)
+        count &+= 16
+    }
+
+    /// `head` for a key that is followed by padding, whose words need no masks.
+    @inline(__always)
+    borrowing func paddedHead(at start: Int, byteCount: Int, seed: UInt64) -> FlowKeyHead {
+        precondition(start | byteCount >= 0 && byteCount <= count &- start, "BUG: a range outside the buffer")
+        let (state, last) = rounds(from: start, to: start &+ byteCount, seed: seed)
         return FlowKeyHead(
-            hash: byteCount <= 16 ? FixedBytes.finish(seed ^ FixedBytes.firstState, low, high, byteCount) : hash(range, seed: seed),
-            start: low.byteSwapped, next: high.byteSwapped, byteCount: byteCount)
+            hash: FixedBytes.finish(state, word(last), word(last &+ 8), byteCount), start: word(start).byteSwapped,
+            next: word(start &+ 8).byteSwapped, byteCount: byteCount)
     }
 
     /// Eight bytes as a word, the first one highest. Those after the bytes in use are arbitrary.
@@ -155,11 +160,26 @@ struct FixedBytes: ~Copyable, @unchecked Sendable {
 
     borrowing func equals(_ range: Range<Int>, _ other: borrowing FixedBytes, _ otherRange: Range<Int>) -> Bool {
         guard range.count == otherRange.count else { return false }
-        for index in 0..<range.count where self[range.lowerBound + index] != other[otherRange.lowerBound + index] { return false }
+        precondition(range.lowerBound >= 0 && range.upperBound <= count, "BUG: a range outside the buffer")
+        precondition(otherRange.lowerBound >= 0 && otherRange.upperBound <= other.count, "BUG: a range outside the buffer")
+        for offset in stride(from: 0, to: range.count, by: 8)
+        where masked(range.lowerBound + offset, range.count - offset) != other.masked(otherRange.lowerBound + offset, range.count - offset)
+        {
+            return false
+        }
         return true
     }
 
-    private static let firstState: UInt64 = 0x9E37_79B9_7F4A_7C15
+    /// All rounds of a hash but the last, and the offset of the bytes that are left for it.
+    @inline(__always)
+    private borrowing func rounds(from start: Int, to end: Int, seed: UInt64) -> (state: UInt64, offset: Int) {
+        var state = seed ^ 0x9E37_79B9_7F4A_7C15, offset = start
+        while end &- offset > 16 {
+            state = FixedBytes.fold(word(offset) ^ 0xA076_1D64_78BD_642F, word(offset &+ 8) ^ state)
+            offset &+= 16
+        }
+        return (state, offset)
+    }
 
     /// The last round of a hash, for up to sixteen bytes, which also includes the total length.
     @inline(__always)

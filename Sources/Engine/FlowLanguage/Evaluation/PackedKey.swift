@@ -113,11 +113,10 @@ extension FixedBytes {
             append(value.width)
         default:
             let range = value.textRange
-            if let number = text.decimalNumber(range) { return packNumber(number) }
+            if text[range.lowerBound].isDigit, let number = text.decimalNumber(range) { return packNumber(number) }
             let room = max(0, free - 3 - max(0, reserved))
             let kept = text.wholeCharacters(in: range, limit: min(room, FlowLimits.valueTextBytes))
-            append(KeyTag.text)
-            append(highBytesOf: UInt64(kept) << 48, 2)
+            append(highBytesOf: UInt64(KeyTag.text) << 56 | UInt64(truncatingIfNeeded: kept) << 40, 3)
             append(range.lowerBound..<range.lowerBound + kept, of: text)
         }
     }
