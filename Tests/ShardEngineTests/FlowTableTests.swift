@@ -197,6 +197,20 @@ private func key(_ number: Int, bytes: Int = 4) -> [UInt8] {
         #expect(pair.table.places(of: 0).allSatisfy { pair.table.key(of: $0).count >= 900 })
     }
 
+    /// Around the length that fits into an entry, and the lengths of one, two and three words in the arena.
+    @Test func keysReplaceKeysOfOtherLengths() {
+        var random = SeededGenerator(seed: 1), added: Set<[UInt8]> = []
+        let pair = Pair(t: 2, n: 5)
+        for number in 0..<2_000 {
+            pair.wait(0.01)
+            let new = key(number, bytes: .random(in: 14...26, using: &random))
+            added.insert(new)
+            pair.add(new)
+            let stored = Set(pair.table.places(of: 0).map { pair.table.key(of: $0) })
+            #expect(stored.contains(new) && stored.isSubset(of: added) && stored.count == min(16, added.count))
+        }
+    }
+
     @Test func manySourcesShareMemory() {
         let pair = Pair(t: 2, n: 5)
         for round in 0..<5 {

@@ -1,8 +1,8 @@
 // Flow samples of several datagrams, evaluated and counted together.
 //
 // Nearly every update of a flow table misses the processor's caches three times in a row: for the table, the data source's chunk and
-// the flow's entry. A batch yields one list of updates for all agents and definitions, so each can be prefetched step by step while
-// earlier ones are applied.
+// the flow's entry. A batch yields one list of updates for all agents and definitions, so groups of them can be prefetched step by
+// step while earlier ones are applied.
 //
 // A batch has at most one datagram of an agent, and ends before the agent's next one. So names, threshold filters and flow logs see
 // the same state of the agent, and each table the same order of samples, however datagrams are batched.
@@ -27,30 +27,34 @@ final class FlowBatch {
         }
     }
 
-    /// A hit, with the table that it updates.
+    /// Where the hit with the same index is counted.
     private struct Update: BitwiseCopyable {
-        let state: Uncounted<FlowState>
-        let hit: Int32, flow: Int32, source: Int32
+        /// nil if the agent has no room for the data source.
+        var state: Uncounted<FlowState>?
         /// Where prefetching expects the flow.
+        var lines: FlowChunkLines?
         var place: Int32 = 0
-        var chunk: FlowTable.ChunkAtHand?
+        var flow: Int32 = 0, source: Int32 = 0
+        var isRateOnly = false, isWatched = false
     }
 
     private struct Definition: BitwiseCopyable {
-        let combinesSources: Bool, makesRecords: Bool, isWatched: Bool
-        /// Whether the flow table alone needs the samples.
+        let combinesSources: Bool, makesRecords: Bool
+        /// Whether the flow table alone counts the samples.
         let isRateOnly: Bool
+        /// The lowest level of its thresholds; nil if it has none.
+        let lowestLevel: Double?
     }
 
-    /// How many updates ahead the chunk, the entry and the rest of a long key are prefetched.
-    private static let chunkDistance = 16, entryDistance = 8, keyDistance = 3
+    /// Number of updates that take a step together; applying them takes longer than a cache miss.
+    private static let groupCount = 16
 
     let samples = SampleRows()
     /// Working memory.
     let match = FlowMatch()
     private let hits = FlowHits()
     private var origins = Slab<Origin>()
-    private var updates = Slab<Update>()
+    private var updates = Slab(repeating: Update(), count: FlowHits.capacity)
     private var number: UInt64 = 1
     /// The definitions of the samples' shards, and what was prepared for them.
     private var active: InForce?
@@ -77,11 +81,12 @@ final class FlowBatch {
         evaluator = BatchEvaluator(active.flows.all.map(\.compiled), samples: samples)
         definitions.removeAll()
         for (index, flow) in active.flows.all.enumerated() {
-            let isWatched = active.watch.watchesFlows && !active.watch.ofFlow[index].isEmpty
+            let watched = active.watch.watchesFlows ? active.watch.ofFlow[index] : []
             definitions.append(
                 Definition(
-                    combinesSources: flow.combinesSources, makesRecords: flow.makesRecords, isWatched: isWatched,
-                    isRateOnly: flow.isRateAlone && !flow.makesRecords && !isWatched))
+                    combinesSources: flow.combinesSources, makesRecords: flow.makesRecords,
+                    isRateOnly: flow.isRateAlone && !flow.makesRecords,
+                    lowestLevel: watched.map { active.watch.values[$0].lowestLevel }.min()))
         }
     }
 
@@ -105,7 +110,7 @@ final class FlowBatch {
             let first = hits.count
             evaluator.match(flow, into: hits) { withNames(flow, of: origins[$0]) }
             guard hits.count > first else { continue }
-            for hit in first..<hits.count { addUpdate(hit, flow: flow) }
+            addUpdates(from: first, flow: flow)
             if !hits.hasRoom { applyUpdates() }
         }
         applyUpdates()
@@ -121,78 +126,114 @@ final class FlowBatch {
         }
     }
 
-    @inline(__always)
-    private func addUpdate(_ hit: Int, flow: Int) {
-        let origin = origins[Int(hits.items[hit].row)]
-        origin.agent.with { agent in
-            guard let source = definitions[flow].combinesSources ? agent.openSource(.wholeAgent) : origin.source else { return }
-            let state = origin.shard.with { agent.openFlow(flow, of: $0) }
-            if updates[ifThere: updates.count &- 1]?.state != state { state.prefetch(byteCount: FlowState.sampledBytes) }
-            updates.append(
-                Update(
-                    state: state, hit: Int32(truncatingIfNeeded: hit), flow: Int32(truncatingIfNeeded: flow),
-                    source: Int32(truncatingIfNeeded: source)))
+    @inline(never)
+    private func addUpdates(from first: Int, flow: Int) {
+        let definition = definitions[flow], items = PerHit(hits.items), updates = PerHit(updates)
+        for hit in first..<hits.count {
+            let origin = origins[Int(items[hit].row)]
+            origin.agent.with { agent in
+                guard let source = definition.combinesSources ? agent.openSource(.wholeAgent) : origin.source else {
+                    return updates[hit] = Update()
+                }
+                let state = origin.shard.with { agent.openFlow(flow, of: $0) }
+                state.prefetch(byteCount: FlowState.sampledBytes)
+                updates[hit] = Update(
+                    state: state, flow: Int32(truncatingIfNeeded: flow), source: Int32(truncatingIfNeeded: source),
+                    isRateOnly: definition.isRateOnly, isWatched: definition.lowestLevel != nil)
+            }
         }
     }
 
     @inline(never)
     private func applyUpdates() {
+        func group(_ number: Int) -> Range<Int> {
+            (number * FlowBatch.groupCount..<(number + 1) * FlowBatch.groupCount).clamped(to: 0..<hits.count)
+        }
         hits.withKeys { keys in
-            for index in -FlowBatch.chunkDistance..<updates.count {
-                prefetchChunk(index &+ FlowBatch.chunkDistance)
-                prefetchEntry(index &+ FlowBatch.entryDistance)
-                prefetchKey(index &+ FlowBatch.keyDistance)
-                if index >= 0 { apply(updates[index], keys) }
+            for number in -3...hits.count / FlowBatch.groupCount {
+                prefetchChunks(group(number + 3))
+                prefetchEntries(group(number + 2))
+                prefetchKeys(group(number + 1))
+                apply(group(number), keys)
             }
         }
-        updates.removeAll()
         hits.removeAll()
     }
 
-    @inline(__always)
-    private func prefetchChunk(_ index: Int) {
-        guard let update = updates[ifThere: index], let chunk = update.state.with({ $0.table[Int(update.source)] }) else { return }
-        chunk.lines.prefetchHead()
-        updates[index].chunk = chunk
-    }
-
-    @inline(__always)
-    private func prefetchEntry(_ index: Int) {
-        guard let update = updates[ifThere: index], let lines = update.chunk?.lines else { return }
-        let place = lines.likeliestPlace(forTag: FlowTable.tag(hits.items[Int(update.hit)].key.hash))
-        lines.prefetchEntry(place)
-        updates[index].place = Int32(truncatingIfNeeded: place)
-    }
-
-    @inline(__always)
-    private func prefetchKey(_ index: Int) {
-        guard let update = updates[ifThere: index], hits.items[Int(update.hit)].key.byteCount > FlowTable.keyBytesInEntry,
-            let lines = update.chunk?.lines
-        else { return }
-        update.state.with { $0.table.prefetchRest(ofKeyIn: lines[entry: Int(update.place)]) }
-    }
-
-    @inline(__always)
-    private func apply(_ update: Update, _ keys: RawSpan) {
-        guard definitions[Int(update.flow)].isRateOnly else { return applyMatch(update) }
-        let hit = hits.items[Int(update.hit)], origin = origins[Int(hit.row)], start = Int(hit.keyOffset)
-        update.state.with { state in
-            _ = state.table.add(
-                hit.key, keys.extracting(start..<start &+ hit.key.byteCount), source: Int(update.source),
-                value: hit.value * Double(hit.scale),
-                isIngress: origin.isIngress, at: origin.arrival)
+    @inline(never)
+    private func prefetchChunks(_ group: Range<Int>) {
+        let updates = PerHit(updates)
+        for hit in group {
+            updates[hit].lines = updates[hit].state?.with { $0.table[Int(updates[hit].source)]?.lines }
+            updates[hit].lines?.prefetchHead()
         }
     }
 
-    /// Counts a sample for a definition with other values, thresholds or flow records.
     @inline(never)
-    private func applyMatch(_ update: Update) {
-        let flow = Int(update.flow), source = Int(update.source), origin = origins[Int(hits.items[Int(update.hit)].row)]
-        let shard = origin.shard.object, agent = origin.agent.object, state = update.state.object
-        hits.fill(match, from: Int(update.hit), of: state.flow.compiled)
-        let entry = state.add(match, source: source, isIngress: origin.isIngress, at: origin.arrival)
-        if definitions[flow].makesRecords { shard.log(match, state, source: source, of: agent, arrival: origin.arrival) }
-        guard definitions[flow].isWatched else { return }
-        shard.test(flow: flow, state, entry: entry, hash: match.hash, at: source, of: agent, arrival: origin.arrival)
+    private func prefetchEntries(_ group: Range<Int>) {
+        let items = PerHit(hits.items), updates = PerHit(updates)
+        for hit in group {
+            guard let lines = updates[hit].lines else { continue }
+            updates[hit].place = Int32(truncatingIfNeeded: lines.prefetchEntry(forTag: FlowTable.tag(items[hit].key.hash)))
+        }
+    }
+
+    @inline(never)
+    private func prefetchKeys(_ group: Range<Int>) {
+        let items = PerHit(hits.items), updates = PerHit(updates)
+        for hit in group where items[hit].key.byteCount > FlowTable.keyBytesInEntry {
+            guard let entry = updates[hit].lines?[entry: Int(updates[hit].place)] else { continue }
+            updates[hit].state?.with { $0.table.prefetchRest(ofKeyIn: entry) }
+        }
+    }
+
+    @inline(never)
+    private func apply(_ group: Range<Int>, _ keys: RawSpan) {
+        let items = PerHit(hits.items), updates = PerHit(updates)
+        for hit in group {
+            guard let state = updates[hit].state else { continue }
+            let place =
+                updates[hit].isRateOnly
+                ? apply(items[hit], keys, to: state, source: Int(updates[hit].source)) : applyMatch(hit, to: state.object)
+            if updates[hit].isWatched { testThresholds(hit, state, place: place) }
+        }
+    }
+
+    /// - Returns: the index of the flow in its table.
+    @inline(always)
+    private func apply(_ hit: FlowHit, _ keys: RawSpan, to state: Uncounted<FlowState>, source: Int) -> Int {
+        let origin = origins[Int(hit.row)]
+        return state.with { state in
+            state.table.add(
+                hit.key, keys.extracting(droppingFirst: Int(hit.keyOffset)), source: source, value: hit.value * Double(hit.scale),
+                isIngress: origin.isIngress, at: origin.arrival
+            ).place
+        }
+    }
+
+    /// The same for a definition with other values or flow records.
+    @inline(never)
+    private func applyMatch(_ hit: Int, to state: FlowState) -> Int {
+        let source = Int(updates[hit].source), origin = origins[Int(hits.items[hit].row)]
+        hits.fill(match, from: hit, of: state.flow.compiled)
+        let place = state.add(match, source: source, isIngress: origin.isIngress, at: origin.arrival)
+        if definitions[Int(updates[hit].flow)].makesRecords {
+            origin.shard.object.log(match, state, source: source, of: origin.agent.object, arrival: origin.arrival)
+        }
+        return place
+    }
+
+    @inline(never)
+    private func testThresholds(_ hit: Int, _ state: Uncounted<FlowState>, place: Int) {
+        let flow = Int(updates[hit].flow), source = Int(updates[hit].source), origin = origins[Int(hits.items[hit].row)]
+        // Nearly all samples leave nothing to trigger and nothing to rearm.
+        if let level = definitions[flow].lowestLevel, origin.agent.with({ $0.thresholdStates.count == 0 }),
+            state.with({ $0.isRate && $0.table.areRates(of: source, below: level) })
+        {
+            return
+        }
+        origin.shard.object.test(
+            flow: flow, state.object, entry: place, hash: hits.items[hit].key.hash, at: source, of: origin.agent.object,
+            arrival: origin.arrival)
     }
 }

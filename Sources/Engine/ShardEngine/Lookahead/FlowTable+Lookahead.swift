@@ -9,10 +9,10 @@ extension FlowTable {
     /// Number of data sources by which the first lines are prefetched ahead.
     static let headsAhead = 8
 
-    /// Prefetches the header, the tags and the estimates of a data source's first chunk. Mutating, though it changes nothing:
+    /// Prefetches the header and the tags of a data source's first chunk. Mutating, though it changes nothing:
     /// for a non-mutating function the compiler may copy the table first, which waits for all of it.
     @inline(__always)
-    mutating func prefetchHead(_ source: Int) { self[source]?.lines.prefetchHead() }
+    mutating func prefetchHead(_ source: Int) { self[source]?.lines.prefetchTags() }
 
     /// Prefetches the heads of the first `headsAhead` data sources.
     mutating func prefetchHeads() { for source in 0..<FlowTable.headsAhead { prefetchHead(source) } }

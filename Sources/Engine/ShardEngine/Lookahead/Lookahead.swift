@@ -21,7 +21,7 @@
 // | 1 | a shard, two shards later its list of agents | shard | `[Shard].forEachView` |
 // | 2 | the agent | list | the same |
 // | 3 | what the query reads: counter tables, then their rows | agent, tables | `AgentParts` |
-// | 4 | or references to flow tables, the tables with the first rows of the directory, tags and estimates | each the one before | `AgentParts` |
+// | 4 | or references to flow tables, the tables with the first rows of the directory, headers and tags | each the one before | `AgentParts` |
 //
 // From there on a query prefetches a few steps ahead where it iterates: rows of counters in `AgentView`, data sources in
 // `GatheredFlows` and `LargestFlows`, chunks in `FlowSearch`.
@@ -41,7 +41,7 @@ extension Agent {
 
 extension FlowState {
     /// Bytes that samples read, and bytes that queries read.
-    static let sampledBytes = 176, queriedBytes = 208
+    static let sampledBytes = 216, queriedBytes = 248
 }
 
 extension FlowDirectory {

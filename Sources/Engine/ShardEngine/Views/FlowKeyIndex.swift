@@ -34,13 +34,18 @@ struct FlowKeyIndex: Sendable {
     }
 
     /// The number of the key at a place of a flow table; nil if the key is not in the index.
-    @inline(__always)
     func number(ofKeyAt place: Int, in table: borrowing FlowTable) -> Int? {
-        let mark = table.mark(of: place)
+        number(ofKeyAt: place, table.chunks.lines(of: place >> 4), in: table)
+    }
+
+    /// The same, given the place's chunk.
+    @inline(always)
+    func number(ofKeyAt place: Int, _ lines: FlowChunkLines, in table: borrowing FlowTable) -> Int? {
+        let mark = table.mark(of: place, lines)
         var slot = firstSlot(mark)
         while slots[slot] >= 0 {
             let number = Int(slots[slot])
-            if keys[number].mark == mark, isKey(keys[number], at: place, in: table) { return number }
+            if keys[number].mark == mark, isKey(keys[number], of: lines[entry: place], in: table) { return number }
             slot = (slot + 1) & (slots.count - 1)
         }
         return nil
@@ -54,8 +59,8 @@ struct FlowKeyIndex: Sendable {
         if restWords > 1 { for index in 1..<restWords { words.append(table.restWord(index, of: entry)) } }
         return insert(
             Key(
-                mark: table.mark(of: place), byteCount: UInt16(truncatingIfNeeded: entry.keyBytes), start: entry.keyStart,
-                rest: restWords > 0 ? table.restWord(0, of: entry) : 0, furtherStart: furtherStart))
+                mark: table.mark(of: place, table.chunks.lines(of: place >> 4)), byteCount: UInt16(truncatingIfNeeded: entry.keyBytes),
+                start: entry.keyStart, rest: restWords > 0 ? table.restWord(0, of: entry) : 0, furtherStart: furtherStart))
     }
 
     /// Adds a new key.
@@ -94,8 +99,7 @@ struct FlowKeyIndex: Sendable {
     static func slot(_ mark: UInt32, of count: Int) -> Int { Int(mark ^ mark >> 16) & (count - 1) }
 
     @inline(__always)
-    private func isKey(_ key: Key, at place: Int, in table: borrowing FlowTable) -> Bool {
-        let entry = table.chunks[entry: place]
+    private func isKey(_ key: Key, of entry: FlowTable.Entry, in table: borrowing FlowTable) -> Bool {
         guard entry.keyBytes == Int(key.byteCount), entry.keyStart == key.start else { return false }
         let restWords = FlowTable.restWords(Int(key.byteCount))
         guard restWords > 0 else { return true }

@@ -24,7 +24,7 @@ package struct FlowSearch: Sendable {
     /// Places of a chunk as a bit set; the lowest bit is the first place.
     fileprivate struct Candidates: BitwiseCopyable {
         let chunk: Int32
-        let places: UInt32
+        var places: UInt32
     }
 
     /// - Parameter flow: the definition whose tables are searched.
@@ -75,13 +75,7 @@ extension FlowSearch.Candidates {
 
     /// Calls `body` with the index of each place.
     @inline(__always)
-    fileprivate func forEach(_ body: (_ place: Int) -> Void) {
-        var places = places
-        while places != 0 {
-            body(Int(chunk) * FlowChunks.places + places.trailingZeroBitCount)
-            places &= places - 1
-        }
-    }
+    fileprivate func forEach(_ body: (_ place: Int) -> Void) { places.forEachBit { body(Int(chunk) &* FlowChunks.places &+ $0) } }
 }
 
 extension FlowSearch.Find {
@@ -92,38 +86,39 @@ extension FlowSearch.Find {
 }
 
 extension FlowTable {
-    /// Number of chunks by which tags are prefetched ahead, and the number by which the check of found places is delayed.
-    private static let tagsAhead = 8, chunksWaiting = 8
+    /// Number of chunks by which tags are prefetched ahead, and the number of chunks that are searched together.
+    private static let tagsAhead = 16, chunksTogether = 32
 
-    /// Finds flows that answers show. At first only a chunk's tags are read. If some of them match, the rest of the chunk is
-    /// fetched while other chunks are being scanned: waiting for each cache line in turn would take several times as long.
+    /// Finds flows that answers show, in three passes over a few chunks: tags, entries, long keys. Each pass prefetches what the next
+    /// one reads: waiting for each cache line in turn would take several times as long.
     /// - Parameter candidates: a buffer to reuse.
     fileprivate func findShown(
         _ filter: Span<UInt64>, _ index: FlowKeyIndex, at instant: Int64, _ candidates: inout [FlowSearch.Candidates],
         into finds: inout [FlowSearch.Find]
     ) {
-        candidates.removeAll(keepingCapacity: true)
-        var nextWaiting = 0
-        for chunk in 0..<chunks.count + FlowTable.chunksWaiting {
-            if chunk + FlowTable.tagsAhead < chunks.count { chunks.lines(of: chunk + FlowTable.tagsAhead).prefetchHead() }
-            if chunk < chunks.count {
-                let found = FlowSearch.Candidates(chunk, in: self, filter)
-                if found.places != 0 {
-                    candidates.append(found)
-                    let lines = chunks.lines(of: chunk)
-                    lines.prefetchEntries(showsAll(in: lines) ? found.places : lines.usedPlaces)
+        for chunk in 0..<min(chunks.count, FlowTable.tagsAhead) { chunks.lines(of: chunk).prefetchTags() }
+        for first in stride(from: 0, to: chunks.count, by: FlowTable.chunksTogether) {
+            candidates.removeAll(keepingCapacity: true)
+            sourceOfChunk.prefetch(first)
+            for chunk in first..<min(chunks.count, first + FlowTable.chunksTogether) {
+                if chunk + FlowTable.tagsAhead < chunks.count { chunks.lines(of: chunk + FlowTable.tagsAhead).prefetchTags() }
+                let found = FlowSearch.Candidates(chunk, in: self, filter), lines = chunks.lines(of: chunk)
+                guard found.places != 0 else { continue }
+                candidates.append(found)
+                lines.prefetchEntries(showsAll(in: lines) ? found.places : lines.usedPlaces)
+            }
+            for next in candidates.indices {
+                let chunk = Int(candidates[next].chunk), lines = chunks.lines(of: chunk)
+                let shown = shown(among: candidates[next].places, of: chunk, at: instant)
+                candidates[next].places = shown
+                shown.forEachBit { if lines[entry: $0].isKeyLong { keys.prefetch(lines[entry: $0].run) } }
+            }
+            for found in candidates {
+                let lines = chunks.lines(of: Int(found.chunk)), source = Int(sourceOfChunk[Int(found.chunk)])
+                found.places.forEachBit { place in
+                    if let key = index.number(ofKeyAt: place, lines, in: self) { finds.append(FlowSearch.Find(key: key, source: source)) }
                 }
             }
-            guard nextWaiting < candidates.count, Int(candidates[nextWaiting].chunk) + FlowTable.chunksWaiting <= chunk
-            else { continue }
-            let waiting = candidates[nextWaiting], lines = chunks.lines(of: Int(waiting.chunk)), showsAll = showsAll(in: lines)
-            let seen = showsAll ? 0 : seen(in: lines, asOf: instant)
-            waiting.forEach { place in
-                guard isVisible(place, asOf: instant), let key = index.number(ofKeyAt: place, in: self) else { return }
-                let source = source(of: place)
-                if showsAll || isShown(place, source, seen, at: instant) { finds.append(FlowSearch.Find(key: key, source: source)) }
-            }
-            nextWaiting += 1
         }
     }
 
@@ -133,24 +128,32 @@ extension FlowTable {
         shape.chunkCount == 1 && lines.usedPlaces.nonzeroBitCount <= shape.shownCount
     }
 
-    /// Whether a visible flow is among the largest of its data source, which answers show.
-    /// - Parameter seenInChunk: the visible flows of its own chunk.
-    private func isShown(_ place: Int, _ source: Int, _ seenInChunk: UInt32, at instant: Int64) -> Bool {
-        guard let first = self[source] else { return false }
-        let weight = chunks[entry: place].weight
-        var (largerCount, equalCount) = (0, 0)
-        forEachChunk(from: first) { chunk in
-            let lines = chunk.lines
-            var others = chunk.number == place / FlowChunks.places ? seenInChunk : seen(in: lines, asOf: instant)
-            while others != 0 {
-                let other = lines[entry: others.trailingZeroBitCount].weight
-                largerCount += other > weight ? 1 : 0
-                equalCount += other == weight ? 1 : 0
-                others &= others &- 1
+    /// Those of some flows of a chunk that are visible and among the largest of their data source.
+    private func shown(among places: UInt32, of chunk: Int, at instant: Int64) -> UInt32 {
+        let lines = chunks.lines(of: chunk), visible = seen(in: lines, among: places, asOf: instant)
+        var source: Int { Int(sourceOfChunk[chunk]) }
+        guard !showsAll(in: lines), let first = shape.chunkCount == 1 ? chunks.atHand(chunk) : self[source] else { return visible }
+        // The second includes the flow itself.
+        var largerCounts = InlineArray<16, Int>(repeating: 0), notSmallerCounts = largerCounts
+        forEachChunk(from: first) { other in
+            var weights = InlineArray<16, Double>(repeating: -1)
+            other.lines.usedPlaces.forEachBit { index in
+                let entry = other.lines[entry: index]
+                weights[index & 15] = instant &- entry.arrival <= shape.lifetime ? entry.weight : -1
+            }
+            visible.forEachBit { index in
+                let weight = lines[entry: index].weight
+                largerCounts[index & 15] &+= weights.count(above: weight)
+                notSmallerCounts[index & 15] &+= weights.count(above: weight.nextDown)
             }
         }
-        if largerCount >= shape.shownCount { return false }
-        // `equalCount` includes the flow itself.
-        return largerCount + equalCount <= shape.shownCount || shown(of: source, at: instant).contains(place)
+        var certain: UInt32 = 0, possible: UInt32 = 0
+        visible.forEachBit { index in
+            certain |= (notSmallerCounts[index & 15] <= shape.shownCount ? 1 : 0) &<< UInt32(index)
+            possible |= (largerCounts[index & 15] < shape.shownCount ? 1 : 0) &<< UInt32(index)
+        }
+        guard possible != certain else { return certain }
+        // Not all flows of equal weight fit, so their keys decide.
+        return shown(of: source, at: instant).reduce(0) { $1 / FlowChunks.places == chunk ? $0 | 1 << UInt32($1 & 15) : $0 } & visible
     }
 }

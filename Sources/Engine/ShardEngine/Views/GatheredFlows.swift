@@ -154,7 +154,7 @@ extension FlowTable {
         shown.removeAll(keepingCapacity: true)
         guard let first = self[source] else { return }
         let lines = first.lines, head = lines.head
-        var seen = seen(in: lines, asOf: instant)
+        var seen = seen(in: lines, among: lines.usedPlaces, asOf: instant)
         if head.next == FlowTable.none {
             let count = shape.shownCount
             if seen.nonzeroBitCount > count { seen = lines.largest(count, among: seen) }
@@ -165,11 +165,7 @@ extension FlowTable {
     }
 
     private func append(_ places: UInt32, of chunk: Int, to list: inout [Int32]) {
-        var places = places
-        while places != 0 {
-            list.append(Int32(truncatingIfNeeded: chunk * FlowChunks.places + places.trailingZeroBitCount))
-            places &= places - 1
-        }
+        places.forEachBit { list.append(Int32(truncatingIfNeeded: chunk * FlowChunks.places + $0)) }
     }
 
     /// Share of a flow's weight that comes from ingress samples, 0 to 1.

@@ -40,11 +40,13 @@ package struct LargestFlows {
     /// Whether there are, or may be, flows that are not in the result.
     private var leftOut = false
     /// Reused buffer: places of the current data source.
-    private var places: [Int] = []
+    private var places: [Int32] = []
 
     /// Raising the floor costs a sort, so it waits until at least this many flows are live, and then until their number has
     /// doubled.
     private static let liveCountMin = 64
+    /// Number of data sources by which flows are prefetched ahead, if they may be large enough.
+    private static let flowsAhead = 3
 
     /// - Parameters:
     ///   - limit: number of flows to find.
@@ -87,13 +89,19 @@ package struct LargestFlows {
         for source in state.table.possibleSources {
             // Prefetch the first cache line only: most data sources need no other.
             state.table.prefetchHead(source + FlowTable.headsAhead)
+            let ahead = source + LargestFlows.flowsAhead
+            if state.table.hasFlows(ahead), state.table.rateMax(of: ahead, at: instant, &scale) >= floor {
+                state.table.prefetchFlows(ahead)
+            }
             guard state.table.hasFlows(source) else { continue }
             if isRate, state.table.rateMax(of: source, at: instant, &scale) < floor {
                 leftOut = true
             } else if selects(source) {
                 if isRate {
-                    leftOut = state.table.findShown(of: source, from: floor, at: instant, into: &places) || leftOut
-                    for place in places { offer(state, place, state.table.rate(place, at: instant), source, view) }
+                    let factor = state.table.scale(of: source, at: instant, after: &scale)
+                    guard mayImprove(state.table, source, scale: factor) else { continue }
+                    state.table.findShown(of: source, at: instant, into: &places)
+                    for place in places { offer(state, Int(place), state.table.chunks[entry: Int(place)].weight * factor, source, view) }
                 } else {
                     for reading in state.shown(source: source, at: instant) {
                         offer(state, reading.place, reading.value, source, view)
@@ -101,6 +109,22 @@ package struct LargestFlows {
                 }
             }
         }
+    }
+
+    /// Whether a data source has a flow that is large enough, and not known to be larger elsewhere. Most have none, even where there are
+    /// too few keys to raise the floor, and then their flows need not be ranked.
+    private mutating func mayImprove(_ table: borrowing FlowTable, _ source: Int, scale: Double) -> Bool {
+        var next = table[source], mayImprove = false
+        while let chunk = next {
+            let lines = chunk.lines
+            lines.usedPlaces.forEachBit { place in
+                let value = lines[entry: place].weight * scale
+                guard value >= floor else { return leftOut = true }
+                if index.number(ofKeyAt: place, lines, in: table).map({ value >= values[$0] }) ?? true { mayImprove = true }
+            }
+            next = table.follower(of: chunk)
+        }
+        return mayImprove
     }
 
     private mutating func offer(_ state: FlowState, _ place: Int, _ value: Double, _ source: Int, _ view: AgentView) {
@@ -159,26 +183,5 @@ extension FlowTable {
     /// An upper bound of the rates of a data source's flows.
     func rateMax(of source: Int, at instant: Int64, _ last: inout Scale) -> Double {
         Double(head(of: source).topWeight.nextUp) * scale(of: source, at: instant, after: &last)
-    }
-
-    /// Appends the places of the flows that answers show and whose rate is at least `least`, in no particular order. If one
-    /// flow is shown, every larger one is too, so the others need not be ranked.
-    /// - Returns: whether the data source has other flows.
-    func findShown(of source: Int, from least: Double, at instant: Int64, into places: inout [Int]) -> Bool {
-        places.removeAll(keepingCapacity: true)
-        guard let first = self[source] else { return false }
-        let scale = scale(of: source, at: instant)
-        var hasOthers = false
-        forEach(from: first) { place in
-            if chunks[entry: place].weight * scale >= least, isVisible(place, asOf: instant) {
-                places.append(place)
-            } else {
-                hasOthers = true
-            }
-        }
-        guard places.count > shape.shownCount else { return hasOthers }
-        places.sort { isLarger($0, than: $1) }
-        places.removeLast(places.count - shape.shownCount)
-        return hasOthers
     }
 }

@@ -62,6 +62,21 @@ static inline uint32_t lanes_equal_f32(const float *numbers, float number) {
 #endif
 }
 
+/// How many of sixteen numbers are greater than `number`.
+static inline int64_t lanes_count_above_f64(const double *numbers, double number) {
+#ifdef __SSE2__
+    __m128d limit = _mm_set1_pd(number);
+    __m128i counts = _mm_setzero_si128();
+    for (int lane = 0; lane < 16; lane += 2)
+        counts = _mm_sub_epi64(counts, _mm_castpd_si128(_mm_cmplt_pd(limit, _mm_loadu_pd(numbers + lane))));
+    return _mm_cvtsi128_si32(_mm_add_epi64(counts, _mm_unpackhi_epi64(counts, counts)));
+#else
+    int64_t count = 0;
+    for (int lane = 0; lane < 16; lane++) count += numbers[lane] > number;
+    return count;
+#endif
+}
+
 /// Selects the `count` largest of sixteen numbers `stride` bytes apart, and all that are equal to the smallest of them:
 /// those for which fewer than `count` others are greater.
 /// `among` has the numbers that take part, with the lowest bit for the first.

@@ -6,6 +6,26 @@
 
 internal import CPrefetch
 
+extension UInt32 {
+    /// Calls `body` with the index of each set bit, the lowest first.
+    @inline(__always)
+    func forEachBit(_ body: (_ index: Int) -> Void) {
+        var bits = self
+        while bits != 0 {
+            body(bits.trailingZeroBitCount)
+            bits &= bits &- 1
+        }
+    }
+}
+
+extension InlineArray<16, Double> {
+    @inline(__always)
+    func count(above limit: Double) -> Int {
+        // In bounds: sixteen numbers are read.
+        Int(unsafe span.withUnsafeBufferPointer { unsafe lanes_count_above_f64($0.baseAddress, limit) })
+    }
+}
+
 /// Places are given by their index in the table or in the chunk alike: only the lowest four bits count, so none is outside the
 /// chunk.
 @safe
@@ -76,6 +96,13 @@ struct FlowChunkLines {
         unsafe lanes_largest_f64(start + FlowChunkLines.entries, MemoryLayout<FlowTable.Entry>.stride, places, Int64(count))
     }
 
+    /// Prefetches the header and the tags.
+    @inline(__always)
+    func prefetchTags() {
+        // Not an access: the processor only gets an address.
+        unsafe prefetch_line(start)
+    }
+
     /// Prefetches all but the entries.
     @inline(__always)
     func prefetchHead() {
@@ -94,17 +121,20 @@ struct FlowChunkLines {
     @inline(__always)
     func prefetchEntries(_ places: UInt32) {
         // Two entries share a cache line.
-        var pairs = (places | places >> 1) & 0x5555
-        while pairs != 0 {
-            prefetchEntry(pairs.trailingZeroBitCount)
-            pairs &= pairs &- 1
-        }
+        ((places | places >> 1) & 0x5555).forEachBit(prefetchEntry)
     }
 
-    /// The place of the flow with this tag, or else the one that a new flow would most likely get. Without a branch, because the
-    /// choice is unpredictable.
+    /// Prefetches the entry of the flow with this tag, or else the one that a new flow would most likely replace. Without a branch,
+    /// because the choice is unpredictable.
+    /// - Returns: its index.
     @inline(__always)
-    func likeliestPlace(forTag tag: UInt16) -> Int { (places(withTag: tag) | leastPlaces &<< 16).trailingZeroBitCount & 15 }
+    func prefetchEntry(forTag tag: UInt16) -> Int {
+        let place = (places(withTag: tag) | leastPlaces &<< 16).trailingZeroBitCount & 15
+        prefetchEntry(place)
+        // An expired flow is replaced before the smallest.
+        prefetchEntry(head.ages.firstCandidate ?? place)
+        return place
+    }
 
     /// The places with the smallest estimate, free ones included.
     var leastPlaces: UInt32 {

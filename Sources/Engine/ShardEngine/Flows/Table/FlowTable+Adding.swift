@@ -5,14 +5,14 @@ internal import FlowLanguage
 
 extension FlowTable {
     /// Adds a sample's value to its flow.
-    /// - Parameter bytes: the whole key; may be empty for a key that fits into its entry.
+    /// - Parameter bytes: see `isKey`.
     /// - Returns: the index of the flow; `isNew` when it was not there or had expired.
-    @inline(__always)
+    @inline(always)
     mutating func add(
         _ key: FlowKeyHead, _ bytes: RawSpan, source: Int, value: Double, isIngress: Bool, at arrival: Int64
     ) -> (place: Int, isNew: Bool) {
         begin(arrival)
-        let first = open(source, at: latest)
+        let first = advance(source) ?? open(source, at: latest)
         let gained = min(max(0, value), FlowTable.valueMax) * growth(since: first.lines.head.period)
         let found = find(key, bytes, first), flow = found ?? insert(key, bytes, first, at: arrival)
         let (lines, place) = (flow.lines, flow.place)
@@ -24,6 +24,13 @@ extension FlowTable {
         if arrival >= lines[entry: place].arrival { note(arrival, of: flow, first) }
         promote(place, lines[entry: place].weight, first.lines)
         return (place, isNew)
+    }
+
+    /// Whether all rates of the data source of the latest sample are certainly below a level, as of that sample.
+    mutating func areRates(of source: Int, below level: Double) -> Bool {
+        guard let head = self[source]?.lines.head else { return false }
+        // The margin exceeds all rounding errors.
+        return Double(head.topWeight.nextUp) < 0.999 * level * growth(since: head.period) * shape.smoothing * 1e-9
     }
 
     /// Computes `latest` for the arrival of a sample, unless the last one arrived at the same time, as those of a datagram do.
@@ -74,23 +81,16 @@ extension FlowTable {
         if Int(first.lines.head.top) == place { findTop(first) }
     }
 
-    /// The first chunk of a data source, prepared for a sample at `moment`.
+    /// The common case of `open` for the latest sample; nil if the data source is new, must be cleared, or its landmark moved.
     @inline(__always)
-    mutating func open(_ source: Int, at moment: Moment) -> ChunkAtHand {
-        if let first = self[source], advance(first, to: moment) { return first }
-        return begin(source, at: moment)
-    }
-
-    /// Advances the time of a data source to a sample.
-    /// - Returns: false when the data source must be cleared or its landmark moved.
-    @inline(__always)
-    private mutating func advance(_ first: ChunkAtHand, to moment: Moment) -> Bool {
-        let newest = first.lines.head.newest
+    private mutating func advance(_ source: Int) -> ChunkAtHand? {
+        guard let first = self[source] else { return nil }
+        let newest = first.lines.head.newest, arrival = latest.arrival
         // Arrivals are not negative, so their difference cannot overflow.
-        guard moment.arrival &- newest <= shape.lifetime, moment.period <= first.lines.head.period else { return false }
-        if newest < moment.epochStart { grow(first, to: moment) }
-        first.lines.head.newest = max(newest, moment.arrival)
-        return true
+        guard arrival &- newest <= shape.lifetime, latest.period <= first.lines.head.period else { return nil }
+        if newest < latest.epochStart { grow(first, to: latest.epochStart) }
+        first.lines.head.newest = max(newest, arrival)
+        return first
     }
 
     /// Stores the arrival of a flow's last sample, which is not later than the data source's.
@@ -109,8 +109,8 @@ extension FlowTable {
 
     /// Ages all flows of a data source; at least one epoch has begun since its last sample.
     @inline(__always)
-    private mutating func grow(_ first: ChunkAtHand, to moment: Moment) {
-        let passed = UInt64(truncatingIfNeeded: moment.epochStart &- first.lines.head.newest &- 1)
+    private mutating func grow(_ first: ChunkAtHand, to epochStart: Int64) {
+        let passed = UInt64(truncatingIfNeeded: epochStart &- first.lines.head.newest &- 1)
         let epochs = min(FlowAges.limit, passed / UInt64(truncatingIfNeeded: shape.epoch) &+ 1)
         first.lines.head.ages.grow(by: epochs)
         if first.lines.head.next != FlowTable.none { growFurther(first, by: epochs) }
@@ -126,14 +126,14 @@ extension FlowTable {
         }
     }
 
-    /// Prepares a data source that has no flows, or whose flows are old.
+    /// The first chunk of a data source, prepared for a sample at `moment`.
     @inline(never)
-    private mutating func begin(_ source: Int, at moment: Moment) -> ChunkAtHand {
+    mutating func open(_ source: Int, at moment: Moment) -> ChunkAtHand {
         let (arrival, period) = (moment.arrival, moment.period)
         // If all its flows have expired, clear the data source, exactly as a clean-up would have done.
         if let old = self[source], arrival - old.lines.head.newest > shape.lifetime { remove(source) }
         let first = self[source] ?? takeFirstChunk(source, period)
-        if first.lines.head.newest < moment.epochStart { grow(first, to: moment) }
+        if first.lines.head.newest < moment.epochStart { grow(first, to: moment.epochStart) }
         first.lines.head.newest = max(first.lines.head.newest, arrival)
         if period > first.lines.head.period { moveLandmark(first, to: period) }
         return first
@@ -148,10 +148,16 @@ extension FlowTable {
 
     private mutating func moveLandmark(_ first: ChunkAtHand, to period: Int32) {
         let factor = exponential(Double(landmark(first.lines.head.period) - landmark(period)) / shape.smoothing)
-        for place in places(from: first) {
-            chunks[estimate: place] *= Float(factor)
-            chunks[entry: place].weight *= factor
-            if place < outward.count { outward[place] *= factor }
+        var next: ChunkAtHand? = first
+        while let chunk = next {
+            chunk.lines.prefetchEntries(chunk.lines.usedPlaces)
+            chunk.lines.usedPlaces.forEachBit { index in
+                let place = PlaceAtHand(index, of: chunk).place
+                chunk.lines[estimate: index] *= Float(factor)
+                chunk.lines[entry: index].weight *= factor
+                if place < outward.count { outward[place] *= factor }
+            }
+            next = follower(of: chunk)
         }
         first.lines.head.period = period
         // Rounding may swap two flows of almost equal weight, and the metric must equal the first of its top keys.
@@ -159,7 +165,7 @@ extension FlowTable {
     }
 
     /// The place of a key's flow; nil when there is none.
-    @inline(__always)
+    @inline(always)
     mutating func find(_ key: FlowKeyHead, _ bytes: RawSpan, _ first: ChunkAtHand) -> PlaceAtHand? {
         if let place = find(key, bytes, in: first) { return place }
         return first.lines.head.next == FlowTable.none ? nil : findFurther(key, bytes, first)
@@ -177,7 +183,7 @@ extension FlowTable {
         return nil
     }
 
-    @inline(__always)
+    @inline(always)
     private func find(_ key: FlowKeyHead, _ bytes: RawSpan, in chunk: ChunkAtHand) -> PlaceAtHand? {
         var places = chunk.lines.places(withTag: FlowTable.tag(key.hash))
         while places != 0 {
@@ -195,20 +201,20 @@ extension FlowTable {
     }
 
     /// Gives the key a free place, or that of the smallest flow, which is evicted.
-    @inline(__always)
+    @inline(always)
     mutating func insert(_ key: FlowKeyHead, _ bytes: RawSpan, _ first: ChunkAtHand, at arrival: Int64) -> PlaceAtHand {
         let (room, inherited) = makeRoom(first)
         let (lines, place) = (room.lines, room.place)
         lines[tag: place] = FlowTable.tag(key.hash)
         lines[estimate: place] = inherited
         if place < outward.count { outward[place] = 0 }
-        lines[entry: place] = Entry(arrival: arrival, keyStart: key.start, keyEnd: keep(key, bytes))
+        lines[entry: place] = Entry(arrival: arrival, keyStart: key.start, keyEnd: replaceKey(at: room, by: key, bytes))
         return room
     }
 
     /// Finds a place for a new flow, and the estimate that it inherits: 0 from an expired flow, so that the result does not
     /// depend on the time of the last clean-up.
-    @inline(__always)
+    @inline(always)
     private mutating func makeRoom(_ first: ChunkAtHand) -> (PlaceAtHand, inherited: Float) {
         let lines = first.lines, least = lines.leastPlaces, index = least.trailingZeroBitCount & 15, room = PlaceAtHand(index, of: first)
         let estimate = lines[estimate: index]

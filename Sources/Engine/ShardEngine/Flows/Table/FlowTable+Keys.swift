@@ -30,30 +30,40 @@ extension FlowTable {
 
     /// The value by which `FlowKeyIndex` finds the flow's key.
     @inline(__always)
-    func mark(of place: Int) -> UInt32 {
-        let entry = chunks[entry: place]
-        return FlowKeyIndex.mark(chunks[tag: place], entry.keyStart, restWord(0, of: entry))
+    func mark(of place: Int, _ lines: FlowChunkLines) -> UInt32 {
+        let entry = lines[entry: place]
+        return FlowKeyIndex.mark(lines[tag: place], entry.keyStart, restWord(0, of: entry))
     }
 
-    /// - Parameter bytes: the whole key; may be empty for a key that fits into its entry.
-    @inline(__always)
+    /// - Parameter bytes: the key, which ends there or is followed by eight zeros; may be empty for a key that fits into its entry.
+    @inline(always)
     func isKey(_ key: FlowKeyHead, _ bytes: RawSpan, in entry: Entry) -> Bool {
         guard entry.keyStart == key.start else { return false }
         if key.byteCount <= FlowTable.keyBytesInEntry { return entry.keyEnd == FlowTable.shortEnd(key) }
-        return entry.isKeyLong && entry.keyBytes == key.byteCount && keys.equals(entry.run, bytes, from: 8)
+        return entry.isKeyLong && entry.keyBytes == key.byteCount && keys.equals(entry.run, bytes, key.byteCount)
     }
 
-    /// The value of `keyEnd` for a new entry; stores the rest of a long key in the arena.
-    @inline(__always)
-    mutating func keep(_ key: FlowKeyHead, _ bytes: RawSpan) -> UInt64 {
-        if key.byteCount <= FlowTable.keyBytesInEntry { return FlowTable.shortEnd(key) }
-        return Entry.keyEnd(run: keys.append(bytes, from: 8), byteCount: key.byteCount)
+    /// The value of `keyEnd` for a new entry. Stores the rest of a long key in the arena, and frees that of the old entry.
+    @inline(always)
+    mutating func replaceKey(at room: PlaceAtHand, by key: FlowKeyHead, _ bytes: RawSpan) -> UInt64 {
+        let old = room.lines[entry: room.place]
+        guard old.isKeyLong || key.byteCount > FlowTable.keyBytesInEntry else { return FlowTable.shortEnd(key) }
+        // The keys of a definition mostly have the same length.
+        let fits = old.isKeyLong && FlowTable.restWords(old.keyBytes) == FlowTable.restWords(key.byteCount)
+        if !fits || key.byteCount <= FlowTable.keyBytesInEntry {
+            if old.isKeyLong { releaseRest(ofKeyAt: room.place) }
+            if key.byteCount <= FlowTable.keyBytesInEntry { return FlowTable.shortEnd(key) }
+        }
+        let run = fits ? old.run : keys.take(FlowTable.restWords(key.byteCount))
+        keys.store(bytes, key.byteCount, in: run)
+        return Entry.keyEnd(run: run, byteCount: key.byteCount)
     }
 
     @inline(__always)
     private static func shortEnd(_ key: FlowKeyHead) -> UInt64 { key.next | UInt64(truncatingIfNeeded: key.byteCount) }
 
     /// Frees the rest of a flow's key in the arena, before the flow is removed.
+    @inline(never)
     mutating func releaseRest(ofKeyAt place: Int) {
         let entry = chunks[entry: place]
         guard entry.isKeyLong else { return }
@@ -93,8 +103,9 @@ extension FlowTable {
     }
 
     /// Number of 64-bit words after the first eight bytes.
-    static func restWords(_ keyBytes: Int) -> Int { max(0, keyBytes - 8 + 7) / 8 }
+    static func restWords(_ keyBytes: Int) -> Int { max(0, keyBytes &- 1) &>> 3 }
 
+    @inline(__always)
     func restWord(_ index: Int, of entry: Entry) -> UInt64 {
         guard entry.isKeyLong else { return index == 0 ? entry.keyEnd & ~0xFF : 0 }
         return keys.word(index, of: entry.run, byteCount: entry.keyBytes - 8)

@@ -47,16 +47,12 @@ extension FlowTable {
     /// Whether the flow's last sample is recent enough for the flow to be shown.
     func isVisible(_ place: Int, asOf instant: Int64) -> Bool { instant - chunks[entry: place].arrival <= shape.lifetime }
 
-    /// The visible flows of a chunk, as a bit set; the lowest bit is the first place.
+    /// The visible ones of some flows of a chunk, as a bit set; the lowest bit is the first place.
     @inline(__always)
-    func seen(in lines: FlowChunkLines, asOf instant: Int64) -> UInt32 {
-        // Free places are not read: their cache lines are rarely in the cache.
-        var places = lines.usedPlaces, left = places
-        while left != 0 {
-            if instant - lines[entry: left.trailingZeroBitCount].arrival > shape.lifetime { places ^= left & (0 &- left) }
-            left &= left &- 1
-        }
-        return places
+    func seen(in lines: FlowChunkLines, among places: UInt32, asOf instant: Int64) -> UInt32 {
+        var seen = places
+        places.forEachBit { if instant - lines[entry: $0].arrival > shape.lifetime { seen ^= 1 &<< UInt32($0) } }
+        return seen
     }
 
     /// A flow's rate. Unit: that of the value, per second.

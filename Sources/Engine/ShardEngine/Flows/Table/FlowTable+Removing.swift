@@ -11,11 +11,10 @@ extension FlowTable {
         return (leaving, expired == nil ? leaving.lines[estimate: leaving.place] : 0)
     }
 
-    /// Removes the flow at a place that is about to be reused.
+    /// Removes the flow at a place that is about to be reused. Its key remains until `replaceKey`.
     @inline(__always)
     mutating func remove(_ leaving: PlaceAtHand, _ first: ChunkAtHand) {
         let (lines, place) = (leaving.lines, leaving.place)
-        if lines[entry: place].isKeyLong { releaseRest(ofKeyAt: place) }
         if Int(first.lines.head.top) == place {
             lines[tag: place] = 0
             findTop(first)

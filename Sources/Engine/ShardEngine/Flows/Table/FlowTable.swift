@@ -141,11 +141,11 @@ struct FlowTable: ~Copyable {
     /// For each place, the part of the weight that comes from samples other than ingress ones. Empty until there is such a
     /// sample: most agents sample ingress only.
     var outward = Slab<Double>()
+    var keys = KeyArena()
     // Every sample reads the properties up to here.
     var chunks = FlowChunks()
     /// The data source of each chunk, as an index into the agent's `sources`.
     var sourceOfChunk = Slab<UInt16>()
-    var keys = KeyArena()
     var freeChunk = FlowTable.none
 
     /// - Parameter directory: the agent's.

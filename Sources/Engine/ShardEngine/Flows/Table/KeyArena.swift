@@ -16,20 +16,18 @@ struct KeyArena: ~Copyable {
     /// Whether rebuilding the arena without its free runs is worth it.
     var isMostlyFree: Bool { freeCount > 512 && freeCount > words.count / 2 }
 
-    /// Stores a key's bytes from `start` on, and returns the offset of the run.
-    mutating func append(_ key: RawSpan, from start: Int) -> UInt32 {
-        let count = KeyArena.wordCount(key.byteCount - start)
-        let run = take(count)
-        for index in 0..<count { words[run + index] = key.bigEndianWord(at: start + 8 * index) }
-        return UInt32(truncatingIfNeeded: run)
+    /// Stores a key without its first eight bytes in a run of that length.
+    @inline(always)
+    mutating func store(_ key: RawSpan, _ byteCount: Int, in run: UInt32) {
+        for index in 0..<FlowTable.restWords(byteCount) { words[Int(run) &+ index] = key.bigEndianWord(at: 8 &* index &+ 8) }
     }
 
     /// Copies a run from another arena.
     mutating func append(_ other: borrowing KeyArena, _ run: UInt32, byteCount: Int) -> UInt32 {
         let count = KeyArena.wordCount(byteCount)
         let new = take(count)
-        for index in 0..<count { words[new + index] = other.words[Int(run) + index] }
-        return UInt32(truncatingIfNeeded: new)
+        for index in 0..<count { words[Int(new) + index] = other.words[Int(run) + index] }
+        return new
     }
 
     mutating func release(_ run: UInt32, byteCount: Int) {
@@ -40,10 +38,10 @@ struct KeyArena: ~Copyable {
         freeCount += count
     }
 
-    /// Whether a run holds the key's bytes from `start` on. The key must have as many bytes.
-    func equals(_ run: UInt32, _ key: RawSpan, from start: Int) -> Bool {
-        for index in 0..<KeyArena.wordCount(key.byteCount - start)
-        where words[Int(run) + index] != key.bigEndianWord(at: start + 8 * index) {
+    /// Whether a run holds a key without its first eight bytes. The run must have that length.
+    @inline(always)
+    func equals(_ run: UInt32, _ key: RawSpan, _ byteCount: Int) -> Bool {
+        for index in 0..<FlowTable.restWords(byteCount) where words[Int(run) &+ index] != key.bigEndianWord(at: 8 &* index &+ 8) {
             return false
         }
         return true
@@ -57,13 +55,15 @@ struct KeyArena: ~Copyable {
         index < KeyArena.wordCount(byteCount) ? words[Int(run) + index] : 0
     }
 
-    private mutating func take(_ count: Int) -> Int {
+    /// Reserves a run of `count` words.
+    @inline(never)
+    mutating func take(_ count: Int) -> UInt32 {
         guard count < free.count, free[count] != 0 else {
             words.append(repeating: 0, count: count)
-            return words.count - count
+            return UInt32(truncatingIfNeeded: words.count - count)
         }
-        let run = Int(free[count]) - 1
-        free[count] = UInt32(truncatingIfNeeded: words[run])
+        let run = free[count] - 1
+        free[count] = UInt32(truncatingIfNeeded: words[Int(run)])
         freeCount -= count
         return run
     }
