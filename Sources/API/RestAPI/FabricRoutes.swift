@@ -80,8 +80,20 @@ package struct FabricRoutes: Sendable {
             .get, "/fabric/links/json", needs: .read, group: FabricRoutes.group, summary: "List the checked links",
             details: "Weir extension. An object keyed by name. For each end, `received` compares its packets with those that the other end "
                 + "sent, over up to six windows. `detectablePercent` is the smallest silent loss that a window can show.",
-            answer: FabricRoutes.object
-        ) { _ in response(await monitor.current().survey.linksJSON) }
+            queryParameters: [
+                Route.Parameter("agent", "Only links with an end at this agent address; may be repeated.", example: "10.0.1.1"),
+                Route.Parameter("servers", "true adds the cables of servers that run an sFlow agent.", example: "true"),
+                Route.Parameter("brief", "true omits `received`.", example: "true"),
+            ],
+            answer: FabricRoutes.object, problems: [400: "invalid parameter"]
+        ) { request in
+            let agents = try request.values("agent").map { text in
+                guard let agent = IPAddress(text) else { throw HTTPProblem.badRequest("agent=\(text): expected an IP address") }
+                return agent
+            }
+            let servers = try request.isSet("servers"), isBrief = try request.isSet("brief"), survey = await monitor.current().survey
+            return response(survey.linksJSON(agents: agents.isEmpty ? nil : Set(agents), includesServers: servers, includesLoss: !isBrief))
+        }
     }
 
     private func choice<Choice: RawRepresentable<String> & CaseIterable>(_ text: String, for name: String) throws -> Choice {

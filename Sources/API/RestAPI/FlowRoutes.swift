@@ -3,6 +3,7 @@
 internal import Bytes
 internal import Coordinator
 internal import Definitions
+internal import FlowLanguage
 internal import HTTPRouter
 internal import History
 internal import JSON
@@ -12,7 +13,7 @@ internal import ShardEngine
 
 enum FlowRoutes {
     static func routes(_ context: APIContext) -> [Route] {
-        [keys(context), active(context), value(context), locations(context)]
+        [keys(context), keyDescriptions(context), active(context), value(context), locations(context)]
     }
 
     private static let name = Route.Parameter("name", "Name of a flow definition.", example: "srcdst")
@@ -35,6 +36,17 @@ enum FlowRoutes {
                         json.member(name, instant.age(of: arrival))
                     }
                 }
+            }
+        }
+    }
+
+    private static func keyDescriptions(_ context: APIContext) -> Route {
+        Route(
+            .get, "/flowkeys/descriptions/json", needs: .read, group: "Flows", summary: "Describe all flow keys",
+            details: "Weir extension. Each key with the header fields or sFlow records that it is read from.",
+            answer: .json(schema: #"{"type":"object","additionalProperties":{"type":"string"}}"#)
+        ) { _ in
+            .json(indent: context.indent) { json in json.object { json in for key in FlowKeys.all { json.member(key.name, key.reference) } }
             }
         }
     }

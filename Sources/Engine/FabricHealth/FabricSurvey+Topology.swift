@@ -1,4 +1,4 @@
-// Discovered links as a topology document, and the state of the links in use.
+// Discovered links as a topology document.
 
 internal import Bytes
 package import JSON
@@ -22,35 +22,6 @@ extension FabricSurvey {
         for difference in differences { document.add(difference.discovered, inventory, evidence: nil) }
         let adopted = document.object
         return adopted == topology.document ? nil : .object(adopted)
-    }
-
-    /// The links in use by name, with the loss in each direction and the smallest loss that could be shown.
-    package var linksJSON: JSONValue {
-        var object = JSONObject()
-        for link in links {
-            let ends = link.ends.map { end -> JSONValue in
-                let windows = (lossWindows[end] ?? []).map { window -> JSONValue in
-                    .members([
-                        "seconds": .number(window.seconds), "end": .time(window.end), "sentPackets": .number(window.sent.rounded()),
-                        "receivedPackets": .number((window.sent - window.lost).rounded()),
-                        "detectablePackets": .number(window.detectable.rounded(.up)),
-                        "detectablePercent": window.detectable < window.sent ? .number(100 * window.detectable / window.sent) : nil,
-                    ])
-                }
-                var json = inventory.location(end).json.object ?? JSONObject()
-                json.set("status", .string(status(end)))
-                json.set("received", .array(windows))
-                return .object(json)
-            }
-            object.set(link.name, .members(["ends": .array(ends)]))
-        }
-        return .object(object)
-    }
-
-    private func status(_ end: Endpoint) -> String {
-        guard !inventory.devices[end.device].isSilent(at: time) else { return "unknown" }
-        let all = inventory.physicalPorts(end).compactMap { inventory.counters($0)?.status }
-        return all.contains(.up) ? "up" : all.contains(.down) ? "down" : all.contains(.disabled) ? "disabled" : "unknown"
     }
 
     /// How much the checks could see.

@@ -173,3 +173,25 @@ def test_cluster(directory):
         cluster.add_worker("worker-3")
         cluster.wait_map(3)
         wait_equal("also after shards have moved", lambda: state(cluster.front), expected)
+
+
+def test_links_of_an_agent(directory):
+    path = pathlib.Path(directory, "fault.pcap")
+    [truth] = simulate_faults(path, "--fault", "link-down", "--duration", 140)
+    with replayed(path) as server:
+        def links(query):
+            return [link["ends"] for link in server.json(f"/fabric/links/json?agent={truth['agent']}&{query}").values()]
+
+        uplinks = [end for ends in links("brief=true") for end in ends if end["agent"] == truth["agent"]]
+        equal("only its uplinks", {end["port"]: end["status"] for end in uplinks}, {"swp49": "up", "swp50": "up", truth["port"]: "down"})
+        check("without loss windows", not any("received" in end for end in uplinks), uplinks)
+        for end in uplinks:
+            [metric] = server.json(f"/metric/{end['agent']}/{end['ifindex']}.ifoututilization/json")
+            if end["status"] == "up":
+                check("the load of the counters", abs(end["outUtilization"] - metric["metricValue"]) < 0.01, (end, metric))
+            else:
+                check("no load while it is down", "outUtilization" not in end, end)
+        leaf = int(truth["node"].removeprefix("leaf"))
+        cables = {(switch["port"], host["node"]) for switch, host in links("servers=true") if host.get("server")}
+        check("its servers", cables and cables <= {(f"swp{port}", f"host{4 * (leaf - 1) + port}") for port in range(1, 5)}, cables)
+        equal("a name is not an address", server.ask("/fabric/links/json?agent=leaf1").status, 400)

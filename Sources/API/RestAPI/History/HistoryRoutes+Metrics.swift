@@ -14,9 +14,10 @@ extension HistoryRoutes {
             "Metrics separated by `,`: \(PortReading.metrics.joined(separator: ", ")). Prefix an ifIndex for one port, as in `4.ifinoctets`, "
                 + "or `max:`, `min:`, `sum:` or `avg:` for one series over all ports.", example: "sum:ifinoctets,ifinutilization")
         let parameters =
-            [Route.Parameter("n", "Number of ports per metric: those with the largest mean (default 100).", example: "10")] + interval + [
-                step, exact,
-            ]
+            [
+                Route.Parameter("n", "Number of ports per metric (default 100).", example: "10"),
+                Route.Parameter("sort", "Ports with the largest `mean` (default), largest `max` or smallest `min` first.", example: "max"),
+            ] + interval + [step, exact]
         let json = Route(
             .get, "/history/metric/{agents}/{metrics}/json", needs: .read, group: group,
             summary: "Get the port counters of a past interval",
@@ -54,6 +55,12 @@ extension HistoryRoutes {
             let interval = try request.interval(now: context.queries.now)
             var query = HistoryMetricsQuery(terms, agents: try await agents(of: request, context), interval: interval, step: 0)
             (query.count, query.isExact) = (try request.count ?? query.count, try request.isSet("exact"))
+            if let text = request.text("sort") {
+                guard let ranking = HistoryMetricsQuery.Ranking(rawValue: text) else {
+                    throw HTTPProblem.badRequest("sort=\(text): expected mean, max or min")
+                }
+                query.ranking = ranking
+            }
             query.step = try request.step(for: interval, seriesCount: min(max(0, query.count), HistoryMetricsQuery.countMax) * terms.count)
             var result = try await context.queries.history.metrics(query)
             await context.prometheusHistory?.complete(&result, query, remarks: request.remarks)

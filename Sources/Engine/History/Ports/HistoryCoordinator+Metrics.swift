@@ -72,10 +72,16 @@ private struct MetricQueryRun {
     }
 
     private func topPorts(of term: Int, _ totals: PortTotals) -> [PortID] {
-        let means = totals.ports.enumerated().compactMap { index, port in
-            totals.cells[index * totals.termCount + term].mean.value.map { (mean: $0, port: port) }
+        let ranks = totals.ports.enumerated().compactMap { index, port -> (rank: Double, mean: Double, port: PortID)? in
+            let values = totals.cells[index * totals.termCount + term].mean
+            guard let mean = values.value else { return nil }
+            switch query.ranking {
+            case .mean: return (mean, mean, port)
+            case .max: return (values.maximum, mean, port)
+            case .min: return (-values.minimum, mean, port)
+            }
         }
-        return means.ordered { $0.mean != $1.mean ? $0.mean > $1.mean : $0.port < $1.port }.prefix(query.count).map(\.port)
+        return ranks.ordered { ($1.rank, $1.mean, $0.port) < ($0.rank, $0.mean, $1.port) }.prefix(query.count).map(\.port)
     }
 
     private func aggregate(_ term: Int, _ aggregation: HistoryMetricsQuery.Aggregation, _ scan: PortScan, held: Intervals) -> PortSeries {

@@ -43,9 +43,14 @@ package struct HistoryMetricsQuery: Sendable {
     package var interval: Range<Int64>
     /// Unit: nanoseconds.
     package var step: Int64
-    /// Number of ports for each term without an aggregation: those with the largest mean.
+    /// Number of ports for each term without an aggregation.
     package var count = 100
+    package var ranking = Ranking.mean
     package var isExact = false
+
+    /// Which ports are listed first: those with the largest mean, the largest maximum or the smallest minimum. Ties go to the larger
+    /// mean, so that a port that went down ranks before one that was never up.
+    package enum Ranking: String, CaseIterable, Sendable { case mean, max, min }
 
     package static let termsMax = 32, countMax = 10_000
 

@@ -1,0 +1,78 @@
+// The state of each link: status, load and silent loss at its ends.
+
+package import Bytes
+package import JSON
+internal import ShardEngine
+
+extension FabricSurvey {
+    /// The links in use by name.
+    /// - Parameters:
+    ///   - agents: only the links with an end at one of these; nil for all.
+    ///   - includesServers: whether the cables of servers that run an agent are added.
+    ///   - includesLoss: whether each end has the loss towards it, and the smallest loss that could be shown.
+    package func linksJSON(agents: Set<IPAddress>?, includesServers: Bool, includesLoss: Bool) -> JSONValue {
+        var object = JSONObject()
+        for link in links + (includesServers ? serverLinks : []) {
+            if let agents, !link.ends.contains(where: { agents.contains(inventory.devices[$0.device].agent) }) { continue }
+            object.set(link.name, .members(["ends": .array(link.ends.map { json(of: $0, includesLoss: includesLoss) })]))
+        }
+        return .object(object)
+    }
+
+    /// A server's interface and the switch port that receives its frames. A MAC address that several interfaces or ports share, as
+    /// in a bond, gives no link.
+    private var serverLinks: [FabricLink] {
+        var interfaces: [MACAddress: [Endpoint]] = [:], switchPorts: [MACAddress: [Endpoint]] = [:]
+        for (index, device) in inventory.devices.enumerated() where device.isHost {
+            for adapter in device.adapters where device.index(ofPort: adapter.ifIndex) != nil {
+                interfaces[adapter.mac, default: []].append(Endpoint(device: index, ifIndex: adapter.ifIndex))
+            }
+        }
+        guard !interfaces.isEmpty else { return [] }
+        for (index, device) in inventory.devices.enumerated() where !device.isHost {
+            for port in device.ports {
+                let mac = port.frames.pair.remote, earlier = port.frames.previous.remote,
+                    end = Endpoint(device: index, ifIndex: port.ifIndex)
+                guard interfaces[mac] != nil, earlier.bits == 0 || earlier == mac, link(at: end) == nil else { continue }
+                switchPorts[mac, default: []].append(end)
+            }
+        }
+        return switchPorts.compactMap { mac, ports -> FabricLink? in
+            guard mac.bits != 0, ports.count == 1, let server = interfaces[mac], server.count == 1, link(at: server[0]) == nil else {
+                return nil
+            }
+            let name = (ports + server).map(inventory.location).map { "\($0.node):\($0.port ?? "")" }.joined(separator: "-")
+            return FabricLink(name: name, ends: (ports + server).ordered())
+        }.ordered { $0.ends[0] < $1.ends[0] }
+    }
+
+    private func json(of end: Endpoint, includesLoss: Bool) -> JSONValue {
+        var json = inventory.location(end).json.object ?? JSONObject()
+        let status = status(end), up = inventory.physicalPorts(end).compactMap(inventory.counters).filter { $0.status == .up }
+        json.set("status", .string(status))
+        if inventory.devices[end.device].isHost { json.set("server", .bool(true)) }
+        let speed = up.reduce(0) { $0 + Double($1.speed) }
+        let rates = [("in", up.reduce(0) { $0 + Double($1.inputRate) }), ("out", up.reduce(0) { $0 + Double($1.outputRate) })]
+        for (direction, rate) in rates where status == "up" && speed > 0 && rate.isFinite {
+            json.set("\(direction)Utilization", .number((100_000 * rate / speed).rounded() / 1_000))
+        }
+        if includesLoss { json.set("received", .array((lossWindows[end] ?? []).map(\.json))) }
+        return .object(json)
+    }
+
+    private func status(_ end: Endpoint) -> String {
+        guard !inventory.devices[end.device].isSilent(at: time) else { return "unknown" }
+        let all = inventory.physicalPorts(end).compactMap { inventory.counters($0)?.status }
+        return all.contains(.up) ? "up" : all.contains(.down) ? "down" : all.contains(.disabled) ? "disabled" : "unknown"
+    }
+}
+
+extension LossWindow {
+    fileprivate var json: JSONValue {
+        .members([
+            "seconds": .number(seconds), "end": .time(end), "sentPackets": .number(sent.rounded()),
+            "receivedPackets": .number((sent - lost).rounded()), "detectablePackets": .number(detectable.rounded(.up)),
+            "detectablePercent": detectable < sent ? .number(100 * detectable / sent) : nil,
+        ])
+    }
+}
