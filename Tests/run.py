@@ -109,6 +109,9 @@ class Run:
         self.step("swift format", "swift", "format", "lint", "--strict", "-r", "-p", "Sources", "Tests", "Package.swift", limit=120)
         self.step("ruff", "ruff", "check", "--quiet", ".", limit=60)
         self.step("mypy", "mypy", *TYPED, limit=120, MYPYPATH="Tests/process")
+        modules = [str(path) for path in sorted(TOP.glob("Sources/API/WebUI/Pages/**/*.js")) if path.read_text().startswith("// @ts-check")]
+        for tool in ["lint", "check"]:
+            self.step(f"deno {tool}", "deno", tool, "--config", ".deno.json", *modules, limit=120, NO_COLOR="1", DENO_NO_UPDATE_CHECK="1")
         scripts = subprocess.run(["git", "ls-files", "*.sh", "deploy/debian/p*", ".ci/run"], capture_output=True, text=True, check=True)
         self.step("shellcheck", "shellcheck", "-S", "warning", *scripts.stdout.split(), limit=60)
 

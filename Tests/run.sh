@@ -25,6 +25,7 @@ install_missing "${packages_build[@]}" "${packages_pages[@]}" "${packages_test[@
 # message.
 unpack_python ruff 0.17.8 || echo "ruff is missing and could not be installed." &
 unpack_python mypy 2.5.0 || echo "mypy is missing and could not be installed." &
+unpack_python deno 2.9.8 || echo "deno is missing and could not be installed." &
 unpack_python kubernetes-validate 1.37.0 || echo "kubernetes-validate is missing and could not be installed." &
 unpack_python openapi-spec-validator 0.9.0 || echo "openapi-spec-validator is missing and could not be installed." &
 unpack etcd etcd-server || echo "etcd is missing and could not be unpacked."
@@ -51,5 +52,5 @@ if [ -n "$shared" ] && [ -d "$shared/data/captures" ]; then
 else
     echo "Shared captures: absent from WEIR_SHARED and ../shared; the tests that compare with them are skipped."
 fi
-export PATH="$PATH:$weir_cache/ruff/bin:$weir_cache/mypy/bin"
+export PATH="$PATH:$weir_cache/ruff/bin:$weir_cache/mypy/bin:$weir_cache/deno/bin"
 PYTHONPATH=Tests/process SWIFT_SCRATCH=$scratch exec python3 Tests/run.py "$@"

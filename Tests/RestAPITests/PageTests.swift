@@ -9,7 +9,23 @@ import Testing
         .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
         .appendingPathComponent("Sources/API/WebUI/Pages")
 
-    private static let names: [String] = (try? FileManager.default.contentsOfDirectory(atPath: folder.path).sorted()) ?? []
+    private static let names: [String] =
+        ((try? FileManager.default.subpathsOfDirectory(atPath: folder.path)) ?? []).filter { $0.contains(".") }.sorted()
+
+    private static func text(of name: String) throws -> String {
+        try String(contentsOf: folder.appendingPathComponent(name), encoding: .utf8)
+    }
+
+    /// The files that a file loads or links to, relative to the folder.
+    private static func references(in name: String) throws -> [String] {
+        try text(of: name).matches(of: /(?:src|href)="([^"]*)"|(?:from |import\()'(\.[^']*)'/)
+            .map { String($0.output.1 ?? $0.output.2 ?? "") }.filter { $0 != "../api-docs" }
+            .map { reference in
+                let parts = ("html/" + name).split(separator: "/").dropLast() + reference.split(separator: "/").filter { $0 != "." }
+                let resolved = parts.reduce(into: [Substring]()) { if $1 == ".." { _ = $0.popLast() } else { $0.append($1) } }
+                return resolved.joined(separator: "/").replacing(/^html\//, with: "")
+            }
+    }
 
     @Test func eachFileIsServedAsItIs() async throws {
         try #require(PageTests.names.count > 20)
@@ -43,13 +59,12 @@ import Testing
     }
 
     @Test(arguments: names) func referencesLeadToFiles(name: String) throws {
-        let text = try String(contentsOf: PageTests.folder.appendingPathComponent(name), encoding: .utf8)
-        let found = text.matches(of: /(?:src|href)="([^"]*)"|from '([^']*)'/)
-            .map { String($0.output.1 ?? $0.output.2 ?? "") }
-        for reference in found where reference != "../api-docs" {
-            let target = reference.replacing(/^(\.\.\/html\/|\.\/)/, with: "")
-            #expect(PageTests.names.contains(target), "\(name): \(reference)")
-        }
+        for target in try PageTests.references(in: name) { #expect(PageTests.names.contains(target), "\(name): \(target)") }
+    }
+
+    /// The linter and the type checker select files by this comment.
+    @Test(arguments: names.filter { $0.contains("/") }) func modulesAreTypeChecked(name: String) throws {
+        #expect(try PageTests.text(of: name).hasPrefix("// @ts-check\n"))
     }
 
     @Test(arguments: names) func nothingFromElsewhereAndNoMarkup(name: String) throws {
@@ -67,8 +82,11 @@ import Testing
     }
 
     /// Limits the total size of what a page may load, uncompressed.
-    @Test func pagesAreLight() throws {
-        let sizes = try PageTests.names.map { try Data(contentsOf: PageTests.folder.appendingPathComponent($0)).count }
-        #expect(sizes.reduce(0, +) < 300_000)
+    @Test(arguments: names.filter { $0.hasSuffix(".html") }) func pagesAreLight(page: String) throws {
+        var loaded: Set = [page], pending = [page]
+        while let name = pending.popLast() {
+            pending += try PageTests.references(in: name).filter { !$0.hasSuffix(".html") && loaded.insert($0).inserted }
+        }
+        #expect(try loaded.reduce(0) { try $0 + PageTests.text(of: $1).utf8.count } < 300_000)
     }
 }

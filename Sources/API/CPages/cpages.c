@@ -11,8 +11,8 @@ static const unsigned char address_js[] = {
 static const unsigned char agents_html[] = {
 #embed "../WebUI/Pages/agents.html"
 };
-static const unsigned char agents_js[] = {
-#embed "../WebUI/Pages/agents.js"
+static const unsigned char alerts_html[] = {
+#embed "../WebUI/Pages/alerts.html"
 };
 static const unsigned char api_html[] = {
 #embed "../WebUI/Pages/api.html"
@@ -20,11 +20,8 @@ static const unsigned char api_html[] = {
 static const unsigned char applications_html[] = {
 #embed "../WebUI/Pages/applications.html"
 };
-static const unsigned char applications_js[] = {
-#embed "../WebUI/Pages/applications.js"
-};
-static const unsigned char changes_js[] = {
-#embed "../WebUI/Pages/changes.js"
+static const unsigned char audit_html[] = {
+#embed "../WebUI/Pages/audit.html"
 };
 static const unsigned char chart_js[] = {
 #embed "../WebUI/Pages/chart.js"
@@ -38,11 +35,128 @@ static const unsigned char cluster_js[] = {
 static const unsigned char completion_js[] = {
 #embed "../WebUI/Pages/completion.js"
 };
-static const unsigned char description_js[] = {
-#embed "../WebUI/Pages/description.js"
+static const unsigned char components_actions_js[] = {
+#embed "../WebUI/Pages/components/actions.js"
+};
+static const unsigned char components_alert_form_js[] = {
+#embed "../WebUI/Pages/components/alert-form.js"
+};
+static const unsigned char components_attack_banner_js[] = {
+#embed "../WebUI/Pages/components/attack-banner.js"
+};
+static const unsigned char components_collector_notice_js[] = {
+#embed "../WebUI/Pages/components/collector-notice.js"
+};
+static const unsigned char components_columns_js[] = {
+#embed "../WebUI/Pages/components/columns.js"
+};
+static const unsigned char components_csv_js[] = {
+#embed "../WebUI/Pages/components/csv.js"
+};
+static const unsigned char components_drop_tables_js[] = {
+#embed "../WebUI/Pages/components/drop-tables.js"
+};
+static const unsigned char components_elements_js[] = {
+#embed "../WebUI/Pages/components/elements.js"
+};
+static const unsigned char components_fabric_drawing_js[] = {
+#embed "../WebUI/Pages/components/fabric-drawing.js"
+};
+static const unsigned char components_fabric_tiers_js[] = {
+#embed "../WebUI/Pages/components/fabric-tiers.js"
+};
+static const unsigned char components_flow_panel_js[] = {
+#embed "../WebUI/Pages/components/flow-panel.js"
+};
+static const unsigned char components_heat_map_js[] = {
+#embed "../WebUI/Pages/components/heat-map.js"
+};
+static const unsigned char components_mentions_js[] = {
+#embed "../WebUI/Pages/components/mentions.js"
+};
+static const unsigned char components_navigation_js[] = {
+#embed "../WebUI/Pages/components/navigation.js"
+};
+static const unsigned char components_problem_table_js[] = {
+#embed "../WebUI/Pages/components/problem-table.js"
+};
+static const unsigned char components_protection_form_js[] = {
+#embed "../WebUI/Pages/components/protection-form.js"
+};
+static const unsigned char components_range_chart_js[] = {
+#embed "../WebUI/Pages/components/range-chart.js"
+};
+static const unsigned char components_refresh_js[] = {
+#embed "../WebUI/Pages/components/refresh.js"
+};
+static const unsigned char components_sankey_js[] = {
+#embed "../WebUI/Pages/components/sankey.js"
+};
+static const unsigned char components_search_field_js[] = {
+#embed "../WebUI/Pages/components/search-field.js"
+};
+static const unsigned char components_time_control_js[] = {
+#embed "../WebUI/Pages/components/time-control.js"
+};
+static const unsigned char components_topology_editor_js[] = {
+#embed "../WebUI/Pages/components/topology-editor.js"
+};
+static const unsigned char data_addresses_js[] = {
+#embed "../WebUI/Pages/data/addresses.js"
+};
+static const unsigned char data_agents_js[] = {
+#embed "../WebUI/Pages/data/agents.js"
+};
+static const unsigned char data_api_js[] = {
+#embed "../WebUI/Pages/data/api.js"
+};
+static const unsigned char data_attacks_js[] = {
+#embed "../WebUI/Pages/data/attacks.js"
+};
+static const unsigned char data_description_js[] = {
+#embed "../WebUI/Pages/data/description.js"
+};
+static const unsigned char data_fabric_js[] = {
+#embed "../WebUI/Pages/data/fabric.js"
+};
+static const unsigned char data_flow_language_js[] = {
+#embed "../WebUI/Pages/data/flow-language.js"
+};
+static const unsigned char data_flows_js[] = {
+#embed "../WebUI/Pages/data/flows.js"
+};
+static const unsigned char data_history_js[] = {
+#embed "../WebUI/Pages/data/history.js"
+};
+static const unsigned char data_incidents_js[] = {
+#embed "../WebUI/Pages/data/incidents.js"
+};
+static const unsigned char data_live_flows_js[] = {
+#embed "../WebUI/Pages/data/live-flows.js"
+};
+static const unsigned char data_names_js[] = {
+#embed "../WebUI/Pages/data/names.js"
+};
+static const unsigned char data_neighbors_js[] = {
+#embed "../WebUI/Pages/data/neighbors.js"
+};
+static const unsigned char data_search_js[] = {
+#embed "../WebUI/Pages/data/search.js"
+};
+static const unsigned char data_time_range_js[] = {
+#embed "../WebUI/Pages/data/time-range.js"
+};
+static const unsigned char data_urls_js[] = {
+#embed "../WebUI/Pages/data/urls.js"
 };
 static const unsigned char dom_js[] = {
 #embed "../WebUI/Pages/dom.js"
+};
+static const unsigned char drops_html[] = {
+#embed "../WebUI/Pages/drops.html"
+};
+static const unsigned char ecmp_html[] = {
+#embed "../WebUI/Pages/ecmp.html"
 };
 static const unsigned char event_log_js[] = {
 #embed "../WebUI/Pages/event-log.js"
@@ -50,32 +164,14 @@ static const unsigned char event_log_js[] = {
 static const unsigned char events_html[] = {
 #embed "../WebUI/Pages/events.html"
 };
-static const unsigned char events_js[] = {
-#embed "../WebUI/Pages/events.js"
-};
 static const unsigned char explorer_js[] = {
 #embed "../WebUI/Pages/explorer.js"
-};
-static const unsigned char fabric_drawing_js[] = {
-#embed "../WebUI/Pages/fabric-drawing.js"
 };
 static const unsigned char fabric_layout_js[] = {
 #embed "../WebUI/Pages/fabric-layout.js"
 };
-static const unsigned char fabric_tiers_js[] = {
-#embed "../WebUI/Pages/fabric-tiers.js"
-};
-static const unsigned char flow_history_js[] = {
-#embed "../WebUI/Pages/flow-history.js"
-};
-static const unsigned char flow_query_js[] = {
-#embed "../WebUI/Pages/flow-query.js"
-};
 static const unsigned char flows_html[] = {
 #embed "../WebUI/Pages/flows.html"
-};
-static const unsigned char flows_js[] = {
-#embed "../WebUI/Pages/flows.js"
 };
 static const unsigned char format_js[] = {
 #embed "../WebUI/Pages/format.js"
@@ -83,14 +179,17 @@ static const unsigned char format_js[] = {
 static const unsigned char frame_js[] = {
 #embed "../WebUI/Pages/frame.js"
 };
+static const unsigned char health_html[] = {
+#embed "../WebUI/Pages/health.html"
+};
+static const unsigned char host_html[] = {
+#embed "../WebUI/Pages/host.html"
+};
 static const unsigned char icon_svg[] = {
 #embed "../WebUI/Pages/icon.svg"
 };
 static const unsigned char index_html[] = {
 #embed "../WebUI/Pages/index.html"
-};
-static const unsigned char libraries_txt[] = {
-#embed "../WebUI/libraries.txt"
 };
 static const unsigned char login_html[] = {
 #embed "../WebUI/Pages/login.html"
@@ -101,26 +200,17 @@ static const unsigned char login_js[] = {
 static const unsigned char metrics_html[] = {
 #embed "../WebUI/Pages/metrics.html"
 };
-static const unsigned char metrics_js[] = {
-#embed "../WebUI/Pages/metrics.js"
+static const unsigned char path_html[] = {
+#embed "../WebUI/Pages/path.html"
 };
-static const unsigned char now_js[] = {
-#embed "../WebUI/Pages/now.js"
-};
-static const unsigned char places_js[] = {
-#embed "../WebUI/Pages/places.js"
+static const unsigned char port_html[] = {
+#embed "../WebUI/Pages/port.html"
 };
 static const unsigned char protection_html[] = {
 #embed "../WebUI/Pages/protection.html"
 };
-static const unsigned char protection_js[] = {
-#embed "../WebUI/Pages/protection.js"
-};
 static const unsigned char routing_html[] = {
 #embed "../WebUI/Pages/routing.html"
-};
-static const unsigned char routing_js[] = {
-#embed "../WebUI/Pages/routing.js"
 };
 static const unsigned char scale_js[] = {
 #embed "../WebUI/Pages/scale.js"
@@ -134,14 +224,71 @@ static const unsigned char shard_map_js[] = {
 static const unsigned char style_css[] = {
 #embed "../WebUI/Pages/style.css"
 };
+static const unsigned char switch_html[] = {
+#embed "../WebUI/Pages/switch.html"
+};
 static const unsigned char table_js[] = {
 #embed "../WebUI/Pages/table.js"
 };
 static const unsigned char topology_html[] = {
 #embed "../WebUI/Pages/topology.html"
 };
-static const unsigned char topology_js[] = {
-#embed "../WebUI/Pages/topology.js"
+static const unsigned char views_alerts_js[] = {
+#embed "../WebUI/Pages/views/alerts.js"
+};
+static const unsigned char views_applications_js[] = {
+#embed "../WebUI/Pages/views/applications.js"
+};
+static const unsigned char views_audit_js[] = {
+#embed "../WebUI/Pages/views/audit.js"
+};
+static const unsigned char views_devices_js[] = {
+#embed "../WebUI/Pages/views/devices.js"
+};
+static const unsigned char views_drops_js[] = {
+#embed "../WebUI/Pages/views/drops.js"
+};
+static const unsigned char views_ecmp_js[] = {
+#embed "../WebUI/Pages/views/ecmp.js"
+};
+static const unsigned char views_events_js[] = {
+#embed "../WebUI/Pages/views/events.js"
+};
+static const unsigned char views_flows_js[] = {
+#embed "../WebUI/Pages/views/flows.js"
+};
+static const unsigned char views_health_js[] = {
+#embed "../WebUI/Pages/views/health.js"
+};
+static const unsigned char views_host_js[] = {
+#embed "../WebUI/Pages/views/host.js"
+};
+static const unsigned char views_metrics_js[] = {
+#embed "../WebUI/Pages/views/metrics.js"
+};
+static const unsigned char views_overview_js[] = {
+#embed "../WebUI/Pages/views/overview.js"
+};
+static const unsigned char views_path_js[] = {
+#embed "../WebUI/Pages/views/path.js"
+};
+static const unsigned char views_port_js[] = {
+#embed "../WebUI/Pages/views/port.js"
+};
+static const unsigned char views_protection_js[] = {
+#embed "../WebUI/Pages/views/protection.js"
+};
+static const unsigned char views_routing_js[] = {
+#embed "../WebUI/Pages/views/routing.js"
+};
+static const unsigned char views_switch_js[] = {
+#embed "../WebUI/Pages/views/switch.js"
+};
+static const unsigned char views_topology_js[] = {
+#embed "../WebUI/Pages/views/topology.js"
+};
+static const unsigned char libraries_txt[] = {
+#embed "../WebUI/libraries.txt"
 };
 static const unsigned char widgets_DataTables_images_details_close_png[] = {
 #embed "../WebUI/Widgets/DataTables/images/details_close.png"
@@ -199,50 +346,99 @@ static const unsigned char widgets_sunburst_css[] = {
 static const struct cpages_file files[] = {
     FILE_OF("address.js", address_js),
     FILE_OF("agents.html", agents_html),
-    FILE_OF("agents.js", agents_js),
+    FILE_OF("alerts.html", alerts_html),
     FILE_OF("api.html", api_html),
     FILE_OF("applications.html", applications_html),
-    FILE_OF("applications.js", applications_js),
-    FILE_OF("changes.js", changes_js),
+    FILE_OF("audit.html", audit_html),
     FILE_OF("chart.js", chart_js),
     FILE_OF("cluster.html", cluster_html),
     FILE_OF("cluster.js", cluster_js),
     FILE_OF("completion.js", completion_js),
-    FILE_OF("description.js", description_js),
+    FILE_OF("components/actions.js", components_actions_js),
+    FILE_OF("components/alert-form.js", components_alert_form_js),
+    FILE_OF("components/attack-banner.js", components_attack_banner_js),
+    FILE_OF("components/collector-notice.js", components_collector_notice_js),
+    FILE_OF("components/columns.js", components_columns_js),
+    FILE_OF("components/csv.js", components_csv_js),
+    FILE_OF("components/drop-tables.js", components_drop_tables_js),
+    FILE_OF("components/elements.js", components_elements_js),
+    FILE_OF("components/fabric-drawing.js", components_fabric_drawing_js),
+    FILE_OF("components/fabric-tiers.js", components_fabric_tiers_js),
+    FILE_OF("components/flow-panel.js", components_flow_panel_js),
+    FILE_OF("components/heat-map.js", components_heat_map_js),
+    FILE_OF("components/mentions.js", components_mentions_js),
+    FILE_OF("components/navigation.js", components_navigation_js),
+    FILE_OF("components/problem-table.js", components_problem_table_js),
+    FILE_OF("components/protection-form.js", components_protection_form_js),
+    FILE_OF("components/range-chart.js", components_range_chart_js),
+    FILE_OF("components/refresh.js", components_refresh_js),
+    FILE_OF("components/sankey.js", components_sankey_js),
+    FILE_OF("components/search-field.js", components_search_field_js),
+    FILE_OF("components/time-control.js", components_time_control_js),
+    FILE_OF("components/topology-editor.js", components_topology_editor_js),
+    FILE_OF("data/addresses.js", data_addresses_js),
+    FILE_OF("data/agents.js", data_agents_js),
+    FILE_OF("data/api.js", data_api_js),
+    FILE_OF("data/attacks.js", data_attacks_js),
+    FILE_OF("data/description.js", data_description_js),
+    FILE_OF("data/fabric.js", data_fabric_js),
+    FILE_OF("data/flow-language.js", data_flow_language_js),
+    FILE_OF("data/flows.js", data_flows_js),
+    FILE_OF("data/history.js", data_history_js),
+    FILE_OF("data/incidents.js", data_incidents_js),
+    FILE_OF("data/live-flows.js", data_live_flows_js),
+    FILE_OF("data/names.js", data_names_js),
+    FILE_OF("data/neighbors.js", data_neighbors_js),
+    FILE_OF("data/search.js", data_search_js),
+    FILE_OF("data/time-range.js", data_time_range_js),
+    FILE_OF("data/urls.js", data_urls_js),
     FILE_OF("dom.js", dom_js),
+    FILE_OF("drops.html", drops_html),
+    FILE_OF("ecmp.html", ecmp_html),
     FILE_OF("event-log.js", event_log_js),
     FILE_OF("events.html", events_html),
-    FILE_OF("events.js", events_js),
     FILE_OF("explorer.js", explorer_js),
-    FILE_OF("fabric-drawing.js", fabric_drawing_js),
     FILE_OF("fabric-layout.js", fabric_layout_js),
-    FILE_OF("fabric-tiers.js", fabric_tiers_js),
-    FILE_OF("flow-history.js", flow_history_js),
-    FILE_OF("flow-query.js", flow_query_js),
     FILE_OF("flows.html", flows_html),
-    FILE_OF("flows.js", flows_js),
     FILE_OF("format.js", format_js),
     FILE_OF("frame.js", frame_js),
+    FILE_OF("health.html", health_html),
+    FILE_OF("host.html", host_html),
     FILE_OF("icon.svg", icon_svg),
     FILE_OF("index.html", index_html),
-    FILE_OF("libraries.txt", libraries_txt),
     FILE_OF("login.html", login_html),
     FILE_OF("login.js", login_js),
     FILE_OF("metrics.html", metrics_html),
-    FILE_OF("metrics.js", metrics_js),
-    FILE_OF("now.js", now_js),
-    FILE_OF("places.js", places_js),
+    FILE_OF("path.html", path_html),
+    FILE_OF("port.html", port_html),
     FILE_OF("protection.html", protection_html),
-    FILE_OF("protection.js", protection_js),
     FILE_OF("routing.html", routing_html),
-    FILE_OF("routing.js", routing_js),
     FILE_OF("scale.js", scale_js),
     FILE_OF("server.js", server_js),
     FILE_OF("shard-map.js", shard_map_js),
     FILE_OF("style.css", style_css),
+    FILE_OF("switch.html", switch_html),
     FILE_OF("table.js", table_js),
     FILE_OF("topology.html", topology_html),
-    FILE_OF("topology.js", topology_js),
+    FILE_OF("views/alerts.js", views_alerts_js),
+    FILE_OF("views/applications.js", views_applications_js),
+    FILE_OF("views/audit.js", views_audit_js),
+    FILE_OF("views/devices.js", views_devices_js),
+    FILE_OF("views/drops.js", views_drops_js),
+    FILE_OF("views/ecmp.js", views_ecmp_js),
+    FILE_OF("views/events.js", views_events_js),
+    FILE_OF("views/flows.js", views_flows_js),
+    FILE_OF("views/health.js", views_health_js),
+    FILE_OF("views/host.js", views_host_js),
+    FILE_OF("views/metrics.js", views_metrics_js),
+    FILE_OF("views/overview.js", views_overview_js),
+    FILE_OF("views/path.js", views_path_js),
+    FILE_OF("views/port.js", views_port_js),
+    FILE_OF("views/protection.js", views_protection_js),
+    FILE_OF("views/routing.js", views_routing_js),
+    FILE_OF("views/switch.js", views_switch_js),
+    FILE_OF("views/topology.js", views_topology_js),
+    FILE_OF("libraries.txt", libraries_txt),
     FILE_OF("inc/DataTables/images/details_close.png", widgets_DataTables_images_details_close_png),
     FILE_OF("inc/DataTables/images/details_open.png", widgets_DataTables_images_details_open_png),
     FILE_OF("inc/colours.css", widgets_colours_css),

@@ -6,7 +6,7 @@ internal import Transport
 enum LegacyPages {
     static var routes: [Route] {
         [
-            page("/analyzer/html", "cluster"), page("/metrics/html", "metrics"), page("/flow/html", "flows"),
+            page("/analyzer/html", "health"), page("/metrics/html", "metrics"), page("/flow/html", "flows"),
             page("/flowkeys/html", "flows"),
             page("/flows/html", "flows") { [("name", $0.values("name").first)] },
             page("/flow/{name}/html", "flows") { [("name", $0.parameter("name"))] },

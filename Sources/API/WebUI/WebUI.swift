@@ -7,9 +7,6 @@ package enum WebUI {
     /// - Parameter redirect: the target of `/`, relative to it.
     package static func routes(redirect: String) -> [Route] {
         let files = PageFiles.all
-        let names =
-            "index, flows, metrics, agents, topology, events, routing, protection, applications and cluster, each with the "
-            + "extension .html"
         return [
             leading("/", to: redirect, summary: "Redirect to the start page"),
             Route(.get, "/html/", needs: .read, group: "Pages", summary: "Get the start page", answer: .html) { request in
@@ -17,11 +14,18 @@ package enum WebUI {
             },
             Route(
                 .get, "/html/{file}", needs: .read, group: "Pages", summary: "Get a page or one of its assets",
-                details: "The pages are \(names).",
                 pathParameters: [Route.Parameter("file", "File name.", example: "index.html")], answer: .html,
                 problems: [404: "page not found"]
             ) { request in
                 try answer(request, files[request.parameter("file")])
+            },
+            Route(
+                .get, "/html/{folder}/{file}", needs: .read, group: "Pages", summary: "Get a module of a page",
+                pathParameters: [
+                    Route.Parameter("folder", "Folder.", example: "views"), Route.Parameter("file", "File name.", example: "overview.js"),
+                ], answer: .file, problems: [404: "page not found"]
+            ) { request in
+                try answer(request, files["\(request.parameter("folder"))/\(request.parameter("file"))"])
             },
             leading("/api", to: "./api/", summary: "Redirect to the API explorer"),
             explorer("/api/"), explorer("/api/index.html"),

@@ -72,10 +72,12 @@ def names_are_text(server, browser, base):
     send_hostile(server, 2)
     wait_until("flows are there", lambda: len(server.json("/activeflows/ALL/urls/json")) == 3)
     page = browser.page()
-    for path, place in [("html/agents.html", "#agents"), ("html/index.html", "#ports"), ("html/index.html", "#flows"), ("html/index.html", "#events"),
+    for path, place in [("html/agents.html", "#agents"), ("html/index.html", "#ports"),
                         ("html/metrics.html?metric=ifinoctets", "#rows"), ("html/metrics.html?metric=host_name", "#rows"),
-                        ("html/flows.html?name=urls", "#flows"), ("html/flows.html?name=urls", "#legend"),
-                        ("html/agents.html?agent=192.0.2.1", "#ports"), ("html/agents.html?agent=192.0.2.1", "#metrics"),
+                        ("html/flows.html?name=urls", "#flows"), ("html/flows.html?keys=url,agent&view=sankey", "#sankey"),
+                        ("html/switch.html?agent=192.0.2.1", "#ports"), ("html/switch.html?agent=192.0.2.1", "#metrics"),
+                        ("html/port.html?agent=192.0.2.1&ifindex=1", "#title"), ("html/host.html?address=192.0.2.1", "#subtitle"),
+                        ("html/path.html?source=10.0.0.1", "#hops"), ("html/path.html?source=10.0.0.1", "#fabric"),
                         ("html/topology.html", "#links"), ("html/topology.html", "#fabric"), ("html/events.html", "#events"),
                         ("html/agents.html?agent=" + urllib.request.quote(SCRIPT), "#stage, #title")]:
         page.go(base + path)
@@ -93,8 +95,11 @@ def names_are_text(server, browser, base):
     page.go(base + "html/flows.html?name=urls")
     page.wait("a hostile key can be chosen", "[...document.querySelectorAll('#flows button')].some(e => e.textContent.includes('<script>'))")
     page.value("[...document.querySelectorAll('#flows button')].find(e => e.textContent.includes('<script>')).click()")
-    page.wait("and narrows", "document.getElementById('flows').textContent.includes('No recent samples match') || document.querySelectorAll('#flows tbody tr').length === 1", 15)
-    equal("its filter is understood", page.value("document.getElementById('refusal').textContent"), "")
+    page.wait("and narrows", "document.querySelectorAll('#flows tbody tr').length === 1", 15)
+    equal("its filter is understood", page.value("document.querySelector('#results .failure').textContent"), "")
+    page.type("#search", "script")
+    page.wait("search results have the name", "document.getElementById('search-results').innerText.includes('<script>')")
+    check("as text", page.value(NO_MARKUP + " && !document.querySelector('header script')"))
     page.close()
 
 
@@ -118,7 +123,7 @@ def a_thousand_agents(server, browser, base):
     send_udp(server.sflow, (many(number, 2) for number in range(AGENT_COUNT)))
     page = browser.page()
     for path, ready in [("html/agents.html", "document.querySelectorAll('#agents tbody tr').length >= 200"),
-                        ("html/metrics.html?metric=ifinutilization", "document.querySelectorAll('#rows tbody tr').length >= 50"),
+                        ("html/metrics.html?metric=ifinutilization", "document.querySelectorAll('#rows tbody tr').length === 15"),
                         ("html/index.html", "document.querySelectorAll('#ports tbody tr').length === 10")]:
         page.go(base + path)
         page.wait(f"{path}: shows a thousand agents", ready, 20)
@@ -160,14 +165,14 @@ def missing_shards(proxy, browser):
     page.wait("members have their states", "[...document.querySelectorAll('#members tbody tr')].some(r => r.textContent.includes('<script>') && r.textContent.includes('gone'))")
     check("handovers are shown", page.value("document.querySelector('#handovers tbody').textContent.includes('97')"))
     page.wait("the map counts what is missing", "document.getElementById('map').getAttribute('aria-label').includes('8 shards, 2 missing')")
-    check("incomplete answers are told on every page", page.value("document.querySelector('p.notice').textContent.includes('6 of 8 shards')"))
+    check("incomplete answers are told on every page", page.value("document.querySelector('p.notice[role=status]').textContent.includes('6 of 8 shards')"))
     page.value("document.getElementById('map').focus()")
     for _ in range(3):
         page.press("ArrowRight", 39)
     check("the map is read by keys", page.value("document.getElementById('map-reading').textContent").startswith("Shard 2: missing, last on <script>"))
     check("markup is shown as text", page.value(NO_MARKUP))
-    page.go(proxy.base + "html/index.html")
-    page.wait("the first page shows what is held", "document.getElementById('figures').textContent.includes('6/8')")
+    page.go(proxy.base + "html/health.html")
+    page.wait("the health page shows what is held", "document.getElementById('figures').textContent.includes('6/8')")
     equal("the console is silent", page.console, [])
     proxy.prepared.clear()
     page.close()
@@ -185,14 +190,12 @@ def test_empty_stages(browser):
         page.wait("with counters only it says that sampling is off", "document.getElementById('stage').textContent.includes('sampling is disabled')")
         send_udp(server.sflow, [datagram("10.0.1.1", 2, url_sample(1, "u"))])
         page.wait("with all of it nothing is amiss", "document.getElementById('stage').textContent === ''")
-        page.wait("without a definition it offers one", "document.querySelector('#flows .empty button') !== null")
-        page.value("document.querySelector('#flows .empty button').click()")
-        wait_until("the offered definition is made", lambda: "pairs" in server.json("/flow/json"))
+        page.wait("top talkers need no definition", "document.querySelector('#talkers tbody').innerText.includes('10.0.0.1')", 20)
         check("each empty stage is named", True)
         equal("the console is silent", page.console, [])
         server.kill()
         page.wait("a server that went away is told", "document.querySelector('.health.bad')?.textContent.includes('cannot be reached')")
-        check("a server that went away is told", True)
+        check("and its last data is greyed out", page.value("getComputedStyle(document.querySelector('main')).filter") == "grayscale(1)")
         page.close()
 
 

@@ -1,5 +1,5 @@
 """Opens every page in a real browser, with the simulated fabric: there must be no console messages and no requests to other
-hosts, and the pages must be light. Then does what users do: define a flow and find the elephant, filter, set a threshold and see
+hosts, and the pages must be light. Then does what users do: explore flows and find the elephant, filter, set a threshold and see
 its event, edit the topology.
 
 With SCREENSHOTS=directory it saves pictures of all pages, in light and dark, wide and narrow.
@@ -7,12 +7,14 @@ With SCREENSHOTS=directory it saves pictures of all pages, in light and dark, wi
 
 import pytest
 from weirtest import *
+from weirtest.console import Console
 
 pytestmark = pytest.mark.timeout(280 + 2 * int(os.environ.get("PAGE_SECONDS", "0")))
 
-PAGES = ["html/index.html", "html/flows.html", "html/metrics.html", "html/agents.html", "html/agents.html?agent=leaf1",
-         "html/topology.html", "html/events.html", "html/routing.html", "html/protection.html", "html/applications.html", "html/cluster.html",
-         "api/"]
+PAGES = [f"html/{page}" for page in [
+    "index.html", "flows.html", "metrics.html", "host.html?address=10.1.1.1", "path.html?source=10.1.1.1&destination=10.1.2.1", "topology.html",
+    "agents.html", "switch.html?agent=leaf1", "port.html?agent=10.0.1.1&ifindex=1", "ecmp.html", "drops.html", "alerts.html", "events.html",
+    "routing.html", "protection.html", "health.html", "applications.html", "cluster.html", "audit.html"]] + ["api/"]
 PAGE_BYTES_MAX = 300_000
 LOOKS = [(1280, False), (1280, True), (390, False), (390, True)]
 
@@ -32,7 +34,8 @@ def every_page(server, browser, base):
         page.go(base + path)
         page.wait("the server is asked", "document.querySelector('.health.good') !== null && document.querySelector('main').innerText.length > 100")
         page.wait("something is in a table, a form or a figure", "document.querySelectorAll('main td, main dd, main input, main details').length > 5")
-        page.pump(8 if pictures else 1)
+        page.wait("every part has loaded", "!document.querySelector('[aria-busy=true]')", 60)
+        page.pump(3 if pictures else 0.2)
         equal(f"{path}: the console is silent", page.console, [])
         elsewhere = [url for url in page.urls if not url.startswith((base, "data:"))]
         equal(f"{path}: nothing is asked of another host or outside the prefix", elsewhere, [])
@@ -43,7 +46,7 @@ def every_page(server, browser, base):
         check(f"{path}: says how to get the same with curl", "curl 'http" in page.value("document.querySelector('details.curl').textContent"))
         for width, dark in LOOKS if pictures else [(390, False)]:
             page.look(width, dark=dark)
-            page.pump(0.5)
+            page.value("new Promise(resolve => requestAnimationFrame(() => requestAnimationFrame(resolve)))")
             wide = page.value("document.documentElement.scrollWidth")
             check(f"{path}: no wider than {width} pixels", wide <= width, wide)
             if pictures:
@@ -53,13 +56,13 @@ def every_page(server, browser, base):
 
 
 def re_name(path):
-    name = path.removeprefix("html/").replace(".html", "").replace("?agent=leaf1", "-one").strip("/")
-    return "now" if name == "index" else name
+    name = path.removeprefix("html/").split(".")[0].strip("/")
+    return "overview" if name == "index" else name
 
 
 def first_charts(browser, base):
     page = browser.page()
-    for path in ["html/index.html", "html/flows.html?name=pairs", "html/metrics.html"]:
+    for path in ["html/index.html", "html/flows.html?name=pairs", "html/metrics.html", "html/port.html?agent=10.0.1.1&ifindex=1"]:
         page.go(base + path)
         mark = page.wait("a chart has data", "performance.getEntriesByName('first-chart')[0]?.startTime", 60)
         figure(f"first_chart_ms_of_{path}", round(mark))
@@ -67,75 +70,58 @@ def first_charts(browser, base):
     page.close()
 
 
-def elephant(server):
-    """The largest address pair of the fabric according to the API."""
-    answer = server.json("/activeflows/ALL/pairs/json?maxFlows=1")
-    return answer[0]["key"].split(",") if answer else None
-
-
-def define_a_flow(server, browser, base):
+def explore_flows(server, browser, base):
     page = browser.page()
-    page.go(base + "html/flows.html")
-    page.wait("keys are known for completion", "document.querySelector('[name=keys]').getAttribute('role') === 'combobox'")
-    page.wait("the list of keys has come", "performance.getEntriesByType('resource').some(e => e.name.includes('flowkeys') && e.responseEnd > 0)")
-    page.pump(0.3)
+    console = Console(page, base)
+    console.open("flows.html")
     page.type("[name=keys]", "ipsou")
-    page.wait("the key is completed", "[...document.querySelectorAll('[role=option] span')].some(e => e.textContent === 'ipsource')")
+    console.wait_text("[role=option]", "ipsource", "IPv4 source")
     page.press("ArrowDown", 40)
     page.press("Enter", 13)
     equal("a choice takes the place of the word", page.value("document.querySelector('[name=keys]').value"), "ipsource")
     page.type("[name=keys]", "ipsource,ipdestination,tcpdestinationport")
-    page.type("[name=filter]", "ipprotocol=6")
-    started = time.monotonic()
+    page.type("[name=filter]", "tcp and (10.1.0.0/16 or fd00::/8)")
     page.press("Enter", 13)
-    page.wait("its flows are there", "document.getElementById('what').textContent.startsWith('web-')"
-              " && document.querySelectorAll('#flows tbody tr td:nth-child(3) button').length > 3"
-              " && document.querySelectorAll('#legend span bdi').length > 3", 60)
-    figure("seconds_from_form_to_chart", round(time.monotonic() - started, 2))
-    check("its chart follows the form", True)
-    check("the address holds the question", "keys=ipsource%2Cipdestination%2Ctcpdestinationport" in page.value("location.search")
-          and "filter=ipprotocol%3D6" in page.value("location.search"), page.value("location.search"))
-    name = page.value("document.getElementById('what').textContent")
-    check("the definition is temporary", name.startswith("web-") and name in server.json("/flow/json"), name)
-    first = "[...document.querySelectorAll('#flows tbody tr:first-child button bdi')].map(e => e.textContent)"
+    console.wait_text("#flows thead", "tcpdestinationport")
+    equal("the URL has the query", console.parameter("filter"), "tcp and (10.1.0.0/16 or fd00::/8)")
+    equal("it needs no definition", list(server.json("/flow/json")), ["pairs"])
 
-    def same():
-        largest = elephant(server)
-        shown = page.value(first)
-        return largest is not None and shown[:2] == largest
-    wait_until("the largest flow of the page is the elephant that the API knows", same, 20)
-    check("the largest flow of the page is the elephant that the API knows", True)
-    source, destination = page.value(first)[:2]
-    check("the legend names it", f"{source} → {destination}" in page.value("document.getElementById('legend').textContent"))
+    console.click("#pause", leads_to="")
+    query = f"keys=ipsource,ipdestination,tcpdestinationport&from={console.parameter('from')}&to={console.parameter('to')}"
+    source, destination, _ = server.json(f"/history/flows/ALL/json?{query}")["flows"][0]["key"].split(",")
+    equal("the largest flow is the one that the API reports", [cell.split()[0] for cell in console.rows("#flows")[0][:2]], [source, destination])
     colours = page.value("""(() => { const c = document.querySelector('#chart canvas');
         const d = c.getContext('2d').getImageData(0, 0, c.width, c.height).data; const seen = new Set();
         for (let i = 0; i < d.length; i += 4) if (d[i + 3] === 255) seen.add(d[i] << 16 | d[i + 1] << 8 | d[i + 2]);
         return seen.size; })()""")
     check("the chart has areas of several colours", colours > 4, colours)
+    console.click("[data-view=sankey]", leads_to="")
+    check("the Sankey diagram has the flow", all(address in console.text("svg.sankey text") for address in (source, destination)))
 
-    page.click("#flows tbody tr button")
-    page.wait("a value narrows", f"location.search.includes('ipsource%3D{source}')")
-    page.wait("only its flows are left", f"{rows('#flows')} > 0 && [...document.querySelectorAll('#flows tbody tr')].every("
-              f"r => r.querySelector('button bdi').textContent === '{source}')")
-    wait_until("the definition before is removed", lambda: name not in server.json("/flow/json"))
-    check("narrowing replaces the temporary definition", True)
-
-    page.click("#pause")
-    before = page.value("performance.getEntriesByType('resource').filter(e => e.name.includes('activeflows')).length")
-    page.pump(2.5)
-    after = page.value("performance.getEntriesByType('resource').filter(e => e.name.includes('activeflows')).length")
-    equal("a paused chart asks nothing", after - before, 0)
+    console.click("#flows tbody tr button", leads_to="")
+    equal("a click on a value filters by it", {row[0].split()[0] for row in console.rows("#flows")}, {source})
+    check("in the same time range", console.parameter("to") in query)
     page.value("history.back()")
-    page.wait("the back button widens again", "!location.search.includes('ipsource%3D') && document.querySelector('[name=filter]').value === 'ipprotocol=6'")
+    page.wait("the back button widens again", "!document.querySelector('[name=filter]').value.includes('ipsource')")
+    console.click("#pause", "Go live", leads_to="")
+    page.type("[name=filter]", "")
+    page.value("document.querySelector('[name=filter]').value = ''; document.getElementById('query').requestSubmit()")
+    for preset, expected in [("Talkers", "10.1."), ("Services", "443 https"), ("Drops", "acl"), ("Conversations", "5201 iperf")]:
+        console.click(f"[data-preset={preset}]", leads_to="")
+        check(f"the preset {preset}", expected.lower() in console.text("#flows").lower(), console.text("#flows")[:500])
+
+    page.type("#save [name=name]", "saved")
+    page.press("Enter", 13)
+    wait_until("a saved query is a definition with flows", lambda: server.ask("/activeflows/ALL/saved/json").json)
+    console.click("#definitions button", "Delete", row="saved")
+    check("deleting asks first", "saved" in server.json("/flow/json"))
+    console.confirm("Delete")
+    wait_until("it is deleted", lambda: "saved" not in server.json("/flow/json"))
     page.type("[name=filter]", "ipsource=")
-    page.value("document.getElementById('query').requestSubmit()")
-    page.wait("a mistake is told in the server's words", "document.getElementById('refusal').textContent.includes('expected a value')")
-    allowed = [line for line in page.console if "400" not in line]
-    equal("the console tells of the refusal only", allowed, [])
-    page.go(base + "html/index.html")
-    wait_until("who leaves takes the temporary definition away",
-               lambda: not any(n.startswith("web-") for n in server.json("/flow/json")))
-    check("who leaves takes the temporary definition away", True)
+    page.press("Enter", 13)
+    console.wait_text("#results .failure", "expected a value")
+    check("the earlier results are marked", page.value("document.getElementById('results').classList.contains('outdated')"))
+    equal("the console reports only the refusal", [line for line in page.console if "400" not in line], [])
     page.close()
 
 
@@ -149,11 +135,13 @@ def set_a_threshold(server, browser, base):
     check("the server has it", server.json("/threshold/flow-seen/json")["value"] == 1000)
     page.wait("its event appears", "[...document.querySelectorAll('#events tbody tr')].some(r => r.textContent.includes('flow-seen') && r.textContent.includes('pairs'))", 20)
     check("its event appears", True)
-    page.go(base + "html/index.html")
-    page.wait("the first page shows it, too", "document.getElementById('events').textContent.includes('flow-seen')")
     page.go(base + "html/events.html?threshold=flow-seen")
     page.wait("the log is of one threshold", f"{rows('#events')} > 0 && document.getElementById('only').value === 'flow-seen'")
     check("and only of that", page.value("[...document.querySelectorAll('#events tbody tr')].every(r => r.textContent.includes('flow-seen'))"))
+    console = Console(page, base)
+    console.click("#events tbody a", leads_to="flows.html")
+    moments = [event["timestamp"] for event in server.json("/events/json?thresholdID=flow-seen&maxEvents=10000")]
+    check("an event opens at its moment", (int(console.parameter("from")) + int(console.parameter("to"))) // 2 in moments)
     equal("the console is silent", page.console, [])
     page.close()
 
@@ -163,9 +151,6 @@ def edit_the_topology(server, browser, base):
     page.go(base + "html/topology.html")
     page.wait("eight links are drawn and measured", "document.querySelectorAll('svg.fabric path.link:not(.unknown)').length === 8", 30)
     check("eight links are drawn and measured", True)
-    page.value("document.querySelector('svg.fabric g[role=button]').focus()")
-    page.press("Enter", 13)
-    page.wait("a link shows its two ends", "document.querySelectorAll('#link table').length === 2 && location.search.includes('link=')")
     check("the spines stand above the leaves", page.value("""(() => { const y = name => [...document.querySelectorAll('svg.fabric a')]
         .find(a => a.textContent.includes(name)).querySelector('rect').getBoundingClientRect().y; return y('spine1') < y('leaf1'); })()"""))
     page.value("document.getElementById('edit').open = true")
@@ -179,6 +164,10 @@ def edit_the_topology(server, browser, base):
     page.type("#document", "{")
     page.click("#put")
     page.wait("a broken document is refused", "document.getElementById('refusal').textContent.length > 10")
+    page.value("document.querySelector('svg.fabric a[href*=port]').focus()")
+    page.press("Enter", 13)
+    page.wait("a link leads to a port and its neighbor", "['leaf1 swp49', 'spine1 swp1'].every(end => document.querySelector('main').innerText.includes(end))"
+              " && location.pathname.endsWith('port.html')")
     equal("the console is silent", page.console, [])
     page.close()
 
@@ -210,7 +199,6 @@ def steady(browser, base):
         page.pump(seconds)
         after = page.heap_bytes()
         figure(f"heap_kB_of_{path}_over_{seconds}_s", f"{before // 1000}..{after // 1000}")
-        # The stored history grows up to its limit (a thousand samples of sixty flows).
         check(f"{path}: the heap stays small", after < 20_000_000 and after - before < 150_000 * seconds ** 0.5 + 1_000_000, (before, after))
         equal(f"{path}: the console is silent", page.console, [])
         page.close()
@@ -231,7 +219,7 @@ def look(server, browser):
     served(server)
     every_page(server, browser, base)
     first_charts(browser, base)
-    define_a_flow(server, browser, base)
+    explore_flows(server, browser, base)
     set_a_threshold(server, browser, base)
     try_the_api(server, browser, base)
     steady(browser, base)
@@ -241,5 +229,5 @@ def look(server, browser):
 
 def test_every_page(browser, directory):
     (directory / "shared").symlink_to(ROOT / "Tests/process/applications/apps/shared")
-    with serving("--demo", "--apps-dir", directory) as server:
+    with serving("--demo", "--http-hostname", "127.0.0.1", "--apps-dir", directory) as server:
         look(server, browser)

@@ -2,8 +2,6 @@
 The order: ports by their busier direction, ports that are up first, users' definitions before those of scrapes. Also small
 numbers on an axis."""
 
-import itertools
-
 from weirtest import *
 from weirtest.browser import CHROMIUM, MISSING, Page, browsing
 from weirtest.traffic import packet_sample
@@ -51,34 +49,26 @@ def now(page: Page, base: str) -> None:
     places = page.value(texts("#ports tbody td:first-child"))
     equal("the busiest port is the one that is busy outwards", places[0], "spine2 swp52")
     equal("the others follow by their busier direction", places[1:], [f"leaf1 swp{index}" for index in reversed(MANY_PORTS)][:9])
+    page.wait("a talker is shown", "document.querySelector('#talkers tbody a[href]') !== null")
+    (text, address), *_ = page.value(links("#talkers tbody"))
+    check("a talker leads to its host", text == SOURCE and address.endswith(f"host.html?address={SOURCE}"), (text, address))
+    page.go(base + "html/events.html")
     page.wait("an event names its port", f"{texts('#events tbody td:nth-child(3)')}.includes('spine2 swp52')")
     check("an event leads to its threshold", any("events.html?threshold=out" in address for _, address in page.value(links("#events"))))
-    page.wait("a flow is shown", "document.querySelector('#flows tbody a[href]') !== null")
-    (text, address), *_ = page.value(links("#flows tbody"))
-    check("a flow leads to itself", text == f"{SOURCE} → {DESTINATION}" and f"ipsource={SOURCE}&ipdestination={DESTINATION}" in address, (text, address))
-    equal("flows are those of a definition that somebody made", page.value("document.getElementById('flow-which').textContent"), "pairs")
 
 
-def from_a_port_to_its_flows(server: Server, page: Page, base: str) -> None:
+def from_a_port_to_its_flows(page: Page, base: str) -> None:
     page.go(base + f"html/agents.html?agent={LEAF}")
     page.wait("the ports are listed", f"{texts('#ports tbody td:first-child')}.length > {len(MANY_PORTS)}")
     names = [name for name in page.value(texts("#ports tbody td:first-child")) if name.startswith("swp")]
     equal("ports that are up come first, in their order", names, ["swp1", *(f"swp{index}" for index in MANY_PORTS), "swp5"])
     page.value("[...document.querySelectorAll('#ports tbody a')].find(a => a.textContent === 'swp1').click()")
-    page.wait("one click leads to the flows on a port",
-              "location.pathname.endsWith('flows.html') && document.getElementById('where').innerText.includes('leaf1 swp1')")
-    sequences = itertools.count(3)
-
-    def shown() -> list[str]:
-        sequence = next(sequences)
-        send_udp(server.sflow, [datagram(LEAF, sequence, packet(sequence))])
-        page.pump(0.2)
-        return page.value(texts("#flows tbody tr:first-child button"))
-
-    wait_equal("and they are there", shown, [SOURCE, DESTINATION])
-    equal("the flows on a port are there", shown(), [SOURCE, DESTINATION])
-    check("where they are is a link, by name", ["swp1", "leaf1"] == sorted(
-        (text for text, _ in page.value(links("#flows tbody tr:first-child td:last-child"))), reverse=True))
+    page.wait("one click leads to the flows on a port", "location.pathname.endsWith('port.html')"
+              f" && document.getElementById('title').innerText === 'leaf1 swp1' && {texts('#in-flows tbody td')}.length > 0")
+    equal("which were sampled before the click", page.value(texts("#in-flows tbody td"))[:2], [SOURCE, DESTINATION])
+    page.go(base + "html/flows.html?name=pairs")
+    page.wait("flows and definitions are there", "['flows', 'definitions'].every(id => document.querySelector(`#${id} tbody tr`))")
+    equal("where they are is a link, by name", [text for text, _ in page.value(links("#flows tbody tr:first-child .place"))], ["leaf1", "swp1"])
     names = page.value(texts("#definitions tbody td:first-child"))
     equal("definitions of people come before those of scrapes and pages", names[0], "pairs")
     check("which are there, too", "prometheus_0" in names, names)
@@ -121,7 +111,7 @@ def test_places() -> None:
         send_udp(server.sflow, round_of(2))
         page = browser.page()
         now(page, base)
-        from_a_port_to_its_flows(server, page, base)
+        from_a_port_to_its_flows(page, base)
         small_numbers(page)
         equal("the console is silent", page.console, [])
         a_capture_without_sflow(page)

@@ -4,6 +4,7 @@ takes everything back."""
 import pytest
 from weirtest import *
 from weirtest.browser import CHROMIUM, MISSING, browsing
+from weirtest.console import Console
 from weirtest.floods import Flood, border
 from weirtest.tables import Peer
 
@@ -41,6 +42,8 @@ def origins(browser):
             page.look(1280)
         edge.flows.pop()
         page.wait("what was done stays", "/limit .sent to no router., discard after .*, limit after/.test(document.querySelector('#past tbody').innerText)", 60)
+        page.go(f"http://127.0.0.1:{server.http}/html/protection.html?from={attack['began'] - 300_000}&to={attack['began'] + 300_000}")
+        page.wait("the link of its alert shows the attack that has ended", "document.getElementById('what').innerText.includes('ntp to 203.0.113.7')")
         equal("the console is silent", page.console, [])
 
 
@@ -59,12 +62,27 @@ def test_protection():
         page.click("#define button.main")
         page.wait("the attack is named", f"{ATTACKS}.includes('ntp') && {ATTACKS}.includes('awaiting approval')", 60)
         page.wait("its senders are told", "document.querySelectorAll('#sources tbody tr').length > 5", 30)
-        equal("it is on the last host", page.value("document.querySelector('#attacks tbody button bdi').textContent"), "10.1.4.4")
-        page.click("#attacks button.main")
+        equal("it is on the last host", page.value("document.querySelector('#attacks tbody button bdi').textContent"), "ntp to 10.1.4.4")
+        # From another page, on a phone.
+        console = Console(page, f"http://127.0.0.1:{server.http}/")
+        page.look(390, 700)
+        console.open("drops.html")
+        console.wait_text("#attack-banner", "DDoS attack", "ntp to 10.1.4.4", "awaiting approval")
+        console.click("#attack-banner a", leads_to="protection.html")
+        if pictures := os.environ.get("SCREENSHOTS"):
+            page.screenshot(pathlib.Path(pictures, "protection-phone.png"))
+        console.click("#attacks button", "Mitigate")
+        console.wait_text("dialog[open]", "traffic-rate 0")
+        console.confirm("Mitigate")
+        page.look(1280)
         page.wait("without a session it is not active", f"{ATTACKS}.includes('not active') && {ATTACKS}.includes('edge1: session down')", 20)
         peer = Peer(int(server.ready["bgp"]), 65000, "127.0.0.9", flowspec=True)
         page.wait("with one it is, and the page names the router", f"!{ATTACKS}.includes('not active') && {ATTACKS}.includes('sent to edge1')", 20)
-        if pictures := os.environ.get("SCREENSHOTS"):
+        console.click("#attacks button", "Withdraw")
+        console.click("dialog[open] button", "Cancel")
+        console.wait_text("#attack-banner", "Mitigation: active")
+        equal("Withdraw asks first", [attack["state"] for attack in server.json("/protection/attacks/json")["attacks"]], ["active"])
+        if pictures:
             page.pump(8)
             for dark in (False, True):
                 page.look(1280, dark=dark)
@@ -74,8 +92,11 @@ def test_protection():
         peer.close()
         page.wait("until the session fails", f"{ATTACKS}.includes('not active')", 20)
         equal("one rule", [rule["match"]["source-port"] for rule in server.json("/bgp/flow/json").values()], ["=123"])
-        page.click("#withdraw")
+        console.click("#withdraw")
+        console.confirm("Withdraw all")
         wait_equal("everything is taken back", lambda: server.json("/bgp/flow/json"), {}, 20)
-        page.wait("the router may retain the rule", "document.querySelector('#warnings').innerText.includes('edge1 may apply ddos_discard_ntp')", 20)
+        page.wait("the router may retain the rule", "document.querySelector('#mitigation-warnings').innerText.includes('edge1 may apply ddos_discard_ntp')", 20)
         equal("and the mode is watch", server.json("/protection/json")["mode"], "watch")
+        console.click("#attacks a[title='Show this moment']", leads_to="flows.html")
+        equal("an attack opens at its moment", [cell.split()[0] for cell in console.rows("#flows")[0][:3]], ["10.1.4.4", "udp", "123"])
         equal("the console is silent", page.console, [])

@@ -17,6 +17,8 @@ def fill(page, form, **fields):
     for name, text in fields.items():
         page.type(f"#{form} [name={name.replace('_', '-')}]", text)
     page.click(f"#{form} button.main")
+    if form != "neighbor":
+        page.click("dialog[open] button.danger")
 
 
 def table(place):
@@ -88,6 +90,7 @@ def test_routing():
             fill(page, "route", name="wrong", prefix="203.0.113.7", nexthop="here")
             page.wait("a mistake is told in the server's words", "document.getElementById('refusal').textContent.includes('expected an IPv4 address')")
             page.click("#routes button.small")
+            page.click("dialog[open] button.danger")
             page.wait("a route is removed", f"{BODY}.includes('No routes.')")
             # What the browser itself says of refused requests.
             equal("the console tells of refusals only", [line for line in page.console if "401" not in line and "400" not in line], [])

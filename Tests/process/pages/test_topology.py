@@ -68,7 +68,7 @@ def draw(server: Server, page: Page, pairs: list[Link]) -> None:
     nodes = {node for pair in pairs for node in pair}
     equal("the topology is taken", server.ask("/topology/json", "PUT", body=json.dumps(document(pairs))).status, 204)
     version = server.json("/topology/json")["version"]
-    page.wait("it is drawn", f"document.getElementById('summary').textContent.endsWith('version {version}')"
+    page.wait("it is drawn", f"document.getElementById('document').dataset.version === '{version}'"
               f" && document.querySelectorAll('svg.fabric a.node').length === {len(nodes)}", 20)
 
 
@@ -79,7 +79,7 @@ def test_topology() -> None:
         page = browser.page()
         page.go(f"http://127.0.0.1:{server.http}/html/topology.html")
         for name, (pairs, rows) in ROWS.items():
-            seen = page.value(f"""import('./fabric-tiers.js').then(({{neighboursOf, rowsOf}}) => {{
+            seen = page.value(f"""import('./components/fabric-tiers.js').then(({{neighboursOf, rowsOf}}) => {{
                 const links = {json.dumps([{"node1": a, "node2": b} for a, b in pairs])};
                 return rowsOf(neighboursOf([...new Set(links.flatMap(link => [link.node1, link.node2]))], links), 8); }})""")
             equal(f"{name}: rows", seen, rows)

@@ -134,8 +134,8 @@ def flow(pages):
 def bookmarks(server, page, base):
     page.go(base + "app/browse-flows/html/index.html?keys=ipsource,ipdestination&value=Bps&filter=ipprotocol%3D6")
     page.wait("a bookmark of flows shows them", "document.querySelectorAll('#flows tbody tr').length > 3", 60)
-    definition = next(one for name, one in server.json("/flow/json").items() if name.startswith("web-"))
-    equal("with the same question", [definition[name] for name in ("keys", "value", "filter")], ["ipsource,ipdestination", "bytes", "ipprotocol=6"])
+    equal("with the same query", page.value("['keys', 'unit', 'filter'].map(name => document.forms.query.elements[name].value)"),
+          ["ipsource,ipdestination", "bytes", "ipprotocol=6"])
     page.go(base + "app/browse-metrics/html/index.html?metric=ifinoctets&agent=ALL&datasource=ALL&aggregation=max")
     page.wait("a bookmark of a metric shows it", "document.getElementById('what').textContent === 'max:ifinoctets' && document.querySelectorAll('#rows tbody tr').length > 3", 30)
     check("bookmarks lead to our own pages", re.search(r"/observe/weir/html/metrics\.html\?", page.value("location.href")), page.value("location.href"))

@@ -6,11 +6,13 @@ export function read(defaults) {
   return Object.fromEntries(Object.entries(defaults).map(([name, value]) => [name, given.get(name) ?? value]));
 }
 
-/** Writes it. Defaults are left out; `isStep` makes the browser's back button return to the state before. */
+/** Writes it. Defaults are left out, and other parameters remain; `isStep` makes the browser's back button return to the state before. */
 export function write(state, defaults, isStep = false) {
   const url = new URL(location.href);
-  url.search = new URLSearchParams(
-    Object.entries(state).filter(([name, value]) => name in defaults && String(value) !== defaults[name]));
+  for (const name of Object.keys(defaults)) {
+    if (String(state[name]) === defaults[name]) url.searchParams.delete(name);
+    else url.searchParams.set(name, state[name]);
+  }
   if (url.href === location.href) return;
   if (isStep) history.pushState(null, '', url);
   else history.replaceState(null, '', url);

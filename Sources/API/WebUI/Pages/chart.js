@@ -9,26 +9,31 @@ import {valueTicks, tickText, timeTicks, runs} from './scale.js';
 const fontSize = 11;
 /** The shortest time that is drawn. Unit: milliseconds. */
 const windowMin = 30_000;
+/** A shorter movement is a click. Unit: pixels. */
+const dragMin = 6;
 
 /**
  * `show({times, series, end})`: times in milliseconds; each series is `{label, colour, kind, values}` with kind `line`,
  * `area` (stacked in the order given) or `band` (with `low` and `high` instead of values). A colour is one of CSS or the name
  * of a CSS variable. null is a gap; in an area undefined is no height. A line with `isRule` is dashed; one with
  * `isFree` does not stretch the axis. With `start`, the axis begins there; at `mark` stands a line; `headroom` is a share of the height.
+ * `gaps`, as the history reports them, are shaded.
  */
 export class TimeChart {
   #canvas; #reading; #summary; #format; #label; #window; #gap; #data = {times: [], series: []}; #cursor = null; #plot = null;
-  #isAsked = false; #hasDrawn = false; #time; #ended = new AbortController();
+  #isAsked = false; #hasDrawn = false; #time; #ended = new AbortController(); #onZoom; #drag = null;
 
-  /** Units: milliseconds. `format(value)` writes a value with its unit, `time(milliseconds)` a moment. */
-  constructor(place, {label, format, time = clockTime, window = 300_000, gap = 5_000}) {
+  /** Units: milliseconds. `format(value)` writes a value with its unit, `time(milliseconds)` a moment. `onZoom({from, to})` enables zooming. */
+  constructor(place, {label, format, time = clockTime, window = 300_000, gap = 5_000, onZoom = null}) {
+    this.#onZoom = onZoom;
     this.#label = label;
     this.#format = format;
     this.#time = time;
     this.#window = window;
     this.#gap = gap;
     this.#canvas = make('canvas', {role: 'img', tabindex: 0, 'aria-label': label, onpointermove: event => this.#point(event),
-      onpointerdown: event => this.#point(event), onpointerleave: () => this.#moveTo(null), onblur: () => this.#moveTo(null),
+      onpointerdown: event => this.#press(event), onpointerup: () => this.#release(), onpointercancel: () => { this.#drag = null; },
+      class: onZoom && 'zoomable', title: onZoom && 'Drag to zoom', onpointerleave: () => this.#moveTo(null), onblur: () => this.#moveTo(null),
       onkeydown: event => this.#key(event)});
     this.#reading = make('div', {class: 'reading', hidden: true});
     this.#summary = make('div', {class: 'silent', 'aria-live': 'polite'});
@@ -65,7 +70,29 @@ export class TimeChart {
 
   // --- Reading values off ---------------------------------------------------------------------------------------------
 
-  #point(event) { this.#moveTo(this.timeAt(event.offsetX)); }
+  #point(event) {
+    if (this.#drag) {
+      this.#drag.end = event.offsetX;
+      this.#ask();
+    }
+    this.#moveTo(this.timeAt(event.offsetX));
+  }
+
+  #press(event) {
+    if (this.#onZoom && this.#plot && event.button === 0) {
+      this.#drag = {start: event.offsetX, end: event.offsetX};
+      this.#canvas.setPointerCapture(event.pointerId);
+    }
+    this.#point(event);
+  }
+
+  #release() {
+    const drag = this.#drag;
+    this.#drag = null;
+    this.#ask();
+    if (!drag || Math.abs(drag.end - drag.start) < dragMin) return;
+    this.#onZoom({from: this.#plot.time(Math.min(drag.start, drag.end)), to: this.#plot.time(Math.max(drag.start, drag.end))});
+  }
 
   /** The time of the sample that is nearest to a place on the canvas; null when there is none. */
   timeAt(x) {
@@ -78,6 +105,10 @@ export class TimeChart {
     const {times} = this.#data;
     const step = {ArrowLeft: -1, ArrowRight: 1, PageUp: -10, PageDown: 10}[event.key];
     if (event.key === 'Escape') this.#moveTo(null);
+    if (event.key === 'Enter' && this.#onZoom && this.#cursor !== null) {
+      const margin = (this.#data.end - this.#data.start) / 8;
+      this.#onZoom({from: this.#cursor - margin, to: this.#cursor + margin});
+    }
     if (!step || times.length === 0) return;
     event.preventDefault();
     const index = this.#cursor === null ? times.length - 1 : Math.max(0, times.indexOf(this.#cursor)) + step;
@@ -132,7 +163,17 @@ export class TimeChart {
     context.beginPath();
     context.rect(plot.left, 0, plot.width - plot.left, plot.bottom + 1);
     context.clip();
+    const shade = (name, left, right) => {
+      context.fillStyle = colour(name);
+      context.fillRect(left, 0, right - left, plot.bottom);
+    };
+    for (const {from, to, missingShards, shards} of this.#data.gaps ?? []) {
+      shade('--gap', plot.x(from), plot.x(to));
+      context.fillStyle = colour('--muted');
+      if (plot.x(to) - plot.x(from) > 80) context.fillText(missingShards < shards ? 'partial' : 'not recorded', plot.x((from + to) / 2), 20);
+    }
     for (const layer of layers) this.#layer(context, colour, plot, layer);
+    if (this.#drag) shade('--selection', this.#drag.start, this.#drag.end);
     context.restore();
     for (const [time, width] of [[this.#data.mark, 2], [this.#cursor, 1]]) {
       context.fillStyle = colour('--cursor');
@@ -176,11 +217,12 @@ export class TimeChart {
     for (const time of timeTicks(from, end, Math.max(2, Math.floor(width / 110)))) {
       if (x(time) < left + 20 || x(time) > width - 24) continue;
       context.fillStyle = colour('--muted');
-      context.fillText(clockTime(time), x(time), height - fontSize / 2 - 1);
+      context.fillText(tickTime(time, window), x(time), height - fontSize / 2 - 1);
       context.fillStyle = colour('--grid');
       context.fillRect(Math.round(x(time)), bottom, 1, 4);
     }
-    return {left, bottom, width, x, y};
+    const time = position => from + window * Math.max(0, Math.min(1, (position - left) / (width - left - 1)));
+    return {left, bottom, width, x, y, time};
   }
 
   #layer(context, colour, plot, {kind, low, high, colour: name, isRule}) {
@@ -219,6 +261,10 @@ export class TimeChart {
     if (this.#canvas.getAttribute('aria-label') !== text) this.#canvas.setAttribute('aria-label', text);
   }
 }
+
+/** Over more than a day, the time of day alone is ambiguous. */
+const tickTime = (time, window) => window <= 86_400_000 ? clockTime(time)
+  : new Date(time).toLocaleString('en-GB', {month: 'short', day: 'numeric', hour: '2-digit', minute: '2-digit'});
 
 /** Each series as `{kind, colour, low, high}`: areas stand on the sum of those before them. */
 function stacked(series, length) {

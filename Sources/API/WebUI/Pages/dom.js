@@ -44,13 +44,6 @@ export function setName(element, text) {
   else element.removeAttribute('title');
 }
 
-/** Writes a link that holds a name; without an address it leads nowhere. */
-export function setLink(element, text, address) {
-  setName(element.firstChild, text);
-  if (address === null) element.removeAttribute('href');
-  else if (element.href !== address) element.href = address;
-}
-
 /** What to say where there is nothing to show: which stage is empty, and the next step. */
 export function emptyState(stage, ...step) {
   return make('div', {class: 'empty', role: 'status'}, make('strong', {}, stage), ...step);

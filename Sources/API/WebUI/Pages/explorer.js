@@ -2,7 +2,7 @@
 
 import {at, make, emptyState, setText} from './dom.js';
 import {request, segment, curl, ServerError} from './server.js';
-import {description, resolve} from './description.js';
+import {description, resolve} from './data/description.js';
 import {showCurl} from './frame.js';
 import {read, write} from './address.js';
 

@@ -1,6 +1,6 @@
 // Where a topology's nodes and links are drawn. Pure: names and links in, boxes and lines out.
 
-import {neighboursOf, rowsOf} from './fabric-tiers.js';
+import {neighboursOf, rowsOf} from './components/fabric-tiers.js';
 
 const gap = 14, boxWidthMin = 62, boxWidthMax = 170, characterWidth = 7.2;
 const nodeHeight = 30, blockNodeHeight = 21, rowGap = 100;

@@ -2,40 +2,23 @@
 
 import {make, setText} from './dom.js';
 import {base, listeners, curl, loginAddress, request, session} from './server.js';
-
-const pages = [
-  ['Overview', 'html/index.html'], ['Flows', 'html/flows.html'], ['Metrics', 'html/metrics.html'], ['Agents', 'html/agents.html'],
-  ['Topology', 'html/topology.html'], ['Events', 'html/events.html'], ['Routing', 'html/routing.html'], ['Protection', 'html/protection.html'],
-  ['Applications', 'html/applications.html'],
-  ['Cluster', 'html/cluster.html'], ['API', 'api/'],
-];
+import {attackBanner} from './components/attack-banner.js';
+import {pageMenu, taskMenu} from './components/navigation.js';
+import {searchField} from './components/search-field.js';
+import {timeControl} from './components/time-control.js';
 
 const health = make('span', {class: 'health', role: 'status'}, 'connecting');
 const account = make('span', {class: 'account', hidden: true});
 const warnings = make('div', {id: 'warnings', role: 'alert'});
 const partial = make('p', {class: 'notice', role: 'status', hidden: true});
 
-/** Address of another page with a query. */
-export function pageAddress(file, query = {}) {
-  const url = new URL('html/' + file, base);
-  url.search = new URLSearchParams(query);
-  return url.href;
-}
+const header = make('header', {class: 'site'},
+  make('a', {class: 'brand', href: new URL('html/index.html', base).href},
+    make('img', {src: new URL('html/icon.svg', base).href, alt: '', width: 20, height: 20}), 'Weir'),
+  taskMenu, searchField(), health, account);
+const toolbar = make('div', {class: 'toolbar'}, pageMenu, 'timed' in document.body.dataset && timeControl());
 
-function header() {
-  const here = location.pathname.endsWith('/') ? location.pathname + 'index.html' : location.pathname;
-  const links = pages.map(([title, path]) => {
-    const url = new URL(path, base);
-    const isHere = url.pathname === here || url.pathname + 'index.html' === here;
-    return make('a', {href: url.href, 'aria-current': isHere ? 'page' : null}, title);
-  });
-  return make('header', {class: 'site'},
-    make('a', {class: 'brand', href: new URL('html/index.html', base).href},
-      make('img', {src: new URL('html/icon.svg', base).href, alt: '', width: 20, height: 20}), 'Weir'),
-    make('nav', {'aria-label': 'Pages'}, links), health, account);
-}
-
-document.body.prepend(make('a', {class: 'skip', href: '#main'}, 'Skip to content'), header(), warnings, partial);
+document.body.prepend(make('a', {class: 'skip', href: '#main'}, 'Skip to content'), header, toolbar, attackBanner(), warnings, partial);
 
 session.then(caller => {
   if (!caller || (caller.authentication === 'anonymous' && !caller.login)) return;
@@ -60,8 +43,9 @@ showWarnings();
 let failureTime = 0;
 listeners.answer = ({shards, warming}) => {
   failureTime = 0;
-  setText(health, 'live');
+  setText(health, 'connected');
   health.className = 'health good';
+  document.body.classList.remove('disconnected');
   // Responses that involve no shards say nothing about them.
   if (!shards) return;
   const [held, all] = shards.split('/').map(Number);
@@ -77,6 +61,7 @@ listeners.failure = error => {
   const seconds = Math.round((Date.now() - failureTime) / 1000);
   setText(health, `${error.message}${seconds > 2 ? `, for ${seconds} s` : ''}`);
   health.className = 'health bad';
+  document.body.classList.add('disconnected');
 };
 
 /** Asks for the admin token in a dialogue; null when the reader does not want to say it. */

@@ -1,7 +1,8 @@
+// @ts-check
 // The login page. It imports nothing, because the other files of the console need a session.
 
 const base = new URL('..', location.href);
-const form = document.getElementById('login');
+const form = /** @type {HTMLFormElement} */ (document.getElementById('login'));
 
 /**
  * Where to go after logging in. Only pages of this server qualify, so that a crafted link cannot lead to another site or call the API.
@@ -20,7 +21,7 @@ function destination() {
 
 form.addEventListener('submit', async event => {
   event.preventDefault();
-  const {username, password} = form.elements;
+  const {username, password} = /** @type {Record<string, HTMLInputElement>} */ (/** @type {unknown} */ (form.elements));
   let message;
   try {
     const response = await fetch(new URL('login', base), {
@@ -32,6 +33,6 @@ form.addEventListener('submit', async event => {
   } catch {
     message = 'the server is unreachable';
   }
-  document.getElementById('refusal').textContent = `Login failed: ${message}.`;
+  document.getElementById('refusal')?.replaceChildren(`Login failed: ${message}.`);
   password.select();
 });

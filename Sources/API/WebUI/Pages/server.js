@@ -51,35 +51,39 @@ export async function request(path, options) {
 /** An answer's JSON, or null for an answer without content. `path` has no leading slash. `onHeaders` gets the response headers. */
 export async function ask(path, {method = 'GET', body, signal, patience = patienceMilliseconds, onHeaders} = {}) {
   const limit = AbortSignal.timeout(patience);
-  let response;
+  let response, text;
   try {
     response = await request(path, {
       method, body: body === undefined ? undefined : JSON.stringify(body),
       headers: body === undefined ? {} : {'content-type': 'application/json'},
       signal: signal ? AbortSignal.any([signal, limit]) : limit,
     });
+    text = await response.text();
   } catch (error) {
     if (signal?.aborted) throw error;
     const failure = new ServerError(0, limit.aborted ? 'the request timed out' : 'the server cannot be reached');
     listeners.failure(failure);
     throw failure;
   }
-  listeners.answer({shards: response.headers.get('weir-shards'), warming: Number(response.headers.get('weir-warming'))});
+  // For a recorded interval the header describes that time, not the present; the page marks such results itself.
+  const isRecorded = /^(history\/|fabric\/(drops|path|host|ecmp)\/)/.test(path);
+  listeners.answer({shards: isRecorded ? null : response.headers.get('weir-shards'), warming: Number(response.headers.get('weir-warming'))});
   onHeaders?.(response.headers);
-  if (!response.ok) throw new ServerError(response.status, await refusal(response));
-  return response.status === 204 ? null : response.json();
-}
-
-async function refusal(response) {
+  if (!response.ok) throw new ServerError(response.status, refusal(text, response.status));
   try {
-    return (await response.json()).error.message;
+    return response.status === 204 ? null : JSON.parse(text);
   } catch {
-    return `status ${response.status}`;
+    throw new ServerError(response.status, 'the response is not JSON');
   }
 }
 
-export const put = (path, body) => ask(path, {method: 'PUT', body});
-export const remove = path => ask(path, {method: 'DELETE'});
+function refusal(text, status) {
+  try {
+    return JSON.parse(text).error.message;
+  } catch {
+    return `status ${status}`;
+  }
+}
 
 /** The command that asks the same on a terminal. */
 export function curl(path, {method = 'GET', body} = {}) {

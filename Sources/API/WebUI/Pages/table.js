@@ -1,38 +1,42 @@
 // A table that sorts, filters and refreshes in place: rows and cells are kept and only what changed is written, so that a
 // thousand rows stay smooth and a selection is not lost under the reader's hand.
 
-import {make, setText, setName, setLink} from './dom.js';
+import {make, setText, setName} from './dom.js';
 import {isNumber, natural} from './format.js';
+import {downloadCSV} from './components/csv.js';
 
 const rowsAtOnce = 200;
 
 /**
- * Columns: `{title, text(row), value(row)?, isNumber?, paint(cell, row)?, isFixed?}`. `value` is what is sorted by (the
- * text when absent), `paint` replaces the writing of the text.
+ * Columns are described in components/columns.js. `value` is what is sorted by (the text when absent), `paint` replaces the
+ * writing of the text.
  */
 export class DataTable {
-  #table; #body; #columns; #key; #rows = []; #elements = new Map(); #limit = rowsAtOnce; #more; #onSort; #headers; #empty;
+  #table; #body; #columns; #key; #rows = []; #elements = new Map(); #limit; #more; #footer; #onSort; #headers; #empty;
 
   /** `sort`: `{column, isDescending}`; `key(row)` tells rows apart; `empty()` makes what is shown instead of no rows. */
-  constructor(place, {label, columns, key, sort, onSort = () => {}, empty = () => null}) {
-    this.#columns = columns;
+  constructor(place, {label, columns, key, sort, onSort = () => {}, empty = () => null, limit = rowsAtOnce}) {
+    this.#columns = columns.filter(column => column.only !== 'csv');
+    this.#limit = limit;
     this.#key = key;
     this.sort = sort;
     this.#onSort = onSort;
     this.#empty = {make: empty, place: make('div', {})};
-    this.#headers = columns.map((column, index) => this.#header(column, index));
+    this.#headers = this.#columns.map((column, index) => this.#header(column, index));
     this.#body = make('tbody');
     this.#table = make('table', {}, make('caption', {class: 'silent'}, label),
       make('thead', {}, make('tr', {}, this.#headers)), this.#body);
-    this.#more = make('button', {type: 'button', class: 'more', hidden: true, onclick: () => {
-      this.#limit += 5 * rowsAtOnce;
+    this.#more = make('button', {type: 'button', class: 'link', hidden: true, onclick: () => {
+      this.#limit += Math.min(5 * rowsAtOnce, 10 * limit);
       this.show(this.#rows);
     }});
-    place.replaceChildren(make('div', {class: 'scroll', tabindex: 0, role: 'group', 'aria-label': label}, this.#table), this.#more, this.#empty.place);
+    this.#footer = make('div', {class: 'table-footer', hidden: true}, this.#more, make('button', {
+      type: 'button', class: 'link csv', 'aria-label': `Download ${label} as CSV`, onclick: () => downloadCSV(label, columns, this.#sorted(this.#rows))}, 'CSV'));
+    place.replaceChildren(make('div', {class: 'scroll', tabindex: 0, role: 'group', 'aria-label': label}, this.#table), this.#footer, this.#empty.place);
   }
 
   #header(column, index) {
-    const cell = make('th', {scope: 'col', class: column.isNumber ? 'number' : null});
+    const cell = make('th', {scope: 'col', class: column.isNumber ? 'number' : null, 'data-only': column.only});
     if (column.isFixed) {
       cell.append(column.title);
       return cell;
@@ -51,19 +55,15 @@ export class DataTable {
     const sorted = this.#sorted(rows);
     const shown = sorted.slice(0, this.#limit);
     const kept = new Map();
-    let before = null;
     for (const row of shown) {
       const key = this.#key(row);
       if (kept.has(key)) continue;
       const element = this.#elements.get(key) ?? this.#newRow();
+      element.classList.remove('gone');
       this.#paint(element, row);
-      const place = before ? before.nextSibling : this.#body.firstChild;
-      if (place !== element) this.#body.insertBefore(element, place);
       kept.set(key, element);
-      before = element;
     }
-    for (const [key, element] of this.#elements) if (!kept.has(key)) element.remove();
-    this.#elements = kept;
+    this.#arrange(kept);
     this.#more.hidden = sorted.length <= this.#limit;
     setText(this.#more, `${sorted.length - shown.length} more rows`);
     this.#headers.forEach((cell, index) => {
@@ -72,13 +72,32 @@ export class DataTable {
       else cell.removeAttribute('aria-sort');
     });
     const isEmpty = rows.length === 0;
-    this.#table.parentElement.hidden = isEmpty && this.#empty.make() !== null;
-    if (isEmpty) this.#empty.place.replaceChildren(...[this.#empty.make()].filter(Boolean));
-    else if (this.#empty.place.firstChild) this.#empty.place.replaceChildren();
+    const notice = isEmpty ? this.#empty.make() : null;
+    this.#table.parentElement.hidden = notice !== null && this.#elements.size === 0;
+    this.#footer.hidden = isEmpty;
+    if (!notice?.isEqualNode(this.#empty.place.firstChild)) this.#empty.place.replaceChildren(...[notice].filter(Boolean));
+  }
+
+  /** Puts the rows in order. Moving or removing an element ends its focus, so the others move around the focused row. */
+  #arrange(wanted) {
+    const focused = [...this.#elements.values()].find(element => element.contains(document.activeElement));
+    for (const [key, element] of this.#elements) {
+      if (wanted.has(key)) continue;
+      if (element === focused && document.activeElement.matches(':focus-visible')) wanted.set(key, element).get(key).classList.add('gone');
+      else element.remove();
+    }
+    let before = null;
+    for (const element of wanted.values()) {
+      const next = () => before ? before.nextSibling : this.#body.firstChild;
+      if (element === focused) while (next() !== element) this.#body.append(next());
+      else if (next() !== element) this.#body.insertBefore(element, next());
+      before = element;
+    }
+    this.#elements = wanted;
   }
 
   #newRow() {
-    return make('tr', {}, this.#columns.map(column => make('td', {class: column.isNumber ? 'number' : null})));
+    return make('tr', {}, this.#columns.map(column => make('td', {class: column.isNumber ? 'number' : null, 'data-only': column.only, 'data-title': column.title})));
   }
 
   #paint(element, row) {
@@ -104,39 +123,10 @@ export class DataTable {
   }
 }
 
-/** A column with a bar for a share: `share(row)` is 0 to 1 or null. */
-export function bar(title, text, value, share) {
-  return {title, text, value, isNumber: true, paint(cell, row) {
-    cell.className = 'bar';
-    const part = share(row);
-    cell.style.setProperty('--share', isNumber(part) ? `${Math.max(0, Math.min(100, 100 * part))}%` : '0%');
-    setText(cell, text(row));
-  }};
-}
-
 /** A column with a text from outside. */
 export function named(title, text) {
   return {title, text, paint(cell, row) {
     if (!cell.firstChild) cell.append(make('bdi', {class: 'name'}));
     setName(cell.firstChild, text(row));
-  }};
-}
-
-/** A column of values of metrics: numbers with a bar, texts of agents as texts from outside. */
-export function metricValue(title, column) {
-  const texts = named(title, column.text), numbers = bar(title, column.text, column.value, column.share);
-  return {...numbers, paint(cell, row) {
-    const isText = typeof column.value(row) === 'string';
-    if (isText !== (cell.firstElementChild !== null)) cell.replaceChildren();
-    cell.className = isText ? '' : 'bar';
-    (isText ? texts : numbers).paint(cell, row);
-  }};
-}
-
-/** A text from outside as a link; where `address(row)` is null it is only a text. */
-export function linked(title, text, address) {
-  return {title, text, paint(cell, row) {
-    if (!cell.firstChild) cell.append(make('a', {}, make('bdi', {class: 'name'})));
-    setLink(cell.firstChild, text(row), address(row));
   }};
 }

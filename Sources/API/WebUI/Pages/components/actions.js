@@ -1,0 +1,50 @@
+// @ts-check
+// Changes on the server: confirmation before, and the reason if they fail.
+
+import {send} from '../data/api.js';
+import {viewColumn} from './columns.js';
+import {button, byId, element, render, sentence} from './elements.js';
+
+/**
+ * Shows a modal dialog. Cancel has the focus, so that Enter does no harm.
+ * @param {string} action the button's label, such as "Withdraw" @param {string} question @param {string} consequence
+ * @returns {Promise<boolean>}
+ */
+export function confirmed(action, question, consequence) {
+  const dialog = element('dialog', {class: 'panel confirm', 'aria-label': question},
+    element('form', {method: 'dialog'}, element('h2', {}, sentence(question)), element('p', {}, sentence(consequence)),
+      element('div', {class: 'buttons more'}, element('button', {autofocus: true}, 'Cancel'), element('button', {class: 'danger', value: 'yes'}, action))));
+  document.body.append(dialog);
+  dialog.showModal();
+  return new Promise(resolve => dialog.addEventListener('close', () => {
+    dialog.remove();
+    resolve(dialog.returnValue === 'yes');
+  }));
+}
+
+/**
+ * Makes a change, or shows in the element `refusal` why it failed.
+ * @param {() => Promise<unknown>} request @param {() => void} reload @returns {Promise<boolean>} whether it succeeded
+ */
+export async function change(request, reload, refusal = byId('refusal')) {
+  render(refusal);
+  try {
+    await request();
+    return true;
+  } catch (error) {
+    render(refusal, error instanceof Error ? error.message : String(error));
+    refusal.scrollIntoView({block: 'nearest'});
+    return false;
+  } finally {
+    reload();
+  }
+}
+
+/**
+ * A column with a button that deletes the row's definition.
+ * @param {string} noun @param {string} consequence @param {(name: string) => string} path @param {() => void} reload
+ * @returns {import('./columns.js').Column<any>}
+ */
+export const deleteColumn = (noun, consequence, path, reload) => viewColumn('', undefined, ({name}) => button('Delete', async () => {
+  if (await confirmed('Delete', `Delete the ${noun} '${name}'?`, consequence)) await change(() => send(path(name), {method: 'DELETE'}), reload);
+}, {class: 'small', 'aria-label': `Delete ${name}`}));

@@ -1,0 +1,104 @@
+// @ts-check
+// Creates an alert from a preset: its thresholds, and its destination if that is new.
+
+import {segment} from '../server.js';
+import {get, send} from '../data/api.js';
+import {change} from './actions.js';
+import {byId, element, formById, render} from './elements.js';
+
+/** Each metric gets a threshold. @type {Record<string, {title: string, metrics: string[], value?: number, unit?: string}>} */
+const presets = {
+  utilization: {title: 'Link utilization', metrics: ['ifinutilization', 'ifoututilization'], value: 80, unit: '%'},
+  errors: {title: 'Port errors', metrics: ['ifinerrors', 'ifouterrors'], value: 1, unit: 'per second'},
+  discards: {title: 'Port discards', metrics: ['ifindiscards', 'ifoutdiscards'], value: 100, unit: 'per second'},
+  cpu: {title: 'CPU utilization', metrics: ['cpu_utilization'], value: 90, unit: '%'},
+  none: {title: 'Only fabric problems or attacks', metrics: []},
+};
+
+/** @type {Record<string, {title: string, label: string, hint: string}>} */
+const formats = {
+  slack: {title: 'Slack', label: 'Incoming webhook URL', hint: 'from Slack\'s app settings'},
+  pagerduty: {title: 'PagerDuty', label: 'Events API v2 URL', hint: 'of your service region; ends in /v2/enqueue'},
+  alertmanager: {title: 'Alertmanager', label: 'URL', hint: 'with its port, usually 9093'},
+  json: {title: 'Webhook', label: 'URL', hint: 'receives JSON by POST'},
+  syslog: {title: 'Syslog', label: 'URL', hint: 'udp://HOST:514, tcp://… or tls://…'},
+};
+
+/** Seconds below the threshold before an alert is resolved, so that it does not flap. */
+const resolveAfter = 60;
+
+/** @param {string} wanted @param {string[]} taken */
+function unusedName(wanted, taken) {
+  let name = wanted;
+  for (let number = 2; taken.includes(name); number += 1) name = `${wanted}-${number}`;
+  return name;
+}
+
+/** @param {Record<string, HTMLInputElement>} fields @returns {Promise<string>} its name */
+async function createDestination({format, url, routingKey, problems, attacks}) {
+  const name = unusedName(format.value, Object.keys(await get('notification/json')));
+  await send(`notification/${segment(name)}/json`, {method: 'PUT', body: {
+    format: format.value, url: url.value.trim(), key: format.value === 'pagerduty' ? routingKey.value.trim() : undefined,
+    problems: problems.checked ? 'warning' : undefined, attacks: attacks.checked,
+  }});
+  return name;
+}
+
+/** An equal rule gains the destination; no rule is overwritten. @param {string} metric @param {number} value @param {number} duration @param {string} destination */
+async function createRule(metric, value, duration, destination) {
+  const all = await get('threshold/json'), wanted = `${metric}-${value}`, existing = all[wanted];
+  const isEqual = existing?.metric === metric && existing.value === value && (existing.duration ?? 0) === duration && !existing.filter;
+  const body = isEqual ? {...existing, notify: [...new Set([...existing.notify ?? [], destination])]} : {metric, value, duration, timeout: resolveAfter, notify: [destination]};
+  await send(`threshold/${segment(isEqual ? wanted : unusedName(wanted, Object.keys(all)))}/json`, {method: 'PUT', body});
+}
+
+/** @param {() => void} reload @returns {(names: string[]) => void} offers the existing destinations */
+export function alertForm(reload) {
+  const [form, fields] = formById('create');
+  /** @param {string} name @param {Record<string, {title: string}>} choices */
+  const offer = (name, choices) => fields[name].replaceChildren(...Object.entries(choices).map(([value, {title}]) => element('option', {value}, title)));
+  /** Hidden fields are disabled, so that they are not validated. @param {string} id @param {boolean} isShown */
+  const toggle = (id, isShown) => Object.assign(byId(id), {hidden: !isShown, disabled: !isShown});
+  let offered = '';
+
+  function adapt() {
+    const preset = presets[fields.preset.value], format = formats[fields.format.value];
+    if (preset.metrics.length === 0) fields.destination.value = '';
+    toggle('condition', preset.metrics.length > 0);
+    toggle('new-destination', fields.destination.value === '');
+    toggle('key', fields.format.value === 'pagerduty');
+    render(byId('unit'), preset.unit);
+    render(byId('url-label'), format.label);
+    fields.url.placeholder = format.hint;
+  }
+
+  offer('preset', presets);
+  offer('format', formats);
+  fields.value.value = String(presets.utilization.value);
+  fields.preset.addEventListener('change', () => {
+    const {value, metrics} = presets[fields.preset.value];
+    fields.value.value = String(value ?? '');
+    fields.problems.checked = fields.attacks.checked = metrics.length === 0;
+  });
+  form.addEventListener('change', adapt);
+  form.addEventListener('submit', event => {
+    event.preventDefault();
+    render(byId('created'));
+    change(async () => {
+      const destination = fields.destination.value || await createDestination(fields);
+      fields.url.value = fields.routingKey.value = '';
+      for (const metric of presets[fields.preset.value].metrics) await createRule(metric, Number(fields.value.value), Number(fields.duration.value), destination);
+      render(byId('created'), `Created. Use Test to check that ${destination} receives notifications.`);
+    }, reload);
+  });
+  adapt();
+
+  return names => {
+    if (names.join('\n') === offered) return;
+    offered = names.join('\n');
+    offer('destination', Object.fromEntries([...names.map(name => [name, {title: name}]), ['', {title: 'New destination'}]]));
+    // Somebody who is typing a URL still wants a new destination.
+    if (fields.url.value) fields.destination.value = '';
+    adapt();
+  };
+}

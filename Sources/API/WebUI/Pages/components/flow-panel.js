@@ -1,0 +1,160 @@
+// @ts-check
+// Top flows as a stacked chart and a table.
+
+import {name} from '../dom.js';
+import {count, scaled} from '../format.js';
+import {isIP} from '../data/addresses.js';
+import {shortKey, unitOf} from '../data/flow-language.js';
+import {loadHostNames, loadNames} from '../data/names.js';
+import {range} from '../data/time-range.js';
+import {hostURL, pathURL, portURL, switchURL} from '../data/urls.js';
+import {exported, locationColumn, numberColumn, table, viewColumn, wide, withBar} from './columns.js';
+import {button, element, link, notice, render} from './elements.js';
+import {hostLink, hostNote, isHostKey, locationLinks, valueText} from './mentions.js';
+import {caveats, RangeChart} from './range-chart.js';
+
+/** @typedef {import('../data/flows.js').Flow} Flow */
+/** @typedef {import('../data/flows.js').FlowResult} FlowResult */
+/** @typedef {import('./columns.js').Column<Flow>} Column */
+/**
+ * @typedef {object} Options
+ * @property {string} label
+ * @property {HTMLElement} table
+ * @property {HTMLElement} [chart]
+ * @property {number} [limit] the number of rows that are shown at first
+ * @property {() => Node | null} [empty]
+ * @property {(key: string, value: string) => void} [onFilter] makes values buttons, and shows where each flow was measured
+ * @property {{source?: string, destination?: string}} [ends] the addresses that the filter fixes, for links to paths
+ */
+
+const colourCount = 8;
+/** A flow loses its colour only to one that is this much larger, so that colours do not flicker. */
+const hysteresis = 1.25;
+/** Smaller sampling errors are not worth the reader's attention. */
+const errorShownMin = 0.05;
+
+/** Agents limit the rate of notifications, so it is not that of drops. @param {FlowResult['query'] | undefined} query */
+const symbolOf = query => query?.dropped && query.unit === 'frames' ? 'notifications/s' : unitOf(query?.unit).symbol;
+
+/** In a live range, a flow matters if it is large now or has been large. @param {Flow} flow */
+const sizeOf = flow => Math.max(flow.mean ?? 0, range.isLive && flow.latest || 0);
+
+export class FlowPanel {
+  #options; #chart; #note; #rows;
+  /** @type {Map<string, number>} */
+  #colours = new Map();
+  /** @type {{signature: string, table: import('./columns.js').Table<Flow>} | null} */
+  #built = null;
+  /** @type {FlowResult | null} */
+  #result = null;
+  #largest = 1;
+
+  /** @param {Options} options */
+  constructor(options) {
+    this.#options = options;
+    this.#chart = options.chart && new RangeChart(options.chart, options.label, value => this.format(value));
+    this.#rows = options.table.appendChild(element('div'));
+    this.#note = options.table.appendChild(element('p', {class: 'muted caveats'}));
+  }
+
+  /** @param {number | null} value */
+  format(value) {
+    return scaled(value, symbolOf(this.#result?.query));
+  }
+
+  /** @param {FlowResult} result @param {import('./range-chart.js').Series[]} [overlays] lines with the same steps */
+  async show(result, overlays = []) {
+    this.#result = result;
+    const keys = result.query.keys.map(shortKey), flows = result.flows.toSorted((a, b) => sizeOf(b) - sizeOf(a));
+    this.#assignColours(flows);
+    this.#chart?.show(result, [...this.#series(result, keys), ...overlays]);
+    const addresses = flows.flatMap(flow => flow.values.filter((_, index) => isHostKey(keys[index])));
+    const agents = flows.flatMap(flow => [this.#options.onFilter && flow.agent, flow.values[keys.indexOf('agent')]]);
+    await Promise.all([loadHostNames(addresses), loadNames(agents)]);
+    if (result !== this.#result) return;
+    this.#largest = Math.max(...flows.map(sizeOf));
+    this.#table(keys, result).show(flows);
+    render(this.#note, result.isRecorded ? caveats(result) : 'The history is disabled, so counting began when this page was opened.');
+  }
+
+  /** The CSS class with the colour of a flow. @param {Flow} flow */
+  colourOf(flow) { return this.#colours.has(flow.key) ? `c${this.#colours.get(flow.key)}` : 'other'; }
+
+  /** @param {Flow[]} flows */
+  #assignColours(flows) {
+    /** @param {Flow} flow */
+    const weight = flow => sizeOf(flow) * (this.#colours.has(flow.key) ? hysteresis : 1);
+    const chosen = flows.toSorted((a, b) => weight(b) - weight(a)).slice(0, colourCount).map(flow => flow.key);
+    this.#colours = new Map([...this.#colours].filter(([key]) => chosen.includes(key)));
+    const free = [...Array(colourCount).keys()].filter(slot => ![...this.#colours.values()].includes(slot));
+    chosen.filter(key => !this.#colours.has(key)).forEach((key, index) => this.#colours.set(key, free[index]));
+  }
+
+  /** @param {FlowResult} result @param {string[]} keys @returns {import('./range-chart.js').Series[]} */
+  #series({flows, other, isRecorded}, keys) {
+    // Results of functions such as `avg:bytes` have no sum.
+    const kind = other || !isRecorded ? 'area' : 'line', rest = flows.filter(flow => !this.#colours.has(flow.key));
+    const series = flows.filter(flow => this.#colours.has(flow.key)).map(flow => ({
+      label: flow.values.map((value, index) => valueText(keys[index], value)).join(' · ') || 'total', kind,
+      colour: `--${this.colourOf(flow)}`, values: flow.points,
+    })).sort((a, b) => a.colour.localeCompare(b.colour));
+    const values = other?.map((point, index) => point === null ? null : rest.reduce((sum, flow) => sum + (flow.points[index] ?? 0), point));
+    return values?.some(Boolean) ? [...series, {label: 'other', kind, colour: '--other', values}] : series;
+  }
+
+  /** The table is built again when its columns change. @param {string[]} keys @param {FlowResult} result */
+  #table(keys, {query}) {
+    const signature = JSON.stringify([keys, query.unit, query.dropped, range.isLive]);
+    if (this.#built?.signature === signature) return this.#built.table;
+    const {label, limit = 10, empty, onFilter} = this.#options;
+    const columns = [
+      ...keys.map((_, index) => this.#keyColumn(keys, index)), ...this.#rateColumns(symbolOf(query)),
+      exported(numberColumn('Relative error', flow => flow.error)), exported(numberColumn('Samples', flow => flow.samples)),
+      ...onFilter ? [wide(locationColumn('Peak at', (/** @type {Flow} */ flow) => flow.agent ? {agent: flow.agent, ifindex: flow.dataSource} : undefined))] : [],
+      ...this.#pathColumn(keys),
+    ];
+    this.#built = {signature, table: table(this.#rows, {
+      label, columns, limit, key: flow => flow.key, empty: empty ?? (() => notice('No packets were sampled in this time range.')),
+    })};
+    return this.#built.table;
+  }
+
+  /** @param {string[]} keys @param {number} index @returns {Column} */
+  #keyColumn(keys, index) {
+    const key = keys[index], {onFilter} = this.#options;
+    /** @param {Flow} flow */
+    const view = ({values}) => {
+      const value = values[index], text = valueText(key, value), agent = values[keys.indexOf('agent')];
+      const isPortKey = agent && /^(inputifindex|outputifindex|datasource)$/.test(key);
+      if (!onFilter) return isHostKey(key) ? [hostLink(value)] : key === 'agent' ? [locationLinks({agent})] : [link(text, isPortKey ? portURL(agent, value) : null)];
+      const url = isHostKey(key) ? hostURL(value) : key === 'agent' ? switchURL(value) : isPortKey ? portURL(agent, value) : null;
+      const filter = button(name(text), () => onFilter(this.#result?.query.keys[index] ?? key, value), {class: 'link', title: `Filter by this ${key}`});
+      return [filter, hostNote(value), url && element('a', {class: 'open', href: url, title: 'Open its page', 'aria-label': `Open ${text}`}, '↗')];
+    };
+    const column = viewColumn(key, (/** @type {Flow} */ flow) => flow.values[index],
+      flow => [index === 0 && this.#chart !== undefined && element('span', {class: `swatch ${this.colourOf(flow)}`}), ...view(flow)]);
+    return index < 2 || onFilter ? column : wide(column);
+  }
+
+  /** @param {string} unit @returns {Column[]} */
+  #rateColumns(unit) {
+    /** @param {string} title @param {'latest' | 'mean' | 'peak'} member @returns {Column} */
+    const rate = (title, member) => numberColumn(title, flow => flow[member], value => this.format(value), unit);
+    /** @param {Flow} flow */
+    const error = ({error, samples}) => error && error >= errorShownMin ? element('small', {
+      class: 'muted', title: `Sampling error (95 % confidence) from ${count(samples)} samples`}, ` ±${Math.round(100 * error)} %`) : null;
+    const mean = withBar({...rate('Mean', 'mean'), paint: (cell, flow) => render(cell, this.format(flow.mean), error(flow))}, flow => (flow.mean ?? 0) / this.#largest);
+    return range.isLive ? [withBar(rate('Latest', 'latest'), flow => (flow.latest ?? 0) / this.#largest), wide(mean)] : [mean, wide(rate('Peak', 'peak'))];
+  }
+
+  /** @param {string[]} keys @returns {Column[]} */
+  #pathColumn(keys) {
+    const ends = /** @type {const} */ (['source', 'destination']).map(end =>
+      ({index: keys.findIndex(key => [end, `ip${end}`, `ip6${end}`].includes(key)), fixed: this.#options.ends?.[end]}));
+    if (ends.some(({index, fixed}) => index < 0 && !fixed)) return [];
+    return [viewColumn('', undefined, (/** @type {Flow} */ flow) => {
+      const [source, destination] = ends.map(({index, fixed}) => flow.values[index] ?? fixed);
+      return isIP(source) && isIP(destination) && element('a', {class: 'path', href: pathURL(source, destination)}, 'Path');
+    })];
+  }
+}

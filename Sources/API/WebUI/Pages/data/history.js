@@ -1,0 +1,69 @@
+// @ts-check
+// Requests to the history for the current time range.
+
+import {segment} from '../server.js';
+import {get, unlessMissing, withQuery} from './api.js';
+import {range, setServerTime} from './time-range.js';
+
+/** @typedef {import('./api.js').Parameters} Parameters */
+/** @typedef {(number | null)[]} Points */
+/**
+ * @typedef {object} Timeline
+ * @property {number} from
+ * @property {number} to
+ * @property {number} step
+ * @property {number[]} times the middle of each step
+ * @property {{from: number, to: number, missingShards: number, shards: number}[]} gaps
+ * @property {number} [oneIn]
+ * @property {boolean} [truncated]
+ */
+/**
+ * @typedef {{metricName: string, agent: string, dataSource: string, ifname?: string, mean: number | null, max: number | null,
+ *   points: Points, maxPoints: Points}} PortSeries
+ */
+
+let isDisabled = false;
+
+/** @param {string} path @param {Parameters} [parameters] */
+export const historyPath = (path, parameters = {}) => withQuery(`history/${path}/json`, {...range.parameters, step: range.step, ...parameters});
+
+/**
+ * @param {string} path @param {Parameters} parameters @param {AbortSignal} signal
+ * @returns {Promise<any>} a `Timeline` with the members of the response; null if the history is disabled
+ */
+export async function queryHistory(path, parameters, signal) {
+  const isLive = range.isLive;
+  const response = isDisabled ? null : await unlessMissing(get(historyPath(path, parameters), {}, signal));
+  isDisabled = response === null;
+  if (!response) return null;
+  const {from, to, step} = response;
+  if (isLive) setServerTime(to);
+  // A step that has barely begun has too few samples for a rate.
+  const length = Math.max(1, Math.round((to - from) / step));
+  return {...response, times: Array.from({length}, (_, index) => Math.min(to, from + (index + 0.5) * step))};
+}
+
+/**
+ * @param {string} agents @param {string[]} metrics @param {Parameters} parameters @param {AbortSignal} signal
+ * @returns {Promise<Timeline & {series: PortSeries[]} | null>}
+ */
+export const portHistory = (agents, metrics, parameters, signal) =>
+  queryHistory(`metric/${segment(agents)}/${segment(metrics.join(','))}`, parameters, signal);
+
+/** @param {string | undefined} agent @param {string | undefined} ifindex */
+export const portKey = (agent, ifindex) => `${agent} ${ifindex}`;
+
+/**
+ * The means over the range, by `portKey` and metric. Beyond `count` ports, those with the smallest mean are missing.
+ * @param {string} agents @param {string[]} metrics @param {AbortSignal} signal
+ * @returns {Promise<Map<string, {agent: string, ifindex: string, port?: string, means: Record<string, number | null>}>>}
+ */
+export async function portMeans(agents, metrics, signal, count = 10_000) {
+  const ports = new Map();
+  for (const series of (await portHistory(agents, metrics, {n: count, step: range.length}, signal))?.series ?? []) {
+    const key = portKey(series.agent, series.dataSource);
+    if (!ports.has(key)) ports.set(key, {agent: series.agent, ifindex: series.dataSource, port: series.ifname, means: {}});
+    ports.get(key).means[series.metricName] = series.mean;
+  }
+  return ports;
+}

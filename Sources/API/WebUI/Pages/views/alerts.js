@@ -1,0 +1,96 @@
+// @ts-check
+// Firing alerts, the rules that raise them, and the destinations that are notified.
+
+import {count, duration, plain} from '../format.js';
+import {showCurl} from '../frame.js';
+import {segment} from '../server.js';
+import {get, namedRows, send} from '../data/api.js';
+import {around} from '../data/time-range.js';
+import {pageURL, portURL} from '../data/urls.js';
+import {deleteColumn} from '../components/actions.js';
+import {alertForm} from '../components/alert-form.js';
+import {nameColumn, numberColumn, sentenceColumn, table, timeColumn, viewColumn, wide} from '../components/columns.js';
+import {badge, button, byId, element, notice, render, sentence} from '../components/elements.js';
+import {severityBadge} from '../components/problem-table.js';
+import {refresh} from '../components/refresh.js';
+
+/** @typedef {{id: string, source: string, name: string, severity: string, summary: string, start: number, labels: Record<string, string>}} Alert */
+/** @typedef {{name: string, format: string, problems?: string, attacks: boolean, state: {sent: number, failed: number, queued: number, lastError?: string}}} Destination */
+
+/** The alert's own `url` names the server as it knows itself, which a proxy may hide. @param {Alert} alert */
+function alertURL({source, name, start, labels}) {
+  if (source === 'attack') return pageURL('protection');
+  if (labels.agent) return portURL(labels.agent, labels.dataSource ?? labels.ifindex, around(start));
+  return source === 'threshold' ? pageURL('events', {threshold: name}) : pageURL('index', {}, around(start));
+}
+
+let hasDestinations = false;
+/** @type {import('../components/columns.js').Table<Alert>} */
+const firing = table(byId('firing'), {
+  label: 'Firing alerts', key: alert => alert.id, limit: 20,
+  columns: [
+    viewColumn('Severity', alert => alert.severity, alert => severityBadge(alert.severity)),
+    viewColumn('Alert', alert => alert.summary, alert => element('a', {href: alertURL(alert)}, sentence(alert.summary))),
+    wide(nameColumn('Rule', alert => alert.name)), timeColumn('Start', alert => alert.start, alertURL),
+  ],
+  empty: () => hasDestinations ? notice('No alert is firing.') : notice('Nobody is notified.', 'Alerts need a destination: create one below.'),
+});
+
+const rules = table(byId('rules'), {
+  label: 'Alert rules', key: row => row.name, sort: {column: 0, isDescending: false},
+  columns: [
+    nameColumn('Name', row => row.name, row => pageURL('events', {threshold: row.name})),
+    sentenceColumn('Condition', row => `${row.metric} > ${plain(row.value)}${row.duration ? ` for ${duration(1_000 * row.duration)}` : ''}`),
+    sentenceColumn('Notifies', row => row.notify.join(', ')),
+    deleteColumn('alert rule', 'Its firing alerts are resolved, and it raises no more events.', name => `threshold/${segment(name)}/json`, () => reload()),
+  ],
+  empty: () => notice('No threshold notifies anyone.'),
+});
+
+/** @param {Destination} destination @returns {[text: string, level: string]} */
+function deliveryOf({state: {sent, failed, queued, lastError}}) {
+  if (lastError && (queued > 0 || failed > 0)) return [`${count(failed)} failed, ${count(queued)} queued: ${lastError}`, 'bad'];
+  return sent > 0 ? ['delivering', 'good'] : ['nothing sent yet', ''];
+}
+
+/** @param {string} name */
+async function test(name) {
+  const result = byId('test-result');
+  render(result, `Sending a test notification to ${name}…`);
+  try {
+    await send(`notification/${segment(name)}/test/json`, {method: 'POST'});
+    render(result, element('span', {class: 'good-text'}, `${name} accepted the test notification.`));
+  } catch (error) {
+    render(result, element('span', {class: 'bad-text'}, `The test of ${name} failed: ${/** @type {Error} */ (error).message}`));
+  }
+  reload();
+}
+
+/** @type {import('../components/columns.js').Table<Destination>} */
+const destinations = table(byId('destinations'), {
+  label: 'Destinations', key: row => row.name, sort: {column: 0, isDescending: false},
+  columns: [
+    nameColumn('Name', row => row.name), wide({title: 'Format', text: row => row.format}),
+    wide(sentenceColumn('Also gets', row => [row.problems && `problems from ${row.problems}`, row.attacks && 'attacks'].filter(Boolean).join(', '))),
+    wide(numberColumn('Sent', row => row.state.sent, count)), viewColumn('Delivery', row => deliveryOf(row)[0], row => badge(...deliveryOf(row))),
+    viewColumn('', undefined, ({name}) => button('Test', () => test(name), {class: 'small test', 'aria-label': `Test ${name}`})),
+    deleteColumn('destination', 'It gets no more notifications, and its URL cannot be recovered.', name => `notification/${segment(name)}/json`, () => reload()),
+  ],
+  empty: () => notice('No destinations.'),
+});
+
+const reload = refresh(byId('state'), async signal => {
+  const [{alerts, suppressed}, thresholds, notifications] = await Promise.all(['alerts', 'threshold', 'notification'].map(path => get(`${path}/json`, {}, signal)));
+  hasDestinations = Object.keys(notifications).length > 0;
+  firing.show(alerts);
+  render(byId('suppressed'), suppressed > 0 && `${count(suppressed)} more conditions exceed the limit`);
+  rules.show(namedRows(thresholds).filter(row => row.notify?.length > 0));
+  destinations.show(namedRows(notifications));
+  offerDestinations(Object.keys(notifications));
+}, {isTimed: false});
+const offerDestinations = alertForm(reload);
+
+showCurl([
+  ['Firing alerts', 'alerts/json'], ['Destinations', 'notification/json'],
+  ['Notify a destination', 'threshold/busy/json', {method: 'PUT', body: {metric: 'ifoututilization', value: 80, notify: ['noc']}}],
+]);

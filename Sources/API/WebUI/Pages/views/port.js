@@ -1,0 +1,123 @@
+// @ts-check
+// One port: the flows under its utilization in each direction, its neighbor, and its errors and discards.
+
+import {name} from '../dom.js';
+import {isNumber, nothing, percent, scaled} from '../format.js';
+import {showCurl} from '../frame.js';
+import {segment} from '../server.js';
+import {isIP} from '../data/addresses.js';
+import {get} from '../data/api.js';
+import {keyOf} from '../data/fabric.js';
+import {firstWithSamples, flowsPath, topFlows} from '../data/flows.js';
+import {historyPath, portHistory} from '../data/history.js';
+import {loadNames} from '../data/names.js';
+import {neighborsOf} from '../data/neighbors.js';
+import {isPort, pageURL, parameter} from '../data/urls.js';
+import {dropReasonTable} from '../components/drop-tables.js';
+import {byId, element, figure, notice, render, setTitle} from '../components/elements.js';
+import {FlowPanel} from '../components/flow-panel.js';
+import {locationLinks, locationText, statusBadge} from '../components/mentions.js';
+import {showProblemsAt} from '../components/problem-table.js';
+import {RangeChart} from '../components/range-chart.js';
+import {refresh} from '../components/refresh.js';
+
+/** @typedef {import('../data/fabric.js').Location} Location */
+
+const agent = parameter('agent'), ifindex = parameter('ifindex'), port = {agent, ifindex};
+const keys = ['source', 'destination', 'service'];
+
+/** @param {AbortSignal} signal */
+const findNeighbor = async signal => (await neighborsOf([port], signal)).get(keyOf(port));
+
+/**
+ * The flows of one direction, sampled at the port itself or else at the other ports of its switch. These are alternatives, because a
+ * switch that samples ingress and egress sees each packet twice.
+ * @param {Location} location @param {boolean} isInput @param {AbortSignal} signal
+ */
+async function flowsAt({agent: agents = '', ifindex: own}, isInput, signal) {
+  /** Samples may name a LAG or its members. @type {any[][]} */
+  const aggregated = await get(`table/${segment(agents)}/agg_attachedaggid/json`, {}, signal);
+  const ports = [own, ...aggregated.flatMap(([cell]) => String(cell.metricValue) === own ? cell.dataSource : [])].join(',');
+  const filters = isInput ? [`direction=ingress&(inputifindex=${ports}|datasource=${ports})`, `direction=egress&inputifindex=${ports}`]
+    : [`direction=egress&(outputifindex=${ports}|datasource=${ports})`, `null:direction:ingress=ingress&outputifindex=${ports}`];
+  return firstWithSamples(filters.map(filter => ({agents, keys, filter, mode: 'sum'})), signal);
+}
+
+/** @param {'in' | 'out'} direction */
+function showDirection(direction) {
+  const isInput = direction === 'in', metrics = [`${ifindex}.if${direction}octets`, `${ifindex}.if${direction}utilization`];
+  const panel = new FlowPanel({
+    label: isInput ? 'Input flows' : 'Output flows', chart: byId(`${direction}-chart`), table: byId(`${direction}-flows`), limit: 8,
+    empty: () => notice('No packets were sampled in this time range.', 'The line shows the port\'s counters. If it is not zero, the traffic is too ',
+      'light for the sampling rate, or sampling is disabled on this port and its neighbor.'),
+  });
+  refresh(byId(direction), async signal => {
+    const [own, counters] = await Promise.all([flowsAt(port, isInput, signal), portHistory(agent, metrics, {}, signal)]);
+    // A server usually sends only counters, but its switch samples the same packets.
+    const neighbor = own.flows.length === 0 ? await findNeighbor(signal) : undefined;
+    const flows = neighbor ? await flowsAt(neighbor, !isInput, signal) : own;
+    const [octets, utilization] = metrics.map(metric => counters?.series.find(series => series.metricName === metric));
+    const values = flows.times.map((_, index) => isNumber(octets?.points[index]) ? 8 * Number(octets?.points[index]) : null);
+    const {agents, filter} = flows.query;
+    render(byId(`${direction}-note`), utilization && `Counters (line): mean ${percent(utilization.mean)}, peak ${percent(utilization.max)}. `,
+      neighbor && flows.flows.length > 0 && element('span', {}, 'Flows as sampled at ', locationLinks(neighbor), '. '),
+      element('a', {href: pageURL('flows', {keys: keys.join(','), agents, filter, mode: 'sum'})}, 'Explore'));
+    await panel.show(flows, octets ? [{label: 'port counters', kind: 'line', colour: '--ink', values}] : []);
+    if (isInput) showCurl([['Input flows', flowsPath(flows.query)], ['Counters', historyPath(`metric/${agent}/${metrics.join(',')}`)]]);
+  });
+}
+
+function showStatus() {
+  const metrics = ['ifoperstatus', 'ifadminstatus', 'ifspeed', 'ifalias', 'ifinutilization', 'ifoututilization', 'ifinoctets', 'ifoutoctets'];
+  refresh(byId('status'), async signal => {
+    const [cells, neighbor] = await Promise.all([
+      get(`metric/${segment(agent)}/${metrics.map(metric => `${ifindex}.${metric}`).join(',')}/json`, {}, signal), findNeighbor(signal), loadNames([agent])]);
+    const [status, adminStatus, speed, alias, input, output, inOctets, outOctets] = cells.map((/** @type {any} */ cell) => cell.metricValue);
+    // Counters remain for a while after an agent has stopped.
+    const isCurrent = (await get('fabric/problems/json', {kind: 'switch_silent'}, signal)).problems
+      .every((/** @type {import('../data/fabric.js').Problem} */ problem) => problem.location.agent !== agent);
+    /** @param {number} share @param {number} octets */
+    const load = (share, octets) => isCurrent ? [percent(share), element('small', {}, ` ${scaled(8 * octets, 'bit/s')}`)] : nothing;
+    setTitle(locationText(port));
+    render(byId('title'), locationLinks(port));
+    render(byId('alias'), alias && name(alias), ` ifIndex ${ifindex}`);
+    render(byId('figures'),
+      figure('Status now', statusBadge(!isCurrent ? undefined : adminStatus === 'down' ? 'disabled' : status)),
+      figure('Speed', speed ? scaled(speed, 'bit/s') : nothing), figure('In now', load(input, inOctets)), figure('Out now', load(output, outOctets)),
+      figure('Neighbor', locationLinks(neighbor) ?? 'unknown', 'long'));
+  }, {interval: 5_000, isTimed: false});
+}
+
+function showDiscards() {
+  const lines = Object.entries({ifindiscards: 'input discards', ifoutdiscards: 'output discards', ifinerrors: 'input errors', ifouterrors: 'output errors'});
+  const chart = new RangeChart(byId('errors-chart'), 'Errors and discards', value => scaled(value, '/s'));
+  render(byId('errors-legend'), lines.map(([, label], index) => element('span', {}, element('span', {class: `swatch c${index}`}), label)));
+  refresh(byId('errors'), async signal => {
+    const counters = await portHistory(agent, lines.map(([metric]) => `${ifindex}.${metric}`), {}, signal);
+    byId('errors').hidden = !counters;
+    if (!counters) return;
+    chart.show(counters, lines.flatMap(([metric, label], index) => counters.series.filter(series => series.metricName.endsWith(metric))
+      .map(series => ({label, kind: 'line', colour: `--c${index}`, values: series.points}))));
+  });
+  const reasons = dropReasonTable(byId('reasons'));
+  const query = {agents: agent, keys: ['reason'], unit: 'frames', mode: 'sum'};
+  refresh(byId('discards'), async signal => {
+    // A notification names an output port only for a drop on egress, and a sample never does.
+    const notified = await topFlows({...query, dropped: true, filter: `outputifindex=${ifindex}|inputifindex=${ifindex}&null:outputifindex:0=0`}, signal);
+    const sampled = await topFlows({...query, filter: `inputifindex=${ifindex}`}, signal);
+    // With notifications, the samples would add the egress drops of other ports.
+    reasons.show((notified.flows.length > 0 ? notified : sampled).flows.map(({key: reason, total}) => ({
+      reason, notifications: notified.flows.length > 0 ? total ?? NaN : 0, sampledPacketsPerSecond: sampled.flows.find(flow => flow.key === reason)?.mean ?? undefined,
+    })));
+  }, {interval: 10_000});
+}
+
+if (isIP(agent) && isPort(ifindex)) {
+  showDirection('in');
+  showDirection('out');
+  showStatus();
+  showProblemsAt(byId('problems'), location => location.agent === agent && (location.ifindex ?? ifindex) === ifindex);
+  showDiscards();
+} else {
+  render(byId('main'), notice('No port is selected.', 'Search for one, or choose it on the ', element('a', {href: pageURL('agents')}, 'Devices'), ' page.'));
+}

@@ -1,0 +1,85 @@
+"""Operates the web console as a user does: with the mouse and the keyboard, counting the clicks."""
+
+import csv
+import json
+import pathlib
+
+from . import wait_until
+
+
+class Console:
+    def __init__(self, page, base):
+        self.page, self.base, self.clicks = page, base, 0
+
+    def open(self, path="index.html"):
+        self.clicks = 0
+        self.page.go(f"{self.base}html/{path}")
+        self.settle()
+
+    def settle(self, page=""):
+        """Waits until every part of the page has its data."""
+        self.page.wait(f"{page} has loaded", f"location.pathname.endsWith({json.dumps(page)}) && document.readyState === 'complete'"
+                       " && !window.isLeft && document.querySelector('.health.good') && !document.querySelector('[aria-busy=true]')", 60)
+
+    def text(self, selector):
+        return self.page.value(f"[...document.querySelectorAll({json.dumps(selector)})].map(e => e.innerText ?? e.textContent).join('\\n')")
+
+    def wait_text(self, selector, *texts, seconds=30):
+        self.page.wait(f"{selector} shows {texts}", f"[...document.querySelectorAll({json.dumps(selector)})]"
+                       f".some(e => {json.dumps(texts)}.every(text => (e.innerText ?? e.textContent).includes(text)))", seconds)
+
+    def rows(self, selector):
+        """The visible cells of a table."""
+        return self.page.value(f"""[...document.querySelectorAll({json.dumps(selector + ' tbody tr')})]
+            .map(row => [...row.cells].filter(cell => cell.checkVisibility()).map(cell => cell.innerText.trim()))""")
+
+    def mouse(self, kind, x, y):
+        self.page.command("Input.dispatchMouseEvent", {"type": kind, "x": x, "y": y, "button": "left", "clickCount": 1})
+
+    def click(self, selector, text="", row="", leads_to=None):
+        """Clicks the first element with this text, in a table row with the text `row`. It must be reachable without scrolling sideways."""
+        x, y = self.page.wait(f"{selector} '{text}' can be clicked", f"""(() => {{
+            const e = [...document.querySelectorAll({json.dumps(selector)})].find(e => e.checkVisibility()
+                && e.textContent.includes({json.dumps(text)}) && (e.closest('tr')?.innerText ?? '').includes({json.dumps(row)}));
+            scrollBy(0, e.getBoundingClientRect().y - innerHeight / 2);
+            const r = e.getClientRects()[0], point = [r.x + r.width / 2, r.y + r.height / 2];
+            return e.contains(document.elementFromPoint(...point)) && point; }})()""", 30)
+        self.page.value(f"window.isLeft = {json.dumps(bool(leads_to))}")
+        self.mouse("mousePressed", x, y)
+        self.mouse("mouseReleased", x, y)
+        self.clicks += 1
+        if leads_to is not None:
+            self.settle(leads_to)
+
+    def confirm(self, action):
+        self.click("dialog[open] button.danger", action)
+
+    def drag(self, selector, start, end):
+        """Drags between two shares of an element's width. It counts as a click."""
+        left, width, y = self.page.value(f"""(e => {{ e.scrollIntoView({{block: 'center'}}); const r = e.getBoundingClientRect();
+            return [r.x, r.width, r.y + r.height / 2]; }})(document.querySelector({json.dumps(selector)}))""")
+        for kind, share in [("mousePressed", start), ("mouseMoved", end), ("mouseReleased", end)]:
+            self.mouse(kind, left + share * width, y)
+        self.clicks += 1
+        self.settle()
+
+    def search(self, text, leads_to):
+        self.page.press("/", 191)
+        self.page.wait("the search field has the focus", "document.activeElement.type === 'search'")
+        self.page.command("Input.insertText", {"text": text})
+        self.page.value("window.isLeft = true")
+        self.page.press("Enter", 13)
+        self.settle(leads_to)
+
+    def parameter(self, name):
+        return self.page.value(f"new URLSearchParams(location.search).get({json.dumps(name)})")
+
+    def download(self, selector, directory):
+        """The rows of a table's CSV file."""
+        self.page.command("Page.setDownloadBehavior", {"behavior": "allow", "downloadPath": str(directory)})
+        self.click(f"{selector} button.csv")
+        [path] = wait_until("the file is downloaded", lambda: [path for path in pathlib.Path(directory).glob("*.csv") if path.stat().st_size > 0])
+        with path.open(encoding="utf-8-sig", newline="") as file:
+            rows = list(csv.DictReader(file))
+        path.unlink()
+        return rows
