@@ -21,8 +21,10 @@ import Testing
         try text(of: name).matches(of: /(?:src|href)="([^"]*)"|(?:from |import\()'(\.[^']*)'/)
             .map { String($0.output.1 ?? $0.output.2 ?? "") }.filter { $0 != "../api-docs" }
             .map { reference in
-                let parts = ("html/" + name).split(separator: "/").dropLast() + reference.split(separator: "/").filter { $0 != "." }
-                let resolved = parts.reduce(into: [Substring]()) { if $1 == ".." { _ = $0.popLast() } else { $0.append($1) } }
+                var resolved = "html/\(name)".split(separator: "/").dropLast()
+                for part in reference.split(separator: "/") where part != "." {
+                    if part == ".." { _ = resolved.popLast() } else { resolved.append(part) }
+                }
                 return resolved.joined(separator: "/").replacing(/^html\//, with: "")
             }
     }
