@@ -19,17 +19,20 @@ package enum WebUI {
             ) { request in
                 try answer(request, files[request.parameter("file")])
             },
-            Route(
-                .get, "/html/{folder}/{file}", needs: .read, group: "Pages", summary: "Get a module of a page",
-                pathParameters: [
-                    Route.Parameter("folder", "Folder.", example: "views"), Route.Parameter("file", "File name.", example: "overview.js"),
-                ], answer: .file, problems: [404: "page not found"]
-            ) { request in
-                try answer(request, files["\(request.parameter("folder"))/\(request.parameter("file"))"])
-            },
             leading("/api", to: "./api/", summary: "Redirect to the API explorer"),
             explorer("/api/"), explorer("/api/index.html"),
-        ] + loginFiles.map(loginFile) + ApplicationSupport.routes + LegacyPages.routes
+        ] + ["components", "data", "views"].map(modules) + loginFiles.map(loginFile) + ApplicationSupport.routes + LegacyPages.routes
+    }
+
+    private static func modules(in folder: String) -> Route {
+        let example = PageFiles.all.keys.filter { $0.hasPrefix("\(folder)/") }.min()?.dropFirst(folder.count + 1) ?? ""
+        return Route(
+            .get, "/html/\(folder)/{file}", needs: .read, group: "Pages", summary: "Get a module of the pages",
+            pathParameters: [Route.Parameter("file", "File name.", example: String(example))], answer: .file,
+            problems: [404: "page not found"]
+        ) { request in
+            try answer(request, PageFiles.all["\(folder)/\(request.parameter("file"))"])
+        }
     }
 
     /// The login page and everything that it loads.

@@ -156,7 +156,16 @@ def test_without_the_history(browser):
             console.open(path)
             equal(f"{path}: no failure", console.text(".failure").strip(), "")
             equal(f"{path}: no exception", [line for line in console.page.console if "404" not in line], [])
-        wait_equal("temporary definitions are deleted on leaving", lambda: server.json("/flow/json"), {})
+        # A request that is under way when its page is left creates a definition that only expires. A paused page sends none.
+        console.open("flows.html?keys=vlan")
+        console.click("#pause", leads_to="")
+
+        def is_defined():
+            return any(definition["keys"] == "vlan" for definition in server.json("/flow/json").values())
+
+        check("the page has a temporary definition", is_defined())
+        console.open("cluster.html")
+        wait_equal("which is deleted on leaving", is_defined, False)
 
 
 def test_an_alert_fires_and_is_audited(browser):

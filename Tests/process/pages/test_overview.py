@@ -151,7 +151,7 @@ def edit_the_topology(server, browser, base):
     page.go(base + "html/topology.html")
     page.wait("eight links are drawn and measured", "document.querySelectorAll('svg.fabric path.link:not(.unknown)').length === 8", 30)
     check("eight links are drawn and measured", True)
-    check("the spines stand above the leaves", page.value("""(() => { const y = name => [...document.querySelectorAll('svg.fabric a')]
+    check("the spines stand above the leaves", page.value("""(() => { const y = name => [...document.querySelectorAll('svg.fabric a.node')]
         .find(a => a.textContent.includes(name)).querySelector('rect').getBoundingClientRect().y; return y('spine1') < y('leaf1'); })()"""))
     page.value("document.getElementById('edit').open = true")
     document = {"links": {"L1": {"node1": "leaf1", "port1": "swp49", "node2": "spine1", "port2": "swp1"},
