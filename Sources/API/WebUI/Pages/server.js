@@ -66,7 +66,7 @@ export async function ask(path, {method = 'GET', body, signal, patience = patien
     throw failure;
   }
   // For a recorded interval the header describes that time, not the present; the page marks such results itself.
-  const isRecorded = /^(history\/|fabric\/(drops|path|host|ecmp)\/)/.test(path);
+  const isRecorded = /^(history\/|fabric\/(drops|path|host)\/)/.test(path);
   listeners.answer({shards: isRecorded ? null : response.headers.get('weir-shards'), warming: Number(response.headers.get('weir-warming'))});
   onHeaders?.(response.headers);
   if (!response.ok) throw new ServerError(response.status, refusal(text, response.status));

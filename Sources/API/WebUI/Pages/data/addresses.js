@@ -5,7 +5,7 @@
 export const isMAC = text => /^(?:[\da-f]{2}(?:[:-][\da-f]{2}){5}|[\da-f]{4}(?:\.[\da-f]{4}){2}|[\da-f]{12})$/i.test(text);
 
 /** @param {string} text */
-export const isIPv4 = text => /^(?:\d{1,3}\.){3}\d{1,3}$/.test(text) && text.split('.').every(part => Number(part) < 256);
+const isIPv4 = text => /^(?:\d{1,3}\.){3}\d{1,3}$/.test(text) && text.split('.').every(part => Number(part) < 256);
 
 /** @param {string} text */
 export const isIPv6 = text => /^[\da-f:.]{2,45}$/i.test(text) && (text.includes('::') || text.split(':').length === 8);

@@ -22,10 +22,13 @@ import {refresh} from '../components/refresh.js';
 
 /** @typedef {import('../data/fabric.js').End} End */
 
-// Traffic. It is requested first, because its chart takes longest.
+// Traffic
 
 const talkersQuery = {keys: ['source']};
 const talkers = new FlowPanel({label: 'Top talkers', chart: byId('chart'), table: byId('talkers')});
+/** The other scans of the history wait for the chart's, or for a moment if that is slow. @type {PromiseWithResolvers<void>} */
+const firstChart = Promise.withResolvers();
+setTimeout(firstChart.resolve, 500);
 
 refresh(byId('traffic'), async signal => {
   const result = await topFlows(talkersQuery, signal);
@@ -34,6 +37,7 @@ refresh(byId('traffic'), async signal => {
   render(byId('traffic-note'), 'by source, each packet counted once', peak > 0 && `; peak ${scaled(peak, 'bit/s')}`);
   render(byId('explore'), element('a', {href: pageURL('flows')}, 'conversations'));
   await talkers.show(result);
+  firstChart.resolve();
   showCurl([
     ['Problems', 'fabric/problems/json'], ['Top talkers', flowsPath(talkersQuery)], ['Busiest ports (in)', busiestPath('in')],
     ['Busiest ports (out)', busiestPath('out')],
@@ -67,6 +71,7 @@ const incidents = problemTable(byId('incidents'), {label: 'Incidents', isPast: t
   recorded?.hasCounters ? 'No outages, saturation, errors or discards were recorded.' : 'No port counters were recorded.')});
 
 refresh(byId('earlier'), async signal => {
+  await firstChart.promise;
   recorded = await incidentsInRange(signal);
   byId('earlier').hidden = recorded === null;
   if (!recorded) return;
@@ -112,6 +117,7 @@ const busiest = table(byId('ports'), {
 });
 
 refresh(byId('links'), async signal => {
+  await firstChart.promise;
   const load = (/** @type {End} */ port) => Math.max(port.inUtilization ?? 0, port.outUtilization ?? 0);
   const ports = [...new Map((await busiestPorts(signal)).map(port => [keyOf(port), port])).values()].sort((a, b) => load(b) - load(a)).slice(0, 2 * linksMax);
   const [peers] = await Promise.all([neighborsOf(ports, signal), loadHostNames(ports.map(port => port.agent))]);
