@@ -23,19 +23,19 @@ import {refresh} from '../components/refresh.js';
 
 /**
  * @typedef {{location: import('../data/fabric.js').Location, attached: boolean, mac?: string, address?: string, vlan?: number,
- *   name?: string, lastSeen?: number}} Sighting
+ *   name?: string, lastSeen?: number}} Observation
  */
 
 const address = parameter('address');
 const sent = addressCondition('source', address), received = addressCondition('destination', address), either = `${sent}|${received}`;
-/** @type {Sighting[]} */
-let sightings = [];
+/** @type {Observation[]} */
+let observations = [];
 
 /** @param {string} id @param {string} label @param {import('../data/flows.js').FlowQuery} query @param {{source?: string, destination?: string}} [ends] */
 function showFlows(id, label, query, ends) {
   const panel = new FlowPanel({label, table: byId(`${id}-flows`), chart: byId(`${id}-chart`) ?? undefined, ends, limit: 6});
   return refresh(byId(id), async signal => {
-    const switches = sightings.flatMap(row => row.attached || !row.lastSeen ? row.location.agent ?? [] : []);
+    const switches = observations.flatMap(row => row.attached || !row.lastSeen ? row.location.agent ?? [] : []);
     const result = await (switches.length > 0 ? flowsThrough(switches, query, signal) : topFlows(query, signal));
     const {keys, filter, mode, agents} = result.query;
     render(byId(`${id}-note`), element('a', {href: pageURL('flows', {keys: keys.join(','), filter, mode, agents})}, 'Explore'));
@@ -45,11 +45,11 @@ function showFlows(id, label, query, ends) {
 
 /** @param {(() => void)[]} dependents are run again when the host is found at another port */
 function showLocation(dependents) {
-  /** @param {string} title @param {(row: Sighting) => string | undefined} value */
-  const addressColumn = (title, value) => viewColumn(title, (/** @type {Sighting} */ row) => value(row) ?? '', row => hostLink(value(row) ?? nothing));
-  /** @param {Sighting} row */
+  /** @param {string} title @param {(row: Observation) => string | undefined} value */
+  const addressColumn = (title, value) => viewColumn(title, (/** @type {Observation} */ row) => value(row) ?? '', row => hostLink(value(row) ?? nothing));
+  /** @param {Observation} row */
   const attachment = row => row.attached ? 'attached' : row.lastSeen ? 'behind a router or switch' : 'last port towards it';
-  /** @type {import('../components/columns.js').Table<Sighting>} */
+  /** @type {import('../components/columns.js').Table<Observation>} */
   const locations = table(byId('locations'), {
     label: 'Location', key: row => `${keyOf(row.location)} ${row.mac} ${row.vlan}`, limit: 5,
     columns: [
@@ -60,15 +60,15 @@ function showLocation(dependents) {
     empty: () => notice('No packet from this address was sampled in this time range.', 'A quiet host may appear in a longer range.'),
   });
   const reloadProblems = showProblemsAt(byId('problems'), location =>
-    sightings.some(row => row.location.agent === location.agent && (location.ifindex ?? row.location.ifindex) === row.location.ifindex));
+    observations.some(row => row.location.agent === location.agent && (location.ifindex ?? row.location.ifindex) === row.location.ifindex));
   refresh(byId('location'), async signal => {
-    const ports = () => sightings.map(row => keyOf(row.location)).sort().join(), before = ports();
-    [{locations: sightings}] = await Promise.all([get('fabric/host/json', {address, ...range.parameters}, signal), loadHostNames([address])]);
-    const port = sightings.length === 0 && isIP(address) ? await lastPortTowards(address, signal) : undefined;
-    if (port) sightings = [{location: port, attached: false}];
-    locations.show(sightings);
+    const ports = () => observations.map(row => keyOf(row.location)).sort().join(), before = ports();
+    [{locations: observations}] = await Promise.all([get('fabric/host/json', {address, ...range.parameters}, signal), loadHostNames([address])]);
+    const port = observations.length === 0 && isIP(address) ? await lastPortTowards(address, signal) : undefined;
+    if (port) observations = [{location: port, attached: false}];
+    locations.show(observations);
     if (ports() !== before) for (const reload of [reloadProblems, ...dependents]) reload();
-    const known = hostName(address) ?? sightings.find(row => row.name)?.name;
+    const known = hostName(address) ?? observations.find(row => row.name)?.name;
     render(byId('subtitle'), known && name(known), hostName(address) && [' · ', element('a', {href: switchURL(address)}, 'interfaces and metrics')]);
     showCurl([['Location', withQuery('fabric/host/json', {address})], ['Sent', flowsPath({keys: ['destination'], filter: sent})]]);
   }, {interval: 15_000});
