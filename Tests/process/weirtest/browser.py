@@ -19,10 +19,26 @@ import subprocess
 import tempfile
 import time
 
-from . import Late, fairtime
+from . import Late, fairtime, wait_until
 
 CHROMIUM = shutil.which("chromium") or shutil.which("chromium-browser") or shutil.which("google-chrome")
 MISSING = "chromium is not installed (Debian package chromium)"
+
+# Returns the middle of an element, and intercepts the mouse events that miss it until `aimed.finish`, which says if any did.
+AIM = """target => {
+    scrollBy(0, target.getBoundingClientRect().y - innerHeight / 2);
+    const box = target.getClientRects()[0], point = [box.x + box.width / 2, box.y + box.height / 2];
+    if (!target.contains(document.elementFromPoint(...point))) return null;
+    const guard = new AbortController();
+    let hasMissed = false;
+    for (const type of ['pointerdown', 'mousedown', 'pointerup', 'mouseup', 'click']) addEventListener(type, event => {
+        hasMissed ||= event.isTrusted && !target.contains(event.target);
+        if (hasMissed) { event.preventDefault(); event.stopImmediatePropagation(); }
+        else if (type === 'click') guard.abort();
+    }, {capture: true, signal: guard.signal});
+    window.aimed = {finish() { guard.abort(); return hasMissed; }};
+    return point;
+}"""
 
 OPTIONS = [
     "--headless=new", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--no-first-run", "--remote-debugging-pipe",
@@ -197,14 +213,25 @@ class Page:
             self.command("Input.dispatchKeyEvent", {
                 "type": kind, "key": key, "code": key, "windowsVirtualKeyCode": code, **({"text": "\r"} if key == "Enter" and kind == "keyDown" else {})})
 
+    def mouse(self, kind, x, y):
+        self.command("Input.dispatchMouseEvent", {"type": kind, "x": x, "y": y, "button": "left", "clickCount": 1})
+
     def click(self, selector):
         """A real click in the middle of the first element that matches."""
-        place = self.value(f"""(() => {{ const e = document.querySelector({json.dumps(selector)});
-            e.scrollIntoView({{block: 'center'}}); const r = e.getBoundingClientRect();
-            return [r.x + r.width / 2, r.y + r.height / 2]; }})()""")
-        for kind in ("mousePressed", "mouseReleased"):
-            self.command("Input.dispatchMouseEvent", {
-                "type": kind, "x": place[0], "y": place[1], "button": "left", "clickCount": 1})
+        self.click_element(selector, f"document.querySelector({json.dumps(selector)})")
+
+    def click_element(self, what, expression):
+        """Waits until the element that an expression returns is visible and not covered, and clicks it. A live page can move
+        it between aiming and clicking: the page then sees nothing of that click, and the mouse aims again."""
+        def hits():
+            x, y = self.wait(f"{what} can be clicked", f"({AIM})({expression})", 30)
+            self.mouse("mousePressed", x, y)
+            self.mouse("mouseReleased", x, y)
+            try:
+                return not self.value("window.aimed?.finish()")
+            except BrowserError:
+                return True  # the click has led to another page
+        wait_until(f"{what} stays in place for a click", hits, 30)
 
     def heap_bytes(self):
         """Size of the heap after a garbage collection."""

@@ -33,20 +33,11 @@ class Console:
         return self.page.value(f"""[...document.querySelectorAll({json.dumps(selector + ' tbody tr')})]
             .map(row => [...row.cells].filter(cell => cell.checkVisibility()).map(cell => cell.innerText.trim()))""")
 
-    def mouse(self, kind, x, y):
-        self.page.command("Input.dispatchMouseEvent", {"type": kind, "x": x, "y": y, "button": "left", "clickCount": 1})
-
     def click(self, selector, text="", row="", leads_to=None):
         """Clicks the first element with this text, in a table row with the text `row`. It must be reachable without scrolling sideways."""
-        x, y = self.page.wait(f"{selector} '{text}' can be clicked", f"""(() => {{
-            const e = [...document.querySelectorAll({json.dumps(selector)})].find(e => e.checkVisibility()
-                && e.textContent.includes({json.dumps(text)}) && (e.closest('tr')?.innerText ?? '').includes({json.dumps(row)}));
-            scrollBy(0, e.getBoundingClientRect().y - innerHeight / 2);
-            const r = e.getClientRects()[0], point = [r.x + r.width / 2, r.y + r.height / 2];
-            return e.contains(document.elementFromPoint(...point)) && point; }})()""", 30)
         self.page.value(f"window.isLeft = {json.dumps(bool(leads_to))}")
-        self.mouse("mousePressed", x, y)
-        self.mouse("mouseReleased", x, y)
+        self.page.click_element(f"{selector} '{text}'", f"""[...document.querySelectorAll({json.dumps(selector)})].find(e => e.checkVisibility()
+            && e.textContent.includes({json.dumps(text)}) && (e.closest('tr')?.innerText ?? '').includes({json.dumps(row)}))""")
         self.clicks += 1
         if leads_to is not None:
             self.settle(leads_to)
@@ -59,7 +50,7 @@ class Console:
         left, width, y = self.page.value(f"""(e => {{ e.scrollIntoView({{block: 'center'}}); const r = e.getBoundingClientRect();
             return [r.x, r.width, r.y + r.height / 2]; }})(document.querySelector({json.dumps(selector)}))""")
         for kind, share in [("mousePressed", start), ("mouseMoved", end), ("mouseReleased", end)]:
-            self.mouse(kind, left + share * width, y)
+            self.page.mouse(kind, left + share * width, y)
         self.clicks += 1
         self.settle()
 
