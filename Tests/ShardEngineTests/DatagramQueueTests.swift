@@ -4,16 +4,31 @@ import Bytes
 import DatagramBuilding
 import SeededRandom
 import SFlow
-import ShardEngine
 import Testing
+
+@testable import ShardEngine
 
 @Suite struct DatagramQueueTests {
     private let udpSource = IPAddress(v4: 0xC000_0201)
 
-    @Test(arguments: seeds(4)) func batchingChangesNothing(seed: UInt64) throws {
-        let note = Comment(rawValue: "seed \(seed)")
+    /// What is active beside definitions that depend on their samples alone. With nothing else, a batch has several datagrams of an agent.
+    enum Others: CaseIterable { case all, nothing, counterThresholds, flowThresholds, wholeAgents, names, logs }
+
+    private func shard(with others: Others) throws -> Shard {
+        let shard = try Shard.underTest(processSeed: 1)
+        guard others != .all else { return shard }
+        let more: [Others: [String]] = [.wholeAgents: ["agent", "fanout"], .names: ["names", "owners"], .logs: ["logged", "begun"]]
+        let flows = ["pair", "quick", "mean", "drops"] + more[others, default: []]
+        let thresholds: [Others: [String]] = [.counterThresholds: ["octets", "level"], .flowThresholds: ["pairs", "top", "mean"]]
+        shard.setThresholds(shard.thresholds.filter { thresholds[others, default: []].contains($0.name) })
+        shard.setFlows(shard.flows.filter { flows.contains($0.name) })
+        return shard
+    }
+
+    @Test(arguments: seeds(4), Others.allCases) func batchingChangesNothing(seed: UInt64, others: Others) throws {
+        let note = Comment(rawValue: "seed \(seed), \(others)")
         var random = SeededGenerator(seed: seed), stream = MixedStream(seed: seed)
-        let (single, queued) = (try Shard.underTest(processSeed: 1), try Shard.underTest(processSeed: 1))
+        let (single, queued) = (try shard(with: others), try shard(with: others))
         var now: Int64 = 0
         for count in [1, 3, 70, 600, 12, 1500] {
             var arrivals = stream.arrivals(count)
@@ -29,6 +44,7 @@ import Testing
             try #require(difference(queued.contents(at: now), single.contents(at: now)) == nil, note)
             #expect(reportsByAgent(queued) == reportsByAgent(single), note)
         }
+        #expect(queued.memory.flows.spansDatagrams == [.nothing, .counterThresholds].contains(others), note)
         for shard in [single, queued] { shard.settle(advanced: now, swept: now) }
         #expect(queued.stateHash == single.stateHash, note)
     }

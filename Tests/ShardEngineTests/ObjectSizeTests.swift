@@ -31,6 +31,7 @@ import Testing
         try expect(Shard.sampledBytes, reaches: "keyArrivals", of: Shard.self)
         try expect(Agent.queriedBytes, reaches: "statistics", of: Agent.self)
         try expect(Agent.sampledBytes, reaches: "sourceTable", of: Agent.self)
+        try expect(Agent.polledBytes, reaches: "floodMeter", of: Agent.self)
         try expect(FlowDirectory.sampledBytes, reaches: "last", of: FlowDirectory.self)
     }
 

@@ -79,6 +79,8 @@ package final class Agent {
         return sortedPlaces
     }
 
+    func prefetchName(of source: Int) { sourceTable.prefetchName(source) }
+
     package func source(named name: SourceName) -> Int? { sourceTable.place(of: name) }
 
     /// The index of a named data source that has, or is about to have, custom metrics; nil beyond the limit. At the limit

@@ -14,6 +14,11 @@ struct SourceTable: Sendable {
         return found == 0 ? nil : Int(found) - 1
     }
 
+    mutating func prefetchName(_ place: Int) {
+        names.prefetchHeader()
+        names.prefetch(place)
+    }
+
     /// Adds a new name and returns its index.
     /// - Precondition: there are fewer than `Limits.sourcesPerAgent`.
     mutating func add(_ name: SourceName) -> Int {

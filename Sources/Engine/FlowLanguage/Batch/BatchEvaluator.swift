@@ -23,8 +23,8 @@ package final class BatchEvaluator {
     var scratch = Scratch()
     /// For each step of the current filter, the rows that reach it.
     private var reaching: Slab<RowSet>
-    /// The values of the current definition's keys.
-    private var keys = Slab<PerRow<Value>>()
+    /// The values of the current definition's keys, and their number.
+    private var keys: Slab<PerRow<Value>>, keyCount = 0
     private let interpreted = FlowMatch()
 
     /// - Parameter flows: must share their groups, maps and databases.
@@ -32,7 +32,8 @@ package final class BatchEvaluator {
         self.samples = samples
         let plan = BatchPlan(flows), count = plan.columns.count
         states = Slab(repeating: ColumnState(), count: count)
-        values = Slab(repeating: .null, count: count * SampleRows.capacity)
+        values = Slab(repeating: .null, count: max(1, count) * SampleRows.capacity)
+        keys = Slab(repeating: PerRow(values), count: FlowLimits.keys)
         caches = Slab(repeating: CachedResult(), count: count * CachedResult.slots)
         reaching = Slab(repeating: 0, count: plan.steps.count)
         self.plan = plan
@@ -54,8 +55,8 @@ package final class BatchEvaluator {
         let candidates = definition.isForNotifications ? samples.notifications : samples.all & ~samples.notifications
         let rows = definition.hasColumns ? select(candidates, definition) : Selection(undecided: candidates)
         guard rows.present | rows.undecided != 0 else { return }
-        keys.removeAll()
-        for key in definition.keys.indices { keys.append(values(of: plan.lists[key])) }
+        keyCount = definition.keys.indices.count
+        for key in 0..<keyCount { keys[key] = values(of: plan.lists[definition.keys.start + key]) }
         definition.flow.with { flow in
             var left = rows.present | rows.undecided
             while left != 0 {
@@ -113,29 +114,43 @@ package final class BatchEvaluator {
     @inline(never)
     private func appendHits(_ rows: RowSet, _ list: BatchPlan.List, _ flow: CompiledFlow, to hits: FlowHits) -> RowSet {
         let program = flow.value, operands = values(of: plan.lists[list.start]), sample = PerRow(samples.rows)
-        // The interpreter truncates texts when a key approaches its limit.
-        let keyCount = keys.count, keyBytesMax = FlowLimits.packedKeyBytes &- KeyTag.fixedBytesMax &* keyCount
-        var left = rows
+        let items = PerHit(hits.items), first = hits.count, hasOneNumber = flow.hasOneNumber
+        var left = rows, end = first
         while left != 0 {
-            let row = left.trailingZeroBitCount, keyOffset = hits.keys.count
-            let operand = program.operand(operands[row], text: texts.bytes, probe: &scratch.probe)
-            for key in 0..<keyCount { hits.keys.pack(keys[key][row], text: texts.bytes) }
-            guard operand.isPresent, hits.keys.count &- keyOffset <= keyBytesMax else {
-                hits.keys.truncate(to: keyOffset)
-                break
-            }
-            if !flow.hasOneNumber { setOperands(row, list, flow, in: hits) }
-            hits.append(row: row, keyOffset: keyOffset, value: operand.number, scale: sample[row].scale)
-            left &= left &- 1
+            let row = left.trailingZeroBitCount, operand = program.operand(operands[row], text: texts.bytes, probe: &scratch.probe)
+            guard operand.isPresent else { break }
+            if !hasOneNumber { setOperands(row, list, flow, of: end, in: hits) }
+            (items[end].row, items[end].value, items[end].scale) = (Int32(truncatingIfNeeded: row), operand.number, sample[row].scale)
+            (left, end) = (left & (left &- 1), end &+ 1)
         }
-        return left
+        hits.count = packKeys(of: first..<end, hits)
+        return hits.count == end ? left : rows & ~(RowSet(row: Int(items[hits.count].row)) &- 1)
+    }
+
+    /// - Returns: the first hit whose key is too long, because the interpreter truncates texts near the limit; else the end of the range.
+    @inline(never)
+    private func packKeys(of range: Range<Int>, _ hits: FlowHits) -> Int {
+        let items = PerHit(hits.items), columns = SlabWindow<32, PerRow<Value>>(keys), keyCount = keyCount
+        let byteCountMax = FlowLimits.packedKeyBytes &- KeyTag.fixedBytesMax &* keyCount
+        var hit = range.lowerBound
+        hits.keys.write { packed in
+            while hit < range.upperBound {
+                let row = Int(items[hit].row), before = packed
+                for key in 0..<keyCount { packed.pack(columns[key][row], text: texts.bytes) }
+                guard packed.count &- before.count <= byteCountMax else { return packed = before }
+                (items[hit].keyOffset, items[hit].key.byteCount) = (Int32(truncatingIfNeeded: before.count), packed.count &- before.count)
+                packed.appendPadding()
+                hit &+= 1
+            }
+        }
+        return hit
     }
 
     @inline(never)
-    private func setOperands(_ row: Int, _ list: BatchPlan.List, _ flow: CompiledFlow, in hits: FlowHits) {
+    private func setOperands(_ row: Int, _ list: BatchPlan.List, _ flow: CompiledFlow, of hit: Int, in hits: FlowHits) {
         for (index, entry) in list.indices.enumerated() {
             let column = plan.lists[entry], value = states[column].rows.present & RowSet(row: row) != 0 ? values(of: column)[row] : .null
-            hits.setOperand(index, flow.program.values[index].operand(value, text: texts.bytes, probe: &scratch.probe))
+            hits.setOperand(index, of: hit, flow.program.values[index].operand(value, text: texts.bytes, probe: &scratch.probe))
         }
     }
 }

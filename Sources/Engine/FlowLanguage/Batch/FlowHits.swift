@@ -58,25 +58,18 @@ package final class FlowHits {
         for index in 0..<match.valueCount { match.values[index] = operands[first + 1 + index] }
     }
 
-    /// Sets a value of the next hit; 0 is the definition's own.
-    func setOperand(_ index: Int, _ operand: FlowOperand) { operands[count * FlowHits.operandsMax + index] = operand }
+    /// Sets a value of a hit; 0 is the definition's own.
+    func setOperand(_ index: Int, of hit: Int, _ operand: FlowOperand) { operands[hit * FlowHits.operandsMax + index] = operand }
 
-    /// Adds a hit whose key has been appended. `hashKeys` completes it.
-    @inline(__always)
-    func append(row: Int, keyOffset: Int, value: Double, scale: UInt32) {
-        items[count] = FlowHit(
-            key: FlowKeyHead(hash: 0, start: 0, next: 0, byteCount: keys.count &- keyOffset), value: value, scale: scale,
-            row: Int32(truncatingIfNeeded: row), keyOffset: Int32(truncatingIfNeeded: keyOffset))
-        count &+= 1
-        keys.appendPadding()
-    }
-
+    /// Adds the interpreter's result. `hashKeys` completes it.
     func append(_ match: FlowMatch, row: Int) {
-        let keyOffset = keys.count
+        items[count] = FlowHit(
+            key: match.head, value: match.value.number, scale: match.scale, row: Int32(row), keyOffset: Int32(keys.count))
         keys.append(0..<match.key.count, of: match.key)
-        setOperand(0, match.value)
-        for index in 0..<match.valueCount { setOperand(1 + index, match.values[index]) }
-        append(row: row, keyOffset: keyOffset, value: match.value.number, scale: match.scale)
+        keys.write { $0.appendPadding() }
+        setOperand(0, of: count, match.value)
+        for index in 0..<match.valueCount { setOperand(1 + index, of: count, match.values[index]) }
+        count += 1
     }
 
     /// A separate pass, because reading a word right after writing parts of it stalls the processor.

@@ -103,7 +103,7 @@ package final class SampleRows {
         guard range.upperBound <= datagram.byteCount, let packet = PlainPacket(datagram.extracting(range)) else { return SampleContents() }
         let shape = packet.shape, start = copy?.lowerBound ?? bytes.count, ethernet = start &+ range.lowerBound
         rows[count] = Row(
-            datagramStart: Int32(start), datagramEnd: Int32(start &+ datagram.byteCount),
+            datagramStart: Int32(truncatingIfNeeded: start), datagramEnd: Int32(truncatingIfNeeded: start &+ datagram.byteCount),
             headers: [
                 Int32(truncatingIfNeeded: ethernet), Int32(truncatingIfNeeded: ethernet &+ shape.networkOffset),
                 Int32(truncatingIfNeeded: ethernet &+ shape.transportOffset),

@@ -50,13 +50,12 @@ struct FixedBytes: ~Copyable, @unchecked Sendable {
         count &+= 1
     }
 
-    /// Appends the `byteCount` (0 to 8) highest bytes of `word`, highest first, or nothing if they do not fit.
+    /// Appends with a cursor, which stays in registers. After each store the compiler would read a buffer's own properties again.
     @inline(__always)
-    mutating func append(highBytesOf word: UInt64, _ byteCount: Int) {
-        guard UInt(bitPattern: byteCount) <= UInt(bitPattern: free) else { return }
-        // In bounds: count + 8 <= capacity + slackBytes.
-        unsafe base.storeBytes(of: word.bigEndian, toByteOffset: count, as: UInt64.self)
-        count &+= byteCount
+    mutating func write(_ body: (inout Cursor) -> Void) {
+        var cursor = unsafe Cursor(base: base, capacity: capacity, count: count)
+        body(&cursor)
+        count = cursor.count
     }
 
     /// Appends as many of the bytes as fit.
@@ -132,15 +131,6 @@ struct FixedBytes: ~Copyable, @unchecked Sendable {
         FlowKeyHead(hash: hash(seed: seed), start: masked(0, count).byteSwapped, next: masked(8, count &- 8).byteSwapped, byteCount: count)
     }
 
-    /// Appends sixteen zeros, or nothing if they do not fit.
-    @inline(__always)
-    mutating func appendPadding() {
-        guard free >= 16 else { return }
-        // In bounds: checked above.
-        unsafe base.storeBytes(of: (0, 0), toByteOffset: count, as: (UInt64, UInt64).self)
-        count &+= 16
-    }
-
     /// `head` for a key that is followed by padding, whose words need no masks.
     @inline(__always)
     borrowing func paddedHead(at start: Int, byteCount: Int, seed: UInt64) -> FlowKeyHead {
@@ -189,7 +179,7 @@ struct FixedBytes: ~Copyable, @unchecked Sendable {
     }
 
     @inline(__always)
-    private borrowing func word(_ offset: Int) -> UInt64 {
+    fileprivate borrowing func word(_ offset: Int) -> UInt64 {
         // In bounds: callers pass offset <= count + 8, and the slack follows the capacity.
         unsafe base.loadUnaligned(fromByteOffset: offset, as: UInt64.self)
     }
@@ -206,5 +196,49 @@ struct FixedBytes: ~Copyable, @unchecked Sendable {
     private static func fold(_ a: UInt64, _ b: UInt64) -> UInt64 {
         let product = a.multipliedFullWidth(by: b)
         return product.high ^ product.low
+    }
+}
+
+extension FixedBytes {
+    /// The end of a buffer during `write`; it must not be used afterwards.
+    @safe
+    struct Cursor: BitwiseCopyable {
+        fileprivate let base: UnsafeMutableRawPointer
+        fileprivate let capacity: Int
+        fileprivate(set) var count: Int
+
+        var free: Int { capacity &- count }
+
+        /// Appends the `byteCount` (0 to 8) highest bytes of `word`, highest first, or nothing if they do not fit.
+        @inline(__always)
+        mutating func append(highBytesOf word: UInt64, _ byteCount: Int) {
+            guard UInt(bitPattern: byteCount) <= UInt(bitPattern: free) else { return }
+            // In bounds: count + 8 <= capacity + slackBytes.
+            unsafe base.storeBytes(of: word.bigEndian, toByteOffset: count, as: UInt64.self)
+            count &+= byteCount
+        }
+
+        /// Appends bytes of another buffer, as many as fit. Texts are short, so it copies words instead of calling `memcpy`.
+        @inline(__always)
+        mutating func append(_ range: Range<Int>, of other: borrowing FixedBytes) {
+            guard range.lowerBound >= 0, range.upperBound <= other.count else { return }
+            let end = count &+ min(range.upperBound &- range.lowerBound, free)
+            var source = range.lowerBound
+            while count < end {
+                // In bounds: count + 8 <= capacity + slackBytes.
+                unsafe base.storeBytes(of: other.word(source), toByteOffset: count, as: UInt64.self)
+                (count, source) = (count &+ 8, source &+ 8)
+            }
+            count = end
+        }
+
+        /// Appends sixteen zeros, or nothing if they do not fit.
+        @inline(__always)
+        mutating func appendPadding() {
+            guard free >= 16 else { return }
+            // In bounds: checked above.
+            unsafe base.storeBytes(of: (0, 0), toByteOffset: count, as: (UInt64, UInt64).self)
+            count &+= 16
+        }
     }
 }

@@ -24,7 +24,7 @@ package struct FlowKeyHead: Sendable, BitwiseCopyable {
     /// The first eight bytes and the next eight, each with the first byte highest, filled with zeros.
     package let start: UInt64, next: UInt64
     /// Length of the whole key.
-    package let byteCount: Int
+    package internal(set) var byteCount: Int
 
     @inline(__always)
     package init(hash: UInt64, start: UInt64, next: UInt64, byteCount: Int) {

@@ -64,7 +64,7 @@ private struct KeyComponent: BitwiseCopyable {
     }
 }
 
-extension FixedBytes {
+extension FixedBytes.Cursor {
     /// Appends a component.
     /// - Parameters:
     ///   - text: the buffer to which text values refer.
@@ -76,13 +76,20 @@ extension FixedBytes {
         case .number: packNumber(value.low)
         case .ipv4: append(.ipv4(value.low))
         case .mac: append(.mac(value.low))
-        case .ipv6:
-            append(KeyTag.ipv6)
-            append(highBytesOf: value.high, 8)
-            append(highBytesOf: value.low, 8)
-        case .boolean: append(KeyTag.isFalse + UInt8(value.low & 1))
-        case .bits: append(highBytesOf: UInt64(KeyTag.bits + value.width) << 56 | (value.low & 0xFFFF) << 40, 3)
-        default: packRare(value, text: text, reserved: reserved)
+        case .ipv6: packIPv6(KeyTag.ipv6, value)
+        case .boolean: append(KeyTag.isFalse &+ UInt8(value.low & 1))
+        case .bits: append(highBytesOf: UInt64(KeyTag.bits &+ value.width) << 56 | (value.low & 0xFFFF) << 40, 3)
+        case .text: packText(value.textRange, of: text, reserved: reserved)
+        case .float:
+            append(KeyTag.float)
+            append(highBytesOf: value.low >> 63 == 0 ? value.low | 1 << 63 : ~value.low, 8)
+        case .ipv4Prefix:
+            append(KeyTag.ipv4Prefix)
+            append(highBytesOf: value.low << 32, 4)
+            append(value.width)
+        case .ipv6Prefix:
+            packIPv6(KeyTag.ipv6Prefix, value)
+            append(value.width)
         }
     }
 
@@ -94,31 +101,32 @@ extension FixedBytes {
     }
 
     @inline(__always)
-    private mutating func append(_ component: KeyComponent) { append(highBytesOf: component.word, component.byteCount) }
+    private mutating func packIPv6(_ tag: UInt8, _ value: Value) {
+        append(tag)
+        append(highBytesOf: value.high, 8)
+        append(highBytesOf: value.low, 8)
+    }
 
-    @inline(never)
-    private mutating func packRare(_ value: Value, text: borrowing FixedBytes, reserved: Int) {
-        switch value.kind {
-        case .float:
-            append(KeyTag.float)
-            append(highBytesOf: value.low >> 63 == 0 ? value.low | 1 << 63 : ~value.low, 8)
-        case .ipv4Prefix:
-            append(KeyTag.ipv4Prefix)
-            append(highBytesOf: value.low << 32, 4)
-            append(value.width)
-        case .ipv6Prefix:
-            append(KeyTag.ipv6Prefix)
-            append(highBytesOf: value.high, 8)
-            append(highBytesOf: value.low, 8)
-            append(value.width)
-        default:
-            let range = value.textRange
-            if text[range.lowerBound].isDigit, let number = text.decimalNumber(range) { return packNumber(number) }
-            let room = max(0, free - 3 - max(0, reserved))
-            let kept = text.wholeCharacters(in: range, limit: min(room, FlowLimits.valueTextBytes))
-            append(highBytesOf: UInt64(KeyTag.text) << 56 | UInt64(truncatingIfNeeded: kept) << 40, 3)
-            append(range.lowerBound..<range.lowerBound + kept, of: text)
-        }
+    @inline(__always)
+    private mutating func packText(_ range: Range<Int>, of text: borrowing FixedBytes, reserved: Int) {
+        if text[range.lowerBound].isDigit, let number = text.decimalNumber(range) { return packNumber(number) }
+        let limit = min(free &- 3 &- max(0, reserved), FlowLimits.valueTextBytes)
+        let kept = range.count <= limit ? range.count : text.wholeCharacters(in: range, limit: limit)
+        append(highBytesOf: UInt64(KeyTag.text) << 56 | UInt64(truncatingIfNeeded: kept) << 40, 3)
+        append(range.lowerBound..<range.lowerBound &+ kept, of: text)
+    }
+
+    @inline(__always)
+    private mutating func append(_ byte: UInt8) { append(highBytesOf: UInt64(byte) << 56, 1) }
+
+    @inline(__always)
+    private mutating func append(_ component: KeyComponent) { append(highBytesOf: component.word, component.byteCount) }
+}
+
+extension FixedBytes {
+    /// See `Cursor.pack`.
+    mutating func pack(_ value: Value, text: borrowing FixedBytes, reserved: Int = 0) {
+        write { $0.pack(value, text: text, reserved: reserved) }
     }
 
     /// The number that a text represents in its normal decimal form: no sign, no leading zero, below 2^64.

@@ -70,13 +70,14 @@ package final class SampleFacts {
 }
 
 /// The kinds of headers and records in one or several samples.
-package struct SampleContents: Sendable, BitwiseCopyable {
-    private var headers: UInt64 = 0
-    private var recordsLow: UInt64 = 0
+public struct SampleContents: Sendable, BitwiseCopyable {
+    @usableFromInline var headers: UInt64 = 0
+    @usableFromInline var recordsLow: UInt64 = 0
     /// The highest bits represent the kinds of samples.
-    private var recordsHigh: UInt64 = 0
+    @usableFromInline var recordsHigh: UInt64 = 0
 
-    package init() {}
+    @inlinable
+    public init() {}
 
     @inline(__always)
     init(_ kind: SampleFacts.Kind, _ headers: LayerKindSet, _ records: FlowLayoutSet) {
@@ -89,12 +90,12 @@ package struct SampleContents: Sendable, BitwiseCopyable {
     package init(words: [UInt64]) { (headers, recordsLow, recordsHigh) = (words[0], words[1], words[2]) }
 
     /// Whether there is no sample: each has a kind.
-    package var isEmpty: Bool { recordsHigh == 0 }
+    @inlinable public var isEmpty: Bool { recordsHigh == 0 }
 
     package var words: [UInt64] { [headers, recordsLow, recordsHigh] }
 
-    @inline(__always)
-    package func contains(_ other: SampleContents) -> Bool {
+    @inlinable
+    public func contains(_ other: SampleContents) -> Bool {
         other.headers & ~headers | other.recordsLow & ~recordsLow | other.recordsHigh & ~recordsHigh == 0
     }
 

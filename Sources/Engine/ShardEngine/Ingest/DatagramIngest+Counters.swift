@@ -13,6 +13,7 @@ extension DatagramIngest {
             return false
         }
         source = agent.instanceTable.source(of: series)
+        agent.prefetchPacketSeries(source)
         (sourceClass, sourceIndex) = (sample.dataSource.classNumber, sample.dataSource.index)
         let verdict = agent.instanceTable.observe(
             sample.sequenceNumber, at: series, subAgentRun: run, datagramIsLate: isLate)

@@ -1,9 +1,9 @@
 // Datagrams that an executor has received, processed together in the order that suits the processor.
 //
 // The state of a thousand agents exceeds the caches and the TLB many times over, so in order of arrival nearly every table update waits
-// for memory. The queue instead takes the datagrams of eight agents in turn, until these have none left: all but the first find their
-// agent's pages cached, and a `FlowBatch` still fills with different agents. The longer the queue, the cheaper a datagram. Agents
-// share no state and each keeps its order, so the results are the same.
+// for memory. The queue instead takes them agent by agent, so that all but the first find their agent's state cached: the longer the
+// queue, the cheaper a datagram. If a `FlowBatch` needs different agents to fill up, eight agents take turns. Agents share no state and
+// each keeps its order, so the results are the same.
 
 package import Bytes
 internal import SFlow
@@ -28,7 +28,7 @@ package final class DatagramQueue {
     }
 
     /// Longer queues gain little, and delay their first datagrams.
-    package static let countMax = 8192
+    package static let countMax = 32_768
     /// In a shorter queue few agents occur twice, unless there are so few that all are in the cache.
     private static let reorderedCountMin = 512
     /// Agents are grouped by a hash. Those that share a group stay in order of arrival.
@@ -63,14 +63,10 @@ package final class DatagramQueue {
             for index in items.indices { order.append(Int32(truncatingIfNeeded: index)) }
         } else {
             group()
-            interleave()
+            interleave(lanes: memory.flows.spansDatagrams ? 1 : DatagramQueue.lanes)
         }
-        var few = order.indices.prefix(SampleLookahead.datagramsMax)
-        while !few.isEmpty {
-            let next = order.indices[few.upperBound...].prefix(SampleLookahead.datagramsMax)
-            for turn in next { prefetch(items[Int(order[turn])]) }
-            ingest(few)
-            few = next
+        for first in stride(from: 0, to: order.count, by: SampleLookahead.datagramsMax) {
+            ingest(first..<min(first + SampleLookahead.datagramsMax, order.count))
         }
         memory.flows.flush()
         items.removeAll()
@@ -99,10 +95,10 @@ package final class DatagramQueue {
     }
 
     /// Cuts `grouped` into lanes of complete groups, and takes one datagram from each in turn.
-    private func interleave() {
+    private func interleave(lanes count: Int) {
         var lanes: [Range<Int>] = [], start = 0
         while start < grouped.count {
-            let last = min(start + grouped.count / DatagramQueue.lanes, grouped.count - 1)
+            let last = min(start + grouped.count / count, grouped.count - 1)
             lanes.append(start..<Int(groupEnds[Int(items[Int(grouped[last])].group)]))
             start = lanes[lanes.count - 1].upperBound
         }
@@ -126,6 +122,9 @@ package final class DatagramQueue {
         }
         memory.ahead.prefetch()
         for turn in turns {
+            // One at a time: more cache lines at once would only wait for each other.
+            if let next = order[ifThere: turn + SampleLookahead.datagramsMax] { prefetch(items[Int(next)]) }
+            if let later = order[ifThere: turn + 2 * SampleLookahead.datagramsMax] { items.prefetch(Int(later)) }
             let item = items[Int(order[turn])], samples = memory.ahead.samples(ofDatagram: turn - turns.lowerBound)
             item.withBytes { bytes in
                 item.shard.with {

@@ -1,11 +1,11 @@
 // Flow samples of several datagrams, evaluated and counted together.
 //
-// Nearly every update of a flow table misses the processor's caches three times in a row: for the table, the data source's chunk and
-// the flow's entry. A batch yields one list of updates for all agents and definitions, so groups of them can be prefetched step by
-// step while earlier ones are applied.
+// Nearly every update of a flow table misses the processor's caches: for the table, the data source's chunk and the rest of a long key.
+// A batch yields one list of updates for all agents and definitions, so groups of them can be prefetched step by step while earlier
+// ones are applied.
 //
-// A batch has at most one datagram of an agent, and ends before the agent's next one. So names, threshold filters and flow logs see
-// the same state of the agent, and each table the same order of samples, however datagrams are batched.
+// Each table gets the same samples in the same order, however datagrams are batched. Names, thresholds and flow logs also depend on the
+// agent's other state. If any are in use, a batch therefore has at most one datagram of an agent, and ends before the agent's next one.
 
 internal import Bytes
 internal import FlowLanguage
@@ -31,11 +31,11 @@ final class FlowBatch {
     private struct Update: BitwiseCopyable {
         /// nil if the agent has no room for the data source.
         var state: Uncounted<FlowState>?
-        /// Where prefetching expects the flow.
+        /// The chunk that was prefetched.
         var lines: FlowChunkLines?
-        var place: Int32 = 0
-        var flow: Int32 = 0, source: Int32 = 0
-        var isRateOnly = false, isWatched = false
+        var arrival: Int64 = 0
+        var flow: Int32 = 0, source: UInt16 = 0
+        var isIngress = false, isRateOnly = false
     }
 
     private struct Definition: BitwiseCopyable {
@@ -47,7 +47,7 @@ final class FlowBatch {
     }
 
     /// Number of updates that take a step together; applying them takes longer than a cache miss.
-    private static let groupCount = 16
+    private static let groupCount = 8
 
     let samples = SampleRows()
     /// Working memory.
@@ -60,12 +60,17 @@ final class FlowBatch {
     private var active: InForce?
     private var evaluator: BatchEvaluator?
     private var definitions = Slab<Definition>()
+    private var hasThresholds = false
+    /// Whether a batch may have several datagrams of an agent.
+    private(set) var spansDatagrams = false
 
     /// Releases the definitions, which are about to be replaced.
     func forgetDefinitions() { (active, evaluator) = (nil, nil) }
 
+    /// Called before an agent's next datagram.
+    /// - Parameter mayRestart: whether the agent's flows decide if it begins anew, or it may do so anyway.
     @inline(__always)
-    func flush(ifWaiting agent: Agent) { if agent.batchNumber == number { flush() } }
+    func flush(ifWaiting agent: Agent, mayRestart: Bool) { if agent.batchNumber == number, mayRestart || !spansDatagrams { flush() } }
 
     @inline(__always)
     func beginDatagram(_ header: DatagramHeader, byteCount: Int, weight: UInt32, _ active: InForce) {
@@ -80,8 +85,13 @@ final class FlowBatch {
         self.active = active
         evaluator = BatchEvaluator(active.flows.all.map(\.compiled), samples: samples)
         definitions.removeAll()
+        hasThresholds = active.watch.watchesFlows
+        // Filters of thresholds may read flows, and the first sample for a whole agent adds a data source.
+        spansDatagrams =
+            !hasThresholds && active.flows.asking.isEmpty && active.thresholds.allSatisfy { $0.filter.conditions.isEmpty }
+            && !active.flows.all.contains { $0.makesRecords || $0.combinesSources }
         for (index, flow) in active.flows.all.enumerated() {
-            let watched = active.watch.watchesFlows ? active.watch.ofFlow[index] : []
+            let watched = hasThresholds ? active.watch.ofFlow[index] : []
             definitions.append(
                 Definition(
                     combinesSources: flow.combinesSources, makesRecords: flow.makesRecords,
@@ -94,11 +104,8 @@ final class FlowBatch {
     @inline(__always)
     func add(_ origin: Origin) {
         origins.append(origin)
-        origin.agent.with { agent in
-            agent.batchNumber = number
-            agent.flowDirectory.prefetch(origin.source)
-        }
-        if origins.count == SampleRows.capacity { flush() }
+        origin.agent.with { $0.batchNumber = number }
+        if samples.isFull { flush() }
     }
 
     /// Counts all samples.
@@ -138,8 +145,8 @@ final class FlowBatch {
                 let state = origin.shard.with { agent.openFlow(flow, of: $0) }
                 state.prefetch(byteCount: FlowState.sampledBytes)
                 updates[hit] = Update(
-                    state: state, flow: Int32(truncatingIfNeeded: flow), source: Int32(truncatingIfNeeded: source),
-                    isRateOnly: definition.isRateOnly, isWatched: definition.lowestLevel != nil)
+                    state: state, arrival: origin.arrival, flow: Int32(truncatingIfNeeded: flow),
+                    source: UInt16(truncatingIfNeeded: source), isIngress: origin.isIngress, isRateOnly: definition.isRateOnly)
             }
         }
     }
@@ -150,9 +157,8 @@ final class FlowBatch {
             (number * FlowBatch.groupCount..<(number + 1) * FlowBatch.groupCount).clamped(to: 0..<hits.count)
         }
         hits.withKeys { keys in
-            for number in -3...hits.count / FlowBatch.groupCount {
-                prefetchChunks(group(number + 3))
-                prefetchEntries(group(number + 2))
+            for number in -2...hits.count / FlowBatch.groupCount {
+                prefetchChunks(group(number + 2))
                 prefetchKeys(group(number + 1))
                 apply(group(number), keys)
             }
@@ -165,16 +171,7 @@ final class FlowBatch {
         let updates = PerHit(updates)
         for hit in group {
             updates[hit].lines = updates[hit].state?.with { $0.table[Int(updates[hit].source)]?.lines }
-            updates[hit].lines?.prefetchHead()
-        }
-    }
-
-    @inline(never)
-    private func prefetchEntries(_ group: Range<Int>) {
-        let items = PerHit(hits.items), updates = PerHit(updates)
-        for hit in group {
-            guard let lines = updates[hit].lines else { continue }
-            updates[hit].place = Int32(truncatingIfNeeded: lines.prefetchEntry(forTag: FlowTable.tag(items[hit].key.hash)))
+            updates[hit].lines?.prefetch()
         }
     }
 
@@ -182,33 +179,43 @@ final class FlowBatch {
     private func prefetchKeys(_ group: Range<Int>) {
         let items = PerHit(hits.items), updates = PerHit(updates)
         for hit in group where items[hit].key.byteCount > FlowTable.keyBytesInEntry {
-            guard let entry = updates[hit].lines?[entry: Int(updates[hit].place)] else { continue }
+            guard let entry = updates[hit].lines?.likelyEntry(forTag: FlowTable.tag(items[hit].key.hash)) else { continue }
             updates[hit].state?.with { $0.table.prefetchRest(ofKeyIn: entry) }
         }
     }
 
     @inline(never)
     private func apply(_ group: Range<Int>, _ keys: RawSpan) {
-        let items = PerHit(hits.items), updates = PerHit(updates)
+        let items = PerHit(hits.items), updates = PerHit(updates), hasThresholds = hasThresholds
         for hit in group {
             guard let state = updates[hit].state else { continue }
             let place =
-                updates[hit].isRateOnly
-                ? apply(items[hit], keys, to: state, source: Int(updates[hit].source)) : applyMatch(hit, to: state.object)
-            if updates[hit].isWatched { testThresholds(hit, state, place: place) }
+                if !updates[hit].isRateOnly {
+                    applyMatch(hit, to: state.object)
+                } else if items[hit].key.byteCount > FlowTable.keyBytesInEntry {
+                    applyLong(hit, keys, to: state)
+                } else {
+                    apply(items[hit], RawSpan(), updates[hit], to: state)
+                }
+            if hasThresholds { testThresholds(hit, state, place: place) }
         }
     }
 
     /// - Returns: the index of the flow in its table.
     @inline(always)
-    private func apply(_ hit: FlowHit, _ keys: RawSpan, to state: Uncounted<FlowState>, source: Int) -> Int {
-        let origin = origins[Int(hit.row)]
-        return state.with { state in
+    private func apply(_ hit: FlowHit, _ key: RawSpan, _ update: Update, to state: Uncounted<FlowState>) -> Int {
+        state.with { state in
             state.table.add(
-                hit.key, keys.extracting(droppingFirst: Int(hit.keyOffset)), source: source, value: hit.value * Double(hit.scale),
-                isIngress: origin.isIngress, at: origin.arrival
+                hit.key, key, source: Int(update.source), value: hit.value * Double(hit.scale), isIngress: update.isIngress,
+                at: update.arrival
             ).place
         }
+    }
+
+    /// The same for a key that does not fit into its entry. Inlined, its loops would take the registers of the common case.
+    @inline(never)
+    private func applyLong(_ hit: Int, _ keys: RawSpan, to state: Uncounted<FlowState>) -> Int {
+        apply(hits.items[hit], keys.extracting(droppingFirst: Int(hits.items[hit].keyOffset)), updates[hit], to: state)
     }
 
     /// The same for a definition with other values or flow records.
@@ -226,10 +233,9 @@ final class FlowBatch {
     @inline(never)
     private func testThresholds(_ hit: Int, _ state: Uncounted<FlowState>, place: Int) {
         let flow = Int(updates[hit].flow), source = Int(updates[hit].source), origin = origins[Int(hits.items[hit].row)]
+        guard let level = definitions[flow].lowestLevel else { return }
         // Nearly all samples leave nothing to trigger and nothing to rearm.
-        if let level = definitions[flow].lowestLevel, origin.agent.with({ $0.thresholdStates.count == 0 }),
-            state.with({ $0.isRate && $0.table.areRates(of: source, below: level) })
-        {
+        if origin.agent.with({ $0.thresholdStates.count == 0 }), state.with({ $0.isRate && $0.table.areRates(of: source, below: level) }) {
             return
         }
         origin.shard.object.test(

@@ -37,6 +37,14 @@ extension Shard {
             counters.agentsRefused &+= 1
             return
         }
+        agent.with { ingest(bytes, header, of: $0, samples: samples, udpSource: udpSource, arrival: arrival, weight: weight) }
+    }
+
+    @inline(__always)
+    private func ingest(
+        _ bytes: RawSpan, _ header: DatagramHeader, of agent: Agent, samples: Range<Int>?, udpSource: IPAddress, arrival: Int64,
+        weight: UInt8
+    ) {
         let place = agent.book(header, bytes, udpSource: udpSource, arrival: arrival)
         guard place.verdict != .duplicate else {
             counters.duplicates &+= 1
@@ -60,15 +68,25 @@ extension Shard {
 
     /// The agent of a datagram, added if necessary; nil when the shard is full. If all its metrics have expired, the agent
     /// begins anew, exactly as if it had been removed in between; likewise if its last datagram is from the future.
-    fileprivate func openAgent(_ header: DatagramHeader, arrival: Int64) -> Agent? {
-        let address = header.agent
-        if let agent = recentAgents.find(address)?.object ?? agents[address] {
-            memory.flows.flush(ifWaiting: agent)
-            if agent.isVisible(asOf: arrival, expiry: expiry), !agent.isFromTheFuture(header, arrival) {
-                recentAgents.note(agent, of: agents.count)
-                return agent
-            }
+    private func openAgent(_ header: DatagramHeader, arrival: Int64) -> Uncounted<Agent>? {
+        guard let known = recentAgents.find(header.agent) ?? lookUp(header.agent) else { return addAgent(header.agent, arrival: arrival) }
+        let continues = known.with { agent in
+            let silence = arrival - agent.lastArrival
+            memory.flows.flush(ifWaiting: agent, mayRestart: silence > expiry.minimum || silence < -Shard.latenessMax)
+            return agent.isVisible(asOf: arrival, expiry: expiry) && !agent.isFromTheFuture(header, arrival)
         }
+        return continues ? known : addAgent(header.agent, arrival: arrival)
+    }
+
+    @inline(never)
+    private func lookUp(_ address: IPAddress) -> Uncounted<Agent>? {
+        guard let agent = agents[address] else { return nil }
+        recentAgents.note(agent, of: agents.count)
+        return Uncounted(agent)
+    }
+
+    @inline(never)
+    private func addAgent(_ address: IPAddress, arrival: Int64) -> Uncounted<Agent>? {
         if let gone = agents[address] {
             closeLogs(of: gone)
             rest(gone, asOf: arrival)
@@ -76,7 +94,7 @@ extension Shard {
         guard room.hasRoom || agents[address] != nil else { return nil }
         let agent = Agent(address: address, arrival: arrival)
         agents[address] = agent
-        return agent
+        return Uncounted(agent)
     }
 }
 

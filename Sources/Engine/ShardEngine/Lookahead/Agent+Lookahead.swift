@@ -5,10 +5,15 @@ internal import Bytes
 extension Agent {
     /// Prefetches its sub-agents and the directory of its flows.
     func prefetchBooks() {
-        subAgents.prefetchFirst()
+        subAgents.prefetchHeader()
+        subAgents.prefetch(0..<1)
         flowReferences.prefetch(0)
+        flowReferences.prefetch(8)
         prefetchDirectory()
     }
+
+    /// Prefetches the state of the first definition; `FlowBatch` has time for the others.
+    func prefetchFirstFlowTable() { flowReferences[ifThere: 0]??.prefetch(byteCount: FlowState.sampledBytes) }
 
     func prefetchDirectory() { Uncounted(flowDirectory).prefetch(byteCount: FlowDirectory.sampledBytes) }
 
@@ -17,8 +22,9 @@ extension Agent {
 
     /// Prefetches where the rows of a data source are in the first counter tables.
     func prefetchPlacesOfRows(_ source: Int) {
-        for place in 0..<min(tables.count, Agent.tablesAhead) { tables[place].rowOfSource.prefetch(source) }
-        fabric.counters.prefetchFirst()
+        for place in 0..<min(tables.count, Agent.tablesAhead) { tables[place].prefetchHeaders(source) }
+        fabric.counters.prefetchHeader()
+        prefetchName(of: source)
     }
 
     /// Prefetches those rows.
@@ -27,8 +33,19 @@ extension Agent {
         fabric.counters.prefetch(source..<source &+ 1)
     }
 
-    /// Prefetches the headers of the first counter tables.
-    func prefetchTables() { tables.prefetchFirst() }
+    /// Prefetches the packet counts that fabric health updates after the datagram.
+    func prefetchPacketSeries(_ source: Int) {
+        guard source < fabric.counters.count else { return }
+        fabric.counters[source].series.slots.prefetchHeader()
+        fabric.counters[source].series.slots.prefetch(0..<PacketSeries.levelCount * PacketSeries.ringCount)
+    }
+
+    /// Prefetches the first counter tables, and the properties that only counter samples use.
+    func prefetchTables() {
+        tables.prefetchHeader()
+        tables.prefetch(0..<Agent.tablesAhead)
+        Uncounted(self).prefetch(byteCount: Agent.polledBytes)
+    }
 
     /// Prefetches the first rows of a table. Accesses the table in place: a copy would change the reference counts of all its
     /// arrays.
@@ -40,6 +57,15 @@ extension Agent {
 }
 
 extension StructureTable {
+    /// Prefetches what `prefetchRow` reads, and the headers of the arrays that it does not.
+    mutating func prefetchHeaders(_ source: Int) {
+        rowOfSource.prefetchHeader()
+        rowOfSource.prefetch(source)
+        rows.prefetchHeader()
+        numbers.prefetchHeader()
+        counterWords.prefetchHeader()
+    }
+
     /// Prefetches the values of a data source.
     mutating func prefetchRow(ofSource source: Int) {
         guard let row = row(ofSource: source) else { return }

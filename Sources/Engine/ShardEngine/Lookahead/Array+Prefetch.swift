@@ -6,6 +6,13 @@ extension Array {
     // Mutating, though nothing changes: a non-mutating access would retain the array, and that would wait for the memory that
     // is only being requested here.
 
+    /// Prefetches the array's header: every access reads its count, and every change its reference count.
+    @inline(__always)
+    mutating func prefetchHeader() {
+        prefetch(offset: -24)
+        prefetch(offset: -16)
+    }
+
     /// Prefetches the array's header and its first elements.
     @inline(__always)
     mutating func prefetchFirst() { for offset in stride(from: 0, to: 192, by: 64) { prefetch(offset: offset - 16) } }

@@ -9,8 +9,8 @@
 // | 1 | the datagram, its shard | | `DatagramQueue.prefetch`, while the eight before are taken in |
 // | 2 | its agent | datagram, shard | `SampleLookahead.read` |
 // | 3 | where its samples' series are, its sub-agents, the directory of its flows | agent | `SampleLookahead.prefetch` |
-// | 4 | the series, where the values of their data sources are | round 3 | the same |
-// | 5 | counters | round 4 | the same |
+// | 4 | the series, where the values and flows of their data sources are | round 3 | the same |
+// | 5 | counters, the first flow table | round 4 | the same |
 //
 // Flows are prefetched by `FlowBatch`.
 //
@@ -35,8 +35,8 @@ extension Shard {
 }
 
 extension Agent {
-    /// Bytes that datagrams touch, and bytes that queries read.
-    static let sampledBytes = 472, queriedBytes = 232
+    /// Bytes that all datagrams touch, that counter samples touch, and that queries read.
+    static let sampledBytes = 472, polledBytes = 768, queriedBytes = 232
 }
 
 extension FlowState {

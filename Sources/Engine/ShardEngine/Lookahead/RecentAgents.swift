@@ -19,13 +19,12 @@ struct RecentAgents: ~Copyable {
 
     private var entries = Slab<Entry>()
     private var generation: UInt32 = 1
-    /// The latest entry, stored in the shard itself: when there are many shards, most have one or two agents.
-    private var last = Entry()
 
-    func find(_ address: IPAddress) -> Uncounted<Agent>? {
-        if let agent = agent(in: last, address) { return agent }
-        return entries.count > 0 ? agent(in: entries[slot(for: address)], address) : nil
-    }
+    @inline(__always)
+    func find(_ address: IPAddress) -> Uncounted<Agent>? { entries.count > 0 ? agent(in: entries[slot(for: address)], address) : nil }
+
+    @inline(__always)
+    func prefetch(_ address: IPAddress) { entries.prefetch(firstSlot(for: address)) }
 
     @inline(__always)
     private func agent(in entry: Entry, _ address: IPAddress) -> Uncounted<Agent>? {
@@ -42,15 +41,13 @@ struct RecentAgents: ~Copyable {
             while count < min(agentCount, RecentAgents.placesMax) { count *= 2 }
             entries = Slab(repeating: Entry(), count: 2 * count)
         }
-        last = Entry(address: agent.address, generation: generation, agent: Uncounted(agent))
-        entries[slot(for: agent.address)] = last
+        entries[slot(for: agent.address)] = Entry(address: agent.address, generation: generation, agent: Uncounted(agent))
     }
 
     /// Invalidates all entries. Must be called for every change of the table of agents.
     mutating func forget() {
         if generation == .max {
             entries = Slab()
-            last = Entry()
             generation = 0
         }
         generation += 1
@@ -58,12 +55,16 @@ struct RecentAgents: ~Copyable {
 
     /// The slot that has the address, or else the one that it should get. The hash is not seeded, though agents choose their addresses:
     /// a miss costs only a look-up in the shard's table.
+    @inline(__always)
     private func slot(for address: IPAddress) -> Int {
-        let mask = entries.count &- 1, first = Int(truncatingIfNeeded: address.stableHash >> 32)
+        let first = firstSlot(for: address)
         for probe in 0..<RecentAgents.probesMax {
-            let slot = (first &+ probe) & mask
+            let slot = (first &+ probe) & (entries.count &- 1)
             if entries[slot].generation != generation || agent(in: entries[slot], address) != nil { return slot }
         }
-        return first & mask
+        return first
     }
+
+    @inline(__always)
+    private func firstSlot(for address: IPAddress) -> Int { Int(truncatingIfNeeded: address.stableHash >> 32) & (entries.count &- 1) }
 }

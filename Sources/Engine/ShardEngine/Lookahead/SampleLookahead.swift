@@ -36,9 +36,9 @@ struct SampleLookahead: ~Copyable {
     /// Reads a datagram's samples, and prefetches its agent.
     mutating func read(_ bytes: RawSpan, udpSource: IPAddress, for shard: Shard) {
         guard let header = try? DatagramHeader(bytes, udpSource: udpSource) else { return datagrams.append(Datagram()) }
-        let agent = shard.recentAgents.find(header.agent)
+        shard.recentAgents.prefetch(header.agent)
+        let read = samples.read(bytes, header), agent = shard.recentAgents.find(header.agent)
         agent?.prefetch(byteCount: Agent.sampledBytes)
-        let read = samples.read(bytes, header)
         datagrams.append(Datagram(agent: agent, firstSample: read?.lowerBound ?? 0, sampleCount: read?.count ?? 0, isRead: read != nil))
     }
 
@@ -65,13 +65,14 @@ struct SampleLookahead: ~Copyable {
                     let hint = agent.instanceTable.hint(isCounter ? .counter : .flow, sample.dataSource)
                     hints[index] = hint
                     agent.instanceTable.prefetchSeries(hint)
-                    if isCounter { agent.prefetchPlacesOfRows(hint.source) }
+                    if isCounter { agent.prefetchPlacesOfRows(hint.source) } else { agent.flowDirectory.prefetch(hint.source) }
                 }
             }
         }
         for place in datagrams.indices {
             let datagram = datagrams[place]
             datagram.agent?.with { agent in
+                agent.prefetchFirstFlowTable()
                 for index in datagram.samples where samples[index].kind == .counter { agent.prefetchRows(hints[index].source) }
             }
         }

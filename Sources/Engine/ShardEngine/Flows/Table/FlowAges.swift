@@ -20,11 +20,6 @@ struct FlowAges: Sendable, BitwiseCopyable {
         @inline(__always) get { bits &>> 3 & bits &>> 2 & bits &>> 1 & FlowAges.lowest }
     }
 
-    /// The first flow that may have expired.
-    var firstCandidate: Int? {
-        @inline(__always) get { candidates == 0 ? nil : candidates.trailingZeroBitCount &>> 2 }
-    }
-
     /// Whether a flow other than the one at `place` may have expired.
     @inline(__always)
     func mayHaveExpired(besides place: Int) -> Bool { candidates & ~(1 &<< UInt64(place &* 4)) != 0 }

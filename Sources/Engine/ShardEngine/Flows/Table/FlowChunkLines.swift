@@ -103,37 +103,25 @@ struct FlowChunkLines {
         unsafe prefetch_line(start)
     }
 
-    /// Prefetches all but the entries.
+    /// Prefetches all of it. For a sample that is as fast as finding out which entries it will need.
     @inline(__always)
-    func prefetchHead() {
+    func prefetch() {
         // Not an access: the processor only gets an address.
-        for line in stride(from: 0, to: FlowChunkLines.entries, by: 64) { unsafe prefetch_line(start + line) }
-    }
-
-    /// Prefetches one entry.
-    @inline(__always)
-    func prefetchEntry(_ place: Int) {
-        // Not an access: the processor only gets an address.
-        unsafe prefetch_line(at(FlowChunkLines.entries, place, as: FlowTable.Entry.self))
+        for line in stride(from: 0, to: FlowChunkLines.byteCount, by: 64) { unsafe prefetch_line(start + line) }
     }
 
     /// Prefetches the entries of a set of places.
     @inline(__always)
     func prefetchEntries(_ places: UInt32) {
-        // Two entries share a cache line.
-        ((places | places >> 1) & 0x5555).forEachBit(prefetchEntry)
+        // Two entries share a cache line. Not an access: the processor only gets an address.
+        ((places | places >> 1) & 0x5555).forEachBit { unsafe prefetch_line(at(FlowChunkLines.entries, $0, as: FlowTable.Entry.self)) }
     }
 
-    /// Prefetches the entry of the flow with this tag, or else the one that a new flow would most likely replace. Without a branch,
-    /// because the choice is unpredictable.
-    /// - Returns: its index.
+    /// The entry of the flow with this tag, or else the one that a new flow would most likely replace. Without a branch, because the
+    /// choice is unpredictable.
     @inline(__always)
-    func prefetchEntry(forTag tag: UInt16) -> Int {
-        let place = (places(withTag: tag) | leastPlaces &<< 16).trailingZeroBitCount & 15
-        prefetchEntry(place)
-        // An expired flow is replaced before the smallest.
-        prefetchEntry(head.ages.firstCandidate ?? place)
-        return place
+    func likelyEntry(forTag tag: UInt16) -> FlowTable.Entry {
+        self[entry: (places(withTag: tag) | leastPlaces &<< 16).trailingZeroBitCount]
     }
 
     /// The places with the smallest estimate, free ones included.

@@ -55,7 +55,6 @@ struct FlowChunks: ~Copyable, @unchecked Sendable {
     /// Places in a chunk.
     static let places = 16
     private static let byteCount = FlowChunkLines.byteCount
-    private static let lineBytes = 64
     /// Chunks per block, the unit of allocation.
     private static let blockChunks = 1 << blockShift
     private static let blockShift = 3
@@ -106,12 +105,7 @@ struct FlowChunks: ~Copyable, @unchecked Sendable {
     /// Prefetches a whole chunk; does nothing if it does not exist.
     @inline(__always)
     func prefetch(_ chunk: Int) {
-        guard UInt(bitPattern: chunk) < UInt(bitPattern: count) else { return }
-        let start = unsafe start(of: chunk)
-        for line in stride(from: 0, to: FlowChunks.byteCount, by: FlowChunks.lineBytes) {
-            // In bounds, and not an access: the processor only gets an address.
-            unsafe prefetch_line(start + line)
-        }
+        if UInt(bitPattern: chunk) < UInt(bitPattern: count) { lines(of: chunk).prefetch() }
     }
 
     /// Adds a chunk with sixteen free places.

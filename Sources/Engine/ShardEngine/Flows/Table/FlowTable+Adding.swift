@@ -150,7 +150,6 @@ extension FlowTable {
         let factor = exponential(Double(landmark(first.lines.head.period) - landmark(period)) / shape.smoothing)
         var next: ChunkAtHand? = first
         while let chunk = next {
-            chunk.lines.prefetchEntries(chunk.lines.usedPlaces)
             chunk.lines.usedPlaces.forEachBit { index in
                 let place = PlaceAtHand(index, of: chunk).place
                 chunk.lines[estimate: index] *= Float(factor)
