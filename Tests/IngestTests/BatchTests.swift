@@ -96,6 +96,24 @@ import Testing
         #expect(waiter.batch === first && first.envelopes.isEmpty, "empty again")
     }
 
+    @Test func batchesOfABurstReturnTheirMemory() throws {
+        let pool = BatchPool(batches: 3, capacityBytes: 1 << 20, envelopesPerBatch: 1), burst = (0..<3).map { _ in pool.take() }
+        #expect(pool.takeIfFree() == nil)
+        for batch in burst {
+            batch.writableBytes[500_000] = 7
+            pool.giveBack(batch)
+        }
+        pool.releaseUnused()
+        #expect(burst.map { $0.writableBytes[500_000] } == [7, 7, 7], "all were used in this period")
+        let inUse = try #require(pool.takeIfFree(inUseMax: 1))
+        #expect(pool.takeIfFree(inUseMax: 1) == nil)
+        pool.giveBack(pool.take())
+        pool.releaseUnused()
+        #expect(burst.map { $0.writableBytes[500_000] } == [0, 7, 7])
+        pool.releaseUnused()
+        #expect(burst.map { $0.writableBytes[500_000] } == [0, 0, 7] && inUse === burst[2])
+    }
+
     @Test func largeBatchesShortenTheQueueAndReturnTheirMemory() async throws {
         let pool = BatchPool(batches: 8, capacityBytes: 1 << 20, envelopesPerBatch: 1), first = pool.take()
         first.writableBytes[500_000] = 7

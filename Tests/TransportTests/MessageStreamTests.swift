@@ -1,6 +1,7 @@
 // Message streams between two nodes over real sockets: successful cases.
 
 import NIOCore
+import NIOPosix
 import SeededRandom
 import Testing
 @testable import Transport
@@ -65,6 +66,33 @@ import Testing
             try await sender.value
             #expect(received == messages)
             #expect(try await stream.receive(bytesMax: 1 << 20).isEmpty)
+        }
+    }
+
+    /// Tasks on the event loop exchange messages, and still finish when the loop has shut down.
+    @Test func tasksOnTheEventLoop() async throws {
+        try await withPeers { peers in
+            let group = MultiThreadedEventLoopGroup(numberOfThreads: 1), loop = group.next()
+            let client = PeerClient(.patient(port: peers.server.port), group: group, logger: silent)
+            let stream = try await client.open("/test/echo"), (exchanged, shutDown) = (Signal(), Signal())
+            let task = Task {
+                try await stream.onEventLoop {
+                    defer { exchanged.fire() }
+                    try await stream.send(ByteBuffer(integer: 1))
+                    try await stream.pause(for: .milliseconds(1))
+                    #expect(try await stream.receive(bytesMax: 1 << 20) == [ByteBuffer(integer: 1)])
+                    #expect(loop.inEventLoop)
+                    exchanged.fire()
+                    await shutDown.wait()
+                    try await stream.pause(for: .seconds(3_600))
+                    await #expect(throws: PeerError.self) { try await stream.receive() }
+                }
+            }
+            await exchanged.wait()
+            await client.close()
+            try await group.shutdownGracefully()
+            shutDown.fire()
+            try await task.value
         }
     }
 

@@ -70,7 +70,7 @@ final class SampleAcceptor: StreamAcceptor {
 
 extension PeerClient.Configuration {
     /// Long deadlines, because a busy machine is no fault; tests of these deadlines set their own.
-    fileprivate static func patient(port: Int) -> Self {
+    static func patient(port: Int) -> Self {
         var configuration = Self(host: "127.0.0.1", port: port)
         configuration.connectTimeoutSeconds = 30
         configuration.openTimeoutSeconds = 60

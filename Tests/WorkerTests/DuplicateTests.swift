@@ -30,7 +30,8 @@ import Testing
         for epoch: UInt64 in 1...4 {
             let before = running.refusedCount, batch = await running.batches.takeSuspending()
             batch.envelopes.append(Envelope(offset: 0, byteCount: 0, udpSource: IPAddress(v4: 1), arrival: 1, shard: 0))
-            running.take(batch, .init(kind: .datagrams, epoch: epoch, number: epoch), from: 9) {}
+            running.admit(batch, .init(kind: .datagrams, epoch: epoch, number: epoch), from: 9) {}
+            running.pool.accept(batch)
             if running.refusedCount > before { dropped.append(epoch) }
         }
         await running.pool.drain()

@@ -82,7 +82,8 @@ private struct Nothing: HTTPResponder {
             )
             filledBytes += arrival.bytes.count
         }
-        running.take(batch, .init(kind: .datagrams, epoch: 1, number: number), from: 9) {}
+        running.admit(batch, .init(kind: .datagrams, epoch: 1, number: number), from: 9) {}
+        running.pool.accept(batch)
         await running.pool.drain()
     }
 

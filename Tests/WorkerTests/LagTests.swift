@@ -36,7 +36,8 @@ import Testing
             for shard in 0..<2 {
                 batch.envelopes.append(Envelope(offset: 0, byteCount: 0, udpSource: IPAddress(v4: 1), arrival: 1, shard: shard))
             }
-            running.take(batch, .init(kind: .datagrams, epoch: 1, number: number), from: 9) {}
+            running.admit(batch, .init(kind: .datagrams, epoch: 1, number: number), from: 9) {}
+            running.pool.accept(batch)
         }
         let waiting = running.waiting(at: .now + .seconds(5))
         #expect(waiting.datagrams == 3)
@@ -61,7 +62,8 @@ import Testing
         for number: UInt64 in [1, 2, 2] {
             let batch = await running.batches.takeSuspending()
             batch.envelopes.append(Envelope(offset: 0, byteCount: 0, udpSource: IPAddress(v4: 1), arrival: 1, shard: 0))
-            running.take(batch, .init(kind: .datagrams, epoch: 1, number: number), from: 9) { confirm.yield(number) }
+            running.admit(batch, .init(kind: .datagrams, epoch: 1, number: number), from: 9) { confirm.yield(number) }
+            running.pool.accept(batch)
         }
         var numbers: [UInt64] = []
         for await number in confirmed.prefix(3) { numbers.append(number) }

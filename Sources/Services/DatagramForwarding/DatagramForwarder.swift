@@ -128,9 +128,11 @@ package final class DatagramForwarder: Sendable {
 
         var shardCount: Int { next.shardCount }
 
-        func accept(_ batch: DatagramBatch) {
-            if forwarder.isActive.load(ordering: .relaxed) { forwarder.enqueue(batch) }
-            next.accept(batch)
+        func accept(_ batch: DatagramBatch) { accept([batch]) }
+
+        func accept(_ batches: [DatagramBatch]) {
+            if forwarder.isActive.load(ordering: .relaxed) { batches.forEach(forwarder.enqueue) }
+            next.accept(batches)
         }
     }
 

@@ -41,13 +41,16 @@ package final class ExecutorPool: DatagramSink, Sendable {
         (self.executors, self.history) = (executors, history.map { LocalHistoryHost($0, executors: executors) })
     }
 
-    package func accept(_ batch: DatagramBatch) {
-        guard !batch.envelopes.isEmpty else {
+    package func accept(_ batch: DatagramBatch) { accept([batch]) }
+
+    package func accept(_ batches: [DatagramBatch]) {
+        let filled = batches.filter { !$0.envelopes.isEmpty }, empty = batches.filter(\.envelopes.isEmpty)
+        for batch in filled { batch.startReading(by: executors.count) }
+        if !filled.isEmpty { for executor in executors { executor.ingest(filled) } }
+        for batch in empty {
             batch.startReading(by: 1)
-            return batch.finishReading()
+            batch.finishReading()
         }
-        batch.startReading(by: executors.count)
-        for executor in executors { executor.ingest(batch) }
     }
 
     /// All shards as one host for queries.

@@ -25,13 +25,15 @@ package final class ShardExecutor: Sendable {
     }
 
     enum Job: Sendable {
-        case batch(DatagramBatch)
+        case batches([DatagramBatch])
         case work(@Sendable (Owned) -> Void)
     }
 
     /// State that only the executor's thread uses.
     package final class Owned {
         package let shards: [Shard]
+        /// The same, for every datagram: counting a reference would wait for a shard that is not in the cache.
+        fileprivate let references: [Uncounted<Shard>]
         fileprivate var lastSweep: Int64 = 0
         var lastAdvance: Int64 = 0
         /// The number of the last batch of each process that sends batches.
@@ -54,7 +56,7 @@ package final class ShardExecutor: Sendable {
 
         /// - Parameter shards: they share their working memory.
         fileprivate init(shards: [Shard]) {
-            self.shards = shards
+            (self.shards, references) = (shards, shards.map(Uncounted.init))
             datagrams = DatagramQueue(shards.first?.memory ?? IngestMemory())
         }
 
@@ -86,8 +88,8 @@ package final class ShardExecutor: Sendable {
         }
     }
 
-    /// Half of the receiver's batches, so that it can fill the others meanwhile.
-    private static let batchesTogetherMax = 64
+    /// A quarter of the receiver's long queue, so that it can fill the rest meanwhile.
+    private static let batchesTogetherMax = 256
 
     /// Time between two removals of expired values, by the arrivals of datagrams. Unit: nanoseconds.
     fileprivate static let sweepInterval: Int64 = 60_000_000_000
@@ -114,8 +116,8 @@ package final class ShardExecutor: Sendable {
         }
     }
 
-    /// Queues a batch, of which this executor processes its own datagrams.
-    package func ingest(_ batch: DatagramBatch) { enqueue(.batch(batch)) }
+    /// Queues batches, of which this executor processes its own datagrams.
+    package func ingest(_ batches: [DatagramBatch]) { enqueue(.batches(batches)) }
 
     /// Runs `body` on the executor's thread with the selected ones of its shards, after everything queued before.
     /// - Parameter wanted: the shards to include; nil for all.
@@ -186,10 +188,12 @@ package final class ShardExecutor: Sendable {
             }
             for job in jobs {
                 switch job {
-                case .batch(let batch):
-                    take(batch, owned)
-                    if owned.batches.count >= ShardExecutor.batchesTogetherMax || owned.datagrams.count >= DatagramQueue.countMax {
-                        ingestTaken(owned)
+                case .batches(let batches):
+                    for batch in batches {
+                        take(batch, owned)
+                        if owned.batches.count >= ShardExecutor.batchesTogetherMax || owned.datagrams.count >= DatagramQueue.countMax {
+                            ingestTaken(owned)
+                        }
                     }
                 case .work(let body):
                     ingestTaken(owned)
@@ -216,8 +220,10 @@ package final class ShardExecutor: Sendable {
             let shard = envelope.shard / executorCount
             batch.withBytes(of: envelope) { bytes in
                 if owned.hasMoves, owned.hold(bytes, envelope, of: shard, batch.origin) { return }
-                owned.datagrams.append(
-                    bytes, for: owned.shards[shard], udpSource: envelope.udpSource, arrival: envelope.arrival, weight: envelope.weight)
+                owned.references[shard].with {
+                    owned.datagrams.append(
+                        bytes, for: $0, udpSource: envelope.udpSource, arrival: envelope.arrival, weight: envelope.weight)
+                }
                 owned.touched.append(shard)
             }
         }

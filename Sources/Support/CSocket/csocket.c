@@ -127,6 +127,11 @@ void csocket_name_thread(const char *name) { pthread_setname_np(pthread_self(), 
 
 void csocket_trim_memory(void) { malloc_trim(0); }
 
+void csocket_retain_memory(int bytes) {
+    mallopt(M_TRIM_THRESHOLD, bytes);
+    mallopt(M_MMAP_THRESHOLD, bytes / 8);
+}
+
 static int64_t clock_ns(clockid_t clock) {
     struct timespec now;
     clock_gettime(clock, &now);

@@ -65,7 +65,7 @@ package final class DatagramBatch: @unchecked Sendable {
     private let readers = Atomic<Int>(0)
     private let pool: BatchPool
 
-    fileprivate init(capacityBytes: Int, envelopes count: Int, pool: BatchPool) {
+    init(capacityBytes: Int, envelopes count: Int, pool: BatchPool) {
         self.capacityBytes = capacityBytes
         self.pool = pool
         // Pages that were never written take no physical memory.
@@ -88,14 +88,16 @@ package final class DatagramBatch: @unchecked Sendable {
     package func borrow(_ bytes: UnsafeRawBufferPointer, of owner: AnyObject) { (self.bytes, self.owner) = (bytes, owner) }
 
     /// Removes everything from the batch.
-    fileprivate func empty() {
+    func empty() {
         envelopes.removeAll(keepingCapacity: true)
         origin = nil
         bytes = UnsafeRawBufferPointer(start: memory, count: capacityBytes)
         owner = nil
-        if releasesMemory { madvise(memory, capacityBytes / 4096 * 4096, MADV_DONTNEED) }
+        if releasesMemory { releaseMemory() }
         releasesMemory = false
     }
+
+    func releaseMemory() { madvise(memory, capacityBytes / 4096 * 4096, MADV_DONTNEED) }
 
     /// The bytes of one datagram.
     package func withBytes<Result>(of envelope: Envelope, _ body: (RawSpan) -> Result) -> Result {
@@ -118,81 +120,16 @@ package final class DatagramBatch: @unchecked Sendable {
     }
 }
 
-/// A limited number of batches. When all are in use, sources wait: so the pool limits the queue between a source and the
-/// owners, and the kernel counts what it then drops.
-package final class BatchPool: Sendable {
-    private let batches = Mutex(State())
-    private let available = Semaphore()
-    private let limit: Int, capacityBytes: Int, envelopesPerBatch: Int
-
-    private struct State {
-        var free: [DatagramBatch] = []
-        var made = 0
-        /// Number of waiting threads, and the waiting tasks.
-        var waiting = 0
-        var suspended: [CheckedContinuation<DatagramBatch, Never>] = []
-    }
-
-    package init(batches limit: Int, capacityBytes: Int, envelopesPerBatch: Int) {
-        self.limit = limit
-        self.capacityBytes = capacityBytes
-        self.envelopesPerBatch = envelopesPerBatch
-    }
-
-    /// Returns an empty batch, and blocks until there is one. Must not be called from a task.
-    /// - Parameter inUseMax: also blocks while so many batches are in use.
-    package func take(inUseMax: Int = .max) -> DatagramBatch {
-        while true {
-            if let batch = takeFree(inUseMax) { return batch }
-            available.wait()
-        }
-    }
-
-    /// Takes a batch; the task is suspended until there is one.
-    package func takeSuspending() async -> DatagramBatch {
-        await withCheckedContinuation { continuation in
-            let batch = batches.withLock { state in
-                let batch = free(&state)
-                if batch == nil { state.suspended.append(continuation) }
-                return batch
-            }
-            if let batch { continuation.resume(returning: batch) }
-        }
-    }
-
-    private func takeFree(_ inUseMax: Int) -> DatagramBatch? {
-        batches.withLock { state in
-            let batch = state.made - state.free.count < inUseMax ? free(&state) : nil
-            if batch == nil { state.waiting += 1 }
-            return batch
-        }
-    }
-
-    private func free(_ state: inout State) -> DatagramBatch? {
-        if let batch = state.free.popLast() { return batch }
-        guard state.made < limit else { return nil }
-        state.made += 1
-        return DatagramBatch(capacityBytes: capacityBytes, envelopes: envelopesPerBatch, pool: self)
-    }
-
-    package func giveBack(_ batch: DatagramBatch) {
-        batch.empty()
-        let (suspended, isAwaited) = batches.withLock { state -> (CheckedContinuation<DatagramBatch, Never>?, Bool) in
-            if !state.suspended.isEmpty { return (state.suspended.removeFirst(), false) }
-            state.free.append(batch)
-            guard state.waiting > 0 else { return (nil, false) }
-            state.waiting -= 1
-            return (nil, true)
-        }
-        suspended?.resume(returning: batch)
-        if isAwaited { available.signal() }
-    }
-}
-
 /// Receives batches.
 package protocol DatagramSink: Sendable {
     /// Number of shards to which agents are hashed.
     var shardCount: Int { get }
     /// Hands the batch to the owners of the shards in its envelopes.
     func accept(_ batch: DatagramBatch)
+    /// The same for several batches in order. A sink can wake its threads once for all of them.
+    func accept(_ batches: [DatagramBatch])
+}
+
+extension DatagramSink {
+    package func accept(_ batches: [DatagramBatch]) { for batch in batches { accept(batch) } }
 }

@@ -11,4 +11,7 @@ package enum ProcessMemory {
 
     /// Returns freed memory to the system.
     package static func release() { csocket_trim_memory() }
+
+    /// For a process that allocates and frees large buffers all the time: otherwise their pages are faulted in again and again.
+    package static func retainFreed() { csocket_retain_memory(16 << 20) }
 }

@@ -49,6 +49,7 @@ struct DatagramSources {
         configuration.forwarder = collectors
         configuration.sharesPort = settings.sflowPortShared
         configuration.receiveBufferBytes = settings.sflowRcvbuf
+        configuration.queueBytesMax = memoryMax(settings) / 16
         let receiver = try UDPReceiver(configuration, counters: counters)
         if receiver.receiveBufferBytes < settings.sflowRcvbuf {
             logger.warning(

@@ -27,6 +27,7 @@ struct IngestCommand {
     }
 
     func run() async throws {
+        ProcessMemory.retainFreed()
         let ends = EndOfService()
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
         let peers = PeerDialer(group: group, tls: peerTLS(settings), secret: try clusterSecret(settings, logger: logger), logger: logger)

@@ -245,6 +245,7 @@ def long_pause(cluster, load):
 def bad_peers(cluster):
     """Sends invalid data to the cluster port of each role. The caller checks that nothing else is affected."""
     bad_messages(cluster)
+    many_messages(cluster)
     for node in cluster.nodes():
         for garbage in garbage_bytes():
             with socket.create_connection(("127.0.0.1", node.cluster), 5) as peer:
@@ -296,6 +297,19 @@ def bad_messages(cluster):
     equal("nonsense joins: nobody new", len(front.status()["members"]), len(cluster.workers) + len(cluster.ingests))
 
 
+def many_messages(cluster):
+    """A worker passes on the messages that arrive together in one step, and has fewer batches than these."""
+    if not shutil.which("curl"):
+        return skip("many messages", "no curl")
+    # Without datagrams, which would reach only one replica. The last has an invalid kind.
+    messages = [struct.pack(">BQQqI", 1 if number <= 300 else 99, 1, number, 0, 0) for number in range(1, 302)]
+    worker = cluster.workers[1]
+    refused = lambda: member(cluster.front, worker.name)["load"]["refusedMessages"]
+    before = refused()
+    send_stream(worker.cluster, "/weir/envelopes", messages, "weir-incarnation: 4712")
+    wait_equal("the worker reads 300 messages, and refuses the invalid one behind them", refused, before + 1)
+
+
 def closes(peer):
     try:
         while peer.recv(65536):
@@ -308,9 +322,9 @@ def closes(peer):
 
 
 def send_stream(port, path, message, *headers):
-    """Sends one framed message over HTTP/2 with curl, like a node of any version. The kind of refusal varies; the caller checks
-    the refusal itself."""
-    framed_message = b"\0" + struct.pack(">I", len(message)) + message
+    """Sends a framed message, or a list of them, over HTTP/2 with curl, like a node of any version. The kind of refusal varies; the
+    caller checks the refusal itself."""
+    framed_message = b"".join(b"\0" + struct.pack(">I", len(one)) + one for one in (message if isinstance(message, list) else [message]))
     options = [word for header in ("weir-protocol: 1, 2, 3, 4, 5, 6, 7, 8, 9", *headers) for word in ("--header", header)]
     subprocess.run(
         ["curl", "--silent", "--max-time", "3", "--http2-prior-knowledge", "--data-binary", "@-", *options,

@@ -10,6 +10,8 @@ func listen(
     _ configuration: HTTPServerConfiguration, group: MultiThreadedEventLoopGroup,
     prepare: @escaping @Sendable (any Channel) throws -> Void
 ) async throws(HTTPServerError) -> any Channel {
+    // Between nodes, large reads save system calls.
+    let readBytesMax = configuration.streams == nil ? 64 << 10 : 256 << 10
     let bootstrap = ServerBootstrap(group: group)
         .serverChannelOption(.backlog, value: 256)
         // Lets a restarted server bind its port while old connections are still in TIME_WAIT.
@@ -19,6 +21,7 @@ func listen(
             listener.eventLoop.makeCompletedFuture { try listener.pipeline.syncOperations.addHandler(AcceptBackoffHandler()) }
         }
         .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
+        .childChannelOption(.recvAllocator, value: AdaptiveRecvByteBufferAllocator(minimum: 64, initial: 2048, maximum: readBytesMax))
         .childChannelInitializer { channel in
             channel.eventLoop.makeCompletedFuture {
                 try noticeDeadLinks(of: channel, withinSeconds: configuration.idleTimeoutSeconds)

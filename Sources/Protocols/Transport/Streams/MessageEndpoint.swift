@@ -38,7 +38,7 @@ final class MessageEndpoint {
     /// Bytes of the first ready message, or of the incomplete one in `decoder`, that were returned to the windows early.
     private var earlyBytes = 0
     private var receivers: [MessageWaiter] = []
-    private var hasReceivedEnd = false
+    private var hasReceivedEnd = false, isServingScheduled = false
     /// Set once no task will take messages any more: received bytes are discarded.
     private var isDiscarding = false
     private(set) var failure: PeerError?
@@ -161,7 +161,15 @@ final class MessageEndpoint {
         } else {
             unread.writeImmutableBuffer(bytes)
         }
-        serveReceivers()
+        guard receivers.first?.bytesMax ?? 0 > 0, let eventLoop = driver?.context?.eventLoop else { return serveReceivers() }
+        // A task that takes several messages at once gets all that the connection is reading.
+        if let offence = decode() { return fail(offence) }
+        guard !isServingScheduled else { return }
+        isServingScheduled = true
+        eventLoop.assumeIsolated().execute {
+            self.isServingScheduled = false
+            if self.failure == nil { self.serveReceivers() }
+        }
     }
 
     func receiveEnd() {

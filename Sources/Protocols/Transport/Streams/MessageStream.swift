@@ -89,6 +89,16 @@ package final class MessageStream: Sendable {
 
     // MARK: Reaching the event loop
 
+    /// Runs `body` and its child tasks on the stream's event loop. For tasks that only pass messages on, and never block.
+    package func onEventLoop(_ body: @Sendable () async throws -> Void) async throws {
+        try await withTaskExecutorPreference(StreamExecutor(eventLoop: endpoint.eventLoop, outcome: outcome)) { try await body() }
+    }
+
+    /// A short pause that wakes no other thread, unlike `Task.sleep`. Cancellation does not end it.
+    package func pause(for duration: Duration) async throws {
+        if outcome.value == nil { try await endpoint.eventLoop.scheduleTask(in: TimeAmount(duration)) {}.futureResult.get() }
+    }
+
     private func perform(_ action: @escaping @Sendable (MessageEndpoint) -> Void) {
         // The event loop may have shut down after its connections closed.
         if outcome.value != nil { return }

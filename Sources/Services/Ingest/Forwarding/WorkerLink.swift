@@ -25,6 +25,10 @@ final class WorkerLink: Sendable {
     /// processes before it confirms.
     private static let sentBytesMax = 512 << 10
 
+    /// Pause after sending live datagrams, during which more queue up. Each time that messages are sent, some ten threads of
+    /// two processes are woken, which costs as much as processing a hundred datagrams. A datagram after a silence does not wait.
+    private static let linger = Duration.milliseconds(16)
+
     let worker: ShardMap.Worker
     private let settings: Settings
     private let peers: PeerDialer
@@ -181,7 +185,7 @@ final class WorkerLink: Sendable {
                     ])
                 delay.reset()
                 saidWhy = nil
-                try await forward(on: stream)
+                try await stream.onEventLoop { try await self.forward(on: stream) }
             } catch {
                 // Log each reason once, not for every attempt.
                 if !Task.isCancelled, saidWhy != "\(error)" {
@@ -214,6 +218,7 @@ final class WorkerLink: Sendable {
                         if messages.isEmpty { break }
                         try await stream.send(messages)
                     }
+                    if !self.settings.waitsForRoom { try await stream.pause(for: WorkerLink.linger) }
                 }
             }
             defer {

@@ -188,9 +188,10 @@ final class RunningShards: Sendable {
     /// The number of the last message accepted from an ingest process.
     func lastTaken(from ingest: UInt64) -> UInt64 { state.withLock { $0.taken[ingest] ?? 0 } }
 
-    /// Passes the datagrams of a message to the executors, without those of other workers' shards.
+    /// Prepares the datagrams of a message for `pool`, which must get them next: counts them, and removes those of other
+    /// workers' shards.
     /// - Parameter finished: called when they have been processed.
-    func take(
+    func admit(
         _ batch: DatagramBatch, _ header: EnvelopeMessage.Header, from ingest: UInt64, finished: @escaping @Sendable () -> Void
     ) {
         let number = header.number
@@ -206,7 +207,7 @@ final class RunningShards: Sendable {
             // is its last.
             batch.envelopes.removeAll(keepingCapacity: true)
             batch.whenFinished = finished
-            return pool.accept(batch)
+            return
         }
         var dropped: UInt64 = 0
         batch.envelopes.removeAll { envelope in
@@ -224,7 +225,6 @@ final class RunningShards: Sendable {
             if taken > 0 { state.withLock { _ = $0.unfinished.removeFirst() } }
             finished()
         }
-        pool.accept(batch)
     }
 
     /// Announces that no datagram with an arrival before `time` will follow from this ingest process. The shards' time advances

@@ -24,7 +24,7 @@ extension WorkerNode: StreamAcceptor {
                     status: 400, message: "the \(ClusterPath.incarnationField) header that identifies the ingest node is missing")
             }
             defer { running.forgetTime(of: ingest) }
-            try await takeEnvelopes(from: stream, of: ingest, running)
+            try await stream.onEventLoop { try await self.takeEnvelopes(from: stream, of: ingest, running) }
         case ClusterPath.shards: try await ShardGiver(stream: stream, running: running).serve()
         case ClusterPath.history: try await HistoryAnswerer(stream: stream, host: running.pool.history ?? DisabledHistory()).answer()
         default:
@@ -42,7 +42,7 @@ extension WorkerNode: StreamAcceptor {
                 while true {
                     let messages = try await stream.receive(bytesMax: RunningShards.messagesBytes)
                     if messages.isEmpty { break }
-                    for message in messages { try await self.take(message, of: ingest, running) { finish.yield($0) } }
+                    try await self.take(messages, of: ingest, running) { finish.yield($0) }
                 }
                 finish.finish()
             }
@@ -52,34 +52,54 @@ extension WorkerNode: StreamAcceptor {
         }
     }
 
+    /// Passes messages to the executors together, and confirms them together: either wakes threads.
     private func take(
-        _ message: ByteBuffer, of ingest: UInt64, _ running: RunningShards, finished: @escaping @Sendable (UInt64) -> Void
+        _ messages: [ByteBuffer], of ingest: UInt64, _ running: RunningShards, finished: @escaping @Sendable (UInt64) -> Void
     ) async throws {
-        guard message.readableBytes <= RunningShards.messageBytesMax else {
-            running.noteMalformed()
-            throw PeerError(.messageTooLarge, "message too large (\(message.readableBytes) bytes)")
+        var read: [(batch: DatagramBatch, header: EnvelopeMessage.Header)] = []
+        func passOn() {
+            for (batch, header) in read {
+                let isLast = header.number == read.last?.header.number
+                running.admit(batch, header, from: ingest) { if isLast { finished(header.number) } }
+            }
+            running.pool.accept(read.map(\.batch))
+            read = []
         }
-        let batch = await running.batches.takeSuspending()
+        defer { passOn() }
+        for message in messages {
+            let free = running.batches.takeIfFree()
+            if free == nil { passOn() }
+            let batch = if let free { free } else { await running.batches.takeSuspending() }
+            let header = try self.read(message, into: batch, running)
+            switch header.kind {
+            case .datagrams: read.append((batch, header))
+            case .time:
+                running.batches.giveBack(batch)
+                passOn()
+                await running.advance(to: header.time, message: header.number, from: ingest)
+                finished(header.number)
+            }
+        }
+    }
+
+    /// Returns the batch to its pool if the message is invalid.
+    private func read(_ message: ByteBuffer, into batch: DatagramBatch, _ running: RunningShards) throws -> EnvelopeMessage.Header {
+        func rejecting(_ error: PeerError) -> PeerError {
+            running.batches.giveBack(batch)
+            running.noteMalformed()
+            return error
+        }
+        guard message.readableBytes <= RunningShards.messageBytesMax else {
+            throw rejecting(PeerError(.messageTooLarge, "message too large (\(message.readableBytes) bytes)"))
+        }
         // The batch retains the message's memory, so the bytes stay valid.
         message.withUnsafeReadableBytesWithStorageManagement { bytes, storage in
             batch.borrow(bytes, of: storage.takeUnretainedValue())
         }
         do throws(EnvelopeMessage.Malformed) {
-            let header = try batch.readMessage(byteCount: message.readableBytes, shardCount: running.pool.shardCount)
-            let number = header.number
-            switch header.kind {
-            case .datagrams: running.take(batch, header, from: ingest) { finished(number) }
-            case .time:
-                batch.startReading(by: 1)
-                batch.finishReading()
-                await running.advance(to: header.time, message: number, from: ingest)
-                finished(number)
-            }
+            return try batch.readMessage(byteCount: message.readableBytes, shardCount: running.pool.shardCount)
         } catch {
-            batch.startReading(by: 1)
-            batch.finishReading()
-            running.noteMalformed()
-            throw PeerError(.protocolError, "malformed message from an ingest node at byte \(error.offset)")
+            throw rejecting(PeerError(.protocolError, "malformed message from an ingest node at byte \(error.offset)"))
         }
     }
 }

@@ -47,6 +47,9 @@ int64_t csocket_boot_ns(void);
 /// Returns freed memory of the allocator to the system (malloc_trim).
 void csocket_trim_memory(void);
 
+/// Makes the allocator retain this much freed memory, and serve blocks of up to an eighth of it from there (mallopt).
+void csocket_retain_memory(int bytes);
+
 /// Makes the kernel report its drops (SO_RXQ_OVFL). Returns 0 or -errno.
 int csocket_count_drops(int descriptor);
 
