@@ -37,6 +37,8 @@ LARGE = {
 ASKED = 500
 EVENTS = 200
 LIVE_PER_SECOND = 20_000
+LIVE_FABRIC = ["--leaves", 750, "--spines", 16, "--hosts", 16, "--mice", 20_000, "--rate", 100]
+LIVE_DATAGRAMS = 400_000
 
 
 def cpu_seconds(program: Program) -> float:
@@ -101,6 +103,34 @@ def costs(capture: str, define: pathlib.Path) -> None:
     for share in shares if processors > 1 else shares[:1]:
         working = {workers: cost_of(workers, share(workers), capture, define, one) for workers in (1, 2, 4)}
         print(f"cost of a datagram at the workers, 4 against 2: {working[4] / working[2]:.2f} times")
+
+
+def live_costs(define: pathlib.Path) -> None:
+    """Under live traffic batches are smaller than in a replay, and the time of the start is left out."""
+    def cost(title: str, front: Server | Coordinator, port: object, nodes: Sequence[Program]) -> float:
+        def reading(after: int) -> tuple[int, float]:
+            # Only once per second, because these requests cost CPU time too.
+            for _ in range(REPLAY_SECONDS):
+                if (accepted := front.json("/analyzer/json")["stages"]["shards"]["accepted"]) >= after:
+                    return accepted, sum(map(cpu_seconds, nodes))
+                time.sleep(1)
+            raise Late(f"{title}: fewer than {after} datagrams")
+
+        with running("simulate", "--target", f"127.0.0.1:{port}", *LIVE_FABRIC):
+            first, first_cpu = reading(LIVE_DATAGRAMS)
+            began = time.monotonic()
+            last, last_cpu = reading(first + LIVE_DATAGRAMS)
+        result = 1e6 * (last_cpu - first_cpu) / (last - first)
+        print(f"live, {title}: {(last - first) / (time.monotonic() - began):.0f} datagrams/s, {result:.2f} µs of CPU each")
+        return result
+
+    with serving("--sflow-port", "0", "--define", define) as server:
+        one = cost("one process", server, server.sflow, [server])
+    with cluster_of(2, define, "--executors", max(1, (os.cpu_count() or 1) // 2)) as cluster:
+        ingest = cluster.add_ingest("ingest-1", "--sflow-port", "0")
+        total = cost("all nodes of a cluster with 2 workers", cluster.front, ingest.ready["sflow"],
+                     [cluster.front, ingest, *cluster.workers])
+    print(f"live: {total / one:.2f} times one process")
 
 
 def answers(capture: str, define: pathlib.Path) -> None:
@@ -217,6 +247,7 @@ def measure(capture: str, ports: str) -> None:
         define = pathlib.Path(directory) / "definitions.json"
         define.write_text(json.dumps(DEFINITIONS))
         costs(capture, pathlib.Path(os.environ.get("DEFINE", define)))
+        live_costs(pathlib.Path(os.environ.get("DEFINE", define)))
         large_queries(capture, define)
         answers(ports, define)
         scrapes(ports, define)
