@@ -3,7 +3,7 @@
 
 internal import Bytes
 
-/// A cache from address to agent, with bounded linear probing. It must be told of every change to the shard's table of agents.
+/// A cache from address to agent, with bounded linear probing. Every change to the shard's table of agents must invalidate it.
 /// Complexity: O(1).
 struct RecentAgents: ~Copyable {
     struct Entry: BitwiseCopyable {
