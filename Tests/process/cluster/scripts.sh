@@ -25,9 +25,10 @@ within() {
 }
 
 status() { curl --silent --max-time 5 "$url/cluster/json" | jq -e "$1" >/dev/null; }
-none_runs() { for process in $processes; do ! kill -0 "$process" 2>/dev/null || ended "$process" || return 1; done; }
+none_runs() { for process in $processes; do ended "$process" || return 1; done; }
 # Whether a process has ended. A container's first process may not collect dead processes, which then remain as zombies.
-ended() { [ "$(ps -o stat= -p "$1" | cut -c 1)" = Z ]; }
+# One look decides, because a zombie can be collected at any moment.
+ended() { ! ps -o stat= -p "$1" | grep -q '^[^Z]'; }
 
 check "a cluster comes up" bash cluster/up.sh --loopback --workers 2 --ingests 1 >"$CLUSTER_FOLDER/up"
 check "a second one beside it does not" eval '! bash cluster/up.sh --loopback 2>/dev/null'
