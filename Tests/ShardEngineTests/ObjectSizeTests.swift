@@ -32,7 +32,7 @@ import Testing
         try expect(Agent.queriedBytes, reaches: "statistics", of: Agent.self)
         try expect(Agent.sampledBytes, reaches: "sourceTable", of: Agent.self)
         try expect(Agent.polledBytes, reaches: "floodMeter", of: Agent.self)
-        try expect(FlowDirectory.sampledBytes, reaches: "last", of: FlowDirectory.self)
+        try expect(FlowDirectory.sampledBytes, reaches: "freeColumns", of: FlowDirectory.self)
     }
 
     @Test func partsOfFlowTables() throws {

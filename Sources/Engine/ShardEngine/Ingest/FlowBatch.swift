@@ -52,7 +52,7 @@ final class FlowBatch {
     let samples = SampleRows()
     /// Working memory.
     let match = FlowMatch()
-    private let hits = FlowHits()
+    private let hits = FlowHits(), moments = MomentCache()
     private var origins = Slab<Origin>()
     private var updates = Slab(repeating: Update(), count: FlowHits.capacity)
     private var number: UInt64 = 1
@@ -136,16 +136,19 @@ final class FlowBatch {
     @inline(never)
     private func addUpdates(from first: Int, flow: Int) {
         let definition = definitions[flow], items = PerHit(hits.items), updates = PerHit(updates)
+        var last: (agent: Uncounted<Agent>, state: Uncounted<FlowState>)?
         for hit in first..<hits.count {
             let origin = origins[Int(items[hit].row)]
             origin.agent.with { agent in
                 guard let source = definition.combinesSources ? agent.openSource(.wholeAgent) : origin.source else {
                     return updates[hit] = Update()
                 }
-                let state = origin.shard.with { agent.openFlow(flow, of: $0) }
-                state.prefetch(byteCount: FlowState.sampledBytes)
+                if last?.agent.with({ $0 === agent }) != true {
+                    last = (origin.agent, origin.shard.with { agent.openFlow(flow, of: $0) })
+                    last?.state.prefetch(byteCount: FlowState.sampledBytes)
+                }
                 updates[hit] = Update(
-                    state: state, arrival: origin.arrival, flow: Int32(truncatingIfNeeded: flow),
+                    state: last?.state, arrival: origin.arrival, flow: Int32(truncatingIfNeeded: flow),
                     source: UInt16(truncatingIfNeeded: source), isIngress: origin.isIngress, isRateOnly: definition.isRateOnly)
             }
         }
@@ -207,7 +210,7 @@ final class FlowBatch {
         state.with { state in
             state.table.add(
                 hit.key, key, source: Int(update.source), value: hit.value * Double(hit.scale), isIngress: update.isIngress,
-                at: update.arrival
+                at: update.arrival, moments: Uncounted(moments)
             ).place
         }
     }

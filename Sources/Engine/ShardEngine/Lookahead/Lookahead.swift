@@ -46,5 +46,5 @@ extension FlowState {
 
 extension FlowDirectory {
     /// Bytes that samples read: nearly the whole object.
-    static let sampledBytes = 120
+    static let sampledBytes = 56
 }

@@ -14,18 +14,6 @@ final class FlowDirectory {
     private var words = Slab<UInt64>()
     private var rowShift = 0, columnCount = 0
 
-    /// The last computed moment, with the parameters it depends on beside the arrival.
-    private var last: (moment: FlowTable.Moment, start: Int64, smoothing: Double)?
-
-    /// A sample's moment in a table. Most tables of an agent began at the same time and have the same time constant, so they
-    /// share one computation.
-    func moment(_ arrival: Int64, since start: Int64, _ shape: FlowTable.Shape, after latest: FlowTable.Moment) -> FlowTable.Moment {
-        if let last, last.moment.arrival == arrival, last.start == start, last.smoothing == shape.smoothing { return last.moment }
-        let moment = FlowTable.Moment(arrival, since: start, shape, after: latest)
-        last = (moment, start, shape.smoothing)
-        return moment
-    }
-
     /// Columns of removed tables, for new ones.
     private var freeColumns: [Int] = []
 

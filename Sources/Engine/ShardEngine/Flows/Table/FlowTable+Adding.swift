@@ -9,9 +9,10 @@ extension FlowTable {
     /// - Returns: the index of the flow; `isNew` when it was not there or had expired.
     @inline(always)
     mutating func add(
-        _ key: FlowKeyHead, _ bytes: RawSpan, source: Int, value: Double, isIngress: Bool, at arrival: Int64
+        _ key: FlowKeyHead, _ bytes: RawSpan, source: Int, value: Double, isIngress: Bool, at arrival: Int64,
+        moments: Uncounted<MomentCache>? = nil
     ) -> (place: Int, isNew: Bool) {
-        begin(arrival)
+        if latest.arrival != arrival { begin(arrival, moments) }
         let first = advance(source) ?? open(source, at: latest)
         let gained = min(max(0, value), FlowTable.valueMax) * growth(since: first.lines.head.period)
         let found = find(key, bytes, first), flow = found ?? insert(key, bytes, first, at: arrival)
@@ -33,12 +34,9 @@ extension FlowTable {
         return Double(head.topWeight.nextUp) < 0.999 * level * growth(since: head.period) * shape.smoothing * 1e-9
     }
 
-    /// Computes `latest` for the arrival of a sample, unless the last one arrived at the same time, as those of a datagram do.
-    @inline(__always)
-    private mutating func begin(_ arrival: Int64) { if latest.arrival != arrival { beginAnother(arrival) } }
-
+    /// Computes `latest` for the arrival of a sample. The samples of a datagram share it.
     @inline(never)
-    private mutating func beginAnother(_ arrival: Int64) {
+    private mutating func begin(_ arrival: Int64, _ moments: Uncounted<MomentCache>?) {
         // If all flows have expired, clear the table, exactly as if it were new. Also clear it if time has gone back so far, by
         // decades, that periods cannot be counted.
         let isCountable = start <= arrival || (start - arrival) / shape.landmarkStep < Int64(Int32.max) - Shape.periodsAtOnce
@@ -47,7 +45,8 @@ extension FlowTable {
             (start, newest) = (arrival, arrival)
         }
         newest = max(newest, arrival)
-        latest = directory.moment(arrival, since: start, shape, after: latest)
+        guard let moments else { return latest = Moment(arrival, since: start, shape, after: latest) }
+        latest = moments.with { $0.moment(arrival, since: start, shape, after: latest) }
     }
 
     /// The weight of the latest sample, relative to one at the landmark.
