@@ -311,8 +311,8 @@ let package = Package(
         .testTarget(
             name: "ShardEngineTests",
             dependencies: [
-                "Bytes", "Capture", "DatagramBuilding", "Definitions", "FlowLanguage", "JSON", "NetworkTopology", "PacketBuilding",
-                "SeededRandom", "SFlow", "ShardEngine", "Wire",
+                "Bytes", "Capture", "DatagramBuilding", "Definitions", "FloodSampling", "FlowLanguage", "JSON", "NetworkTopology",
+                "PacketBuilding", "SeededRandom", "SFlow", "ShardEngine", "Wire",
             ],
             swiftSettings: common),
         .testTarget(

@@ -30,6 +30,20 @@ import Testing
         return envelopes
     }
 
+    /// Messages of earlier versions have a time of 0.
+    @Test func deferralIsPermittedInTheTimeField() throws {
+        var header = Self.header, bytes = Self.message()
+        #expect(!header.isDeferrable)
+        header.isDeferrable = true
+        bytes.withUnsafeMutableBytes { EnvelopeMessage.write(header, to: $0) }
+        let read = try EnvelopeMessage.readHeader(bytes.span.bytes)
+        #expect(read.isDeferrable && Array(bytes[17..<25]) == [0, 0, 0, 0, 0, 0, 0, 1])
+        var time = EnvelopeMessage.Header(kind: .time, epoch: 1, number: 1, time: 1)
+        #expect(!time.isDeferrable)
+        time.isDeferrable = false
+        #expect(time.time == 1)
+    }
+
     @Test func datagramsComeBack() throws {
         let bytes = Self.message()
         let span = bytes.span.bytes

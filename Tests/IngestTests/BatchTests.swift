@@ -14,9 +14,9 @@ import Testing
         let shardCount = 4
         private let held = Mutex<[DatagramBatch]>([])
 
-        func accept(_ batch: DatagramBatch) {
-            batch.startReading(by: 1)
-            held.withLock { $0.append(batch) }
+        func accept(_ batches: [DatagramBatch]) {
+            for batch in batches { batch.startReading(by: 1) }
+            held.withLock { $0 += batches }
         }
 
         var heldCount: Int { held.withLock { $0.count } }
@@ -32,17 +32,17 @@ import Testing
     @Test func batchesAreFilledAndFlushed() {
         let (sink, counters) = (CollectingSink(shardCount: 4), IngestCounters())
         var filler = BatchFiller(sink: sink, counters: counters)
-        for number in 1...1_000 {
+        for number in 1...4_000 {
             let bytes = datagram(number, agent: IPAddress(v4: UInt32(number)))
             filler.add(bytes.span.bytes, udpSource: IPAddress(v4: 1), arrival: Int64(number))
         }
-        #expect(sink.count == 768 && sink.batches == 3, "256 a batch")
+        #expect(sink.count == 3_072 && sink.batches == 3, "1,024 per batch")
         filler.flush()
         filler.flush()
-        #expect(sink.count == 1_000 && sink.batches == 4, "an empty batch is not handed on")
-        #expect(sink.received.map(\.arrival) == (1...1_000).map { Int64($0) })
+        #expect(sink.count == 4_000 && sink.batches == 4, "an empty batch is not handed on")
+        #expect(sink.received.map(\.arrival) == (1...4_000).map { Int64($0) })
         #expect(Set(sink.received.map(\.shard)) == [0, 1, 2, 3])
-        #expect(counters.snapshot.datagramsReceived == 1_000)
+        #expect(counters.snapshot.datagramsReceived == 4_000)
     }
 
     /// A batch is passed on when the next datagram does not fit, even for datagrams of the largest size.
@@ -59,13 +59,38 @@ import Testing
         #expect(counters.snapshot.bytesReceived == 40 * 65_535)
     }
 
+    @Test func aPoolHasSpareBatchesUntilHalfAreInUse() {
+        let pool = BatchPool(batches: 6, capacityBytes: 64, envelopesPerBatch: 1), first = pool.take()
+        _ = pool.take()
+        #expect(pool.hasSpare() && !pool.hasSpare(inUseMax: 4))
+        _ = pool.take()
+        #expect(!pool.hasSpare())
+        first.isDeferrable = true
+        pool.giveBack(first)
+        #expect(pool.hasSpare())
+        #expect(!pool.take().isDeferrable)
+    }
+
+    @Test func theCollectorPassesOnEverythingInOrderBeforeItStops() {
+        let sink = CollectingSink(), collector = BatchCollector(before: sink)
+        let pool = BatchPool(batches: 100, capacityBytes: 64, envelopesPerBatch: 1)
+        for arrival in 1...100 as ClosedRange<Int64> {
+            let batch = pool.take()
+            batch.envelopes.append(Envelope(offset: 0, byteCount: 0, udpSource: IPAddress(v4: 1), arrival: arrival, shard: 0))
+            batch.isDeferrable = true
+            collector.accept(batch)
+        }
+        collector.stop()
+        #expect(sink.received.map(\.arrival) == Array(1...100))
+    }
+
     /// A source waits while all its batches are in use, and continues when one is returned: the queue is bounded.
     @Test func sourceWaitsForOwners() async throws {
         let (sink, counters) = (HoldingSink(), IngestCounters())
         let isDone = Flag()
         Thread.detachNewThread {
             var filler = BatchFiller(sink: sink, counters: counters)
-            for number in 1...10_000 {
+            for number in 1...40_000 {
                 let bytes = datagram(number)
                 filler.add(bytes.span.bytes, udpSource: IPAddress(v4: 1), arrival: 0)
             }
@@ -73,12 +98,12 @@ import Testing
             isDone.set()
         }
         try await waitUntil("all batches are on their way") { sink.heldCount == 16 }
-        #expect(!isDone.isSet && counters.snapshot.datagramsReceived == 16 * 256)
+        #expect(!isDone.isSet && counters.snapshot.datagramsReceived == 16 * 1_024)
         try await waitUntil("all is handed on") {
             sink.letGo()
             return isDone.isSet
         }
-        #expect(counters.snapshot.datagramsReceived == 10_000)
+        #expect(counters.snapshot.datagramsReceived == 40_000)
         sink.letGo()
     }
 

@@ -24,7 +24,9 @@ final class CollectingSink: DatagramSink {
 
     init(shardCount: Int = 1) { self.shardCount = shardCount }
 
-    func accept(_ batch: DatagramBatch) {
+    func accept(_ batches: [DatagramBatch]) { batches.forEach(collect) }
+
+    private func collect(_ batch: DatagramBatch) {
         batch.startReading(by: 1)
         let datagrams = batch.envelopes.map { envelope in
             Received(

@@ -51,6 +51,28 @@ import Testing
         #expect(forwarder.counters.ownerGone == counters.passedOn)
     }
 
+    /// A burst that is passed on at once fills a small queue gradually, so that downsampling starts before anything is dropped.
+    @Test func collectedBatchesAreDownsampledBeforeTheyAreDropped() {
+        let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+        var map = ShardMap(
+            epoch: 1, shardCount: 1, replicas: 1, workers: [ShardMap.Worker(name: "w", incarnation: 1, address: "127.0.0.1:1")])
+        map.owners[0].primary = 0
+        let forwarder = ShardForwarder(
+            shardCount: 1, name: "test", incarnation: 7, queue: .bytes(256 << 10), waitsForRoom: false,
+            peers: PeerDialer(group: MultiThreadedEventLoopGroup.singleton, tls: nil, logger: logger), logger: logger)
+        defer { forwarder.stop() }
+        forwarder.adopt(map)
+        let pool = BatchPool(batches: 400, capacityBytes: 1_024, envelopesPerBatch: 1), batches = (0..<400).map { _ in pool.take() }
+        for batch in batches {
+            batch.envelopes.append(Envelope(offset: 0, byteCount: 1_000, udpSource: IPAddress(v4: 1), arrival: 1, shard: 0))
+        }
+        forwarder.accept(batches)
+        let counters = forwarder.counters
+        #expect(counters.received == 400 && counters.passedOn + counters.thinned == 400)
+        #expect(counters.thinned > 0 && counters.queueFull == 0)
+        #expect(pool.hasSpare(inUseMax: 2), "all batches are returned")
+    }
+
     /// The reader of a file waits for a worker that does not answer, until it is stopped.
     @Test(.timeLimit(.minutes(15))) func aWaitingReaderIsLetGo() async {
         let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }

@@ -79,12 +79,10 @@ import Testing
                 try await stream.onEventLoop {
                     defer { exchanged.fire() }
                     try await stream.send(ByteBuffer(integer: 1))
-                    try await stream.pause(for: .milliseconds(1))
                     #expect(try await stream.receive(bytesMax: 1 << 20) == [ByteBuffer(integer: 1)])
                     #expect(loop.inEventLoop)
                     exchanged.fire()
                     await shutDown.wait()
-                    try await stream.pause(for: .seconds(3_600))
                     await #expect(throws: PeerError.self) { try await stream.receive() }
                 }
             }
@@ -157,11 +155,12 @@ import Testing
     }
 
     /// The writer stops at the reader's window, and continues when the reader does.
-    @Test(arguments: [64 * 1024, 1024 * 1024]) func aReaderThatRestsStopsTheWriter(windowBytes: Int) async throws {
+    @Test(arguments: [(64 * 1024, 0), (1024 * 1024, 0), (2048 * 1024, 1024 * 1024)])
+    func aReaderThatRestsStopsTheWriter(windowBytes: Int, widenedBytes: Int) async throws {
         try await withPeers {
-            $0.messageStreams.streamWindowBytes = windowBytes
+            $0.messageStreams.streamWindowBytes = windowBytes - widenedBytes
         } _: { peers in
-            let stream = try await peers.client.open("/test/hold")
+            let stream = try await peers.client.open("/test/hold", headers: ["widen": "\(widenedBytes)"])
             let message = ByteBuffer(repeating: 1, count: 10_000)
             let count = 4 * windowBytes / message.readableBytes
             let writer = Task {

@@ -47,6 +47,7 @@ final class SampleAcceptor: StreamAcceptor {
         case "/test/mute": await holding.wait()
         case "/test/fail": throw SampleResponder.Broken()
         case "/test/hold":
+            if let bytes = stream.headers["widen"].flatMap({ Int($0) }) { stream.widenWindow(by: bytes) }
             stream.accept()
             await holding.wait()
             var count = 0

@@ -1,4 +1,4 @@
-// An executor processes the batches that have queued up together, and never waits for more: that would delay threshold events.
+// An executor defers live datagrams for a limited time, and never beyond a query.
 
 import Bytes
 import DatagramBuilding
@@ -24,6 +24,7 @@ import Worker
             batch.envelopes.append(Envelope(offset: index << 10, byteCount: bytes.count, udpSource: IPAddress(v4: 1), arrival: 1, shard: 0))
         }
         batch.whenFinished = { [finished] in finished.count.add(1, ordering: .relaxed) }
+        batch.isDeferrable = true
         pool.accept(batch)
     }
 
@@ -40,5 +41,7 @@ import Worker
         defer { pool.stop() }
         send(1...count)
         #expect(try await comesTrue { finished.count.load(ordering: .relaxed) == 1 })
+        send(1...count)
+        #expect(try await comesTrue { finished.count.load(ordering: .relaxed) == 2 })
     }
 }

@@ -48,7 +48,9 @@ package final class Shard {
     package private(set) var thresholds: [ActiveThreshold] = []
     private(set) var watch = ThresholdWatch()
     /// Collects samples for DDoS detection while a coordinator polls for them.
-    var floodTap: SampleTap?
+    var floodTap: SampleTap? {
+        didSet { memory.tappedShards += (floodTap == nil ? 0 : 1) - (oldValue == nil ? 0 : 1) }
+    }
     /// Reports that have not been collected yet.
     var outbox = Outbox()
     /// Reused buffer: records on their way to the outbox.

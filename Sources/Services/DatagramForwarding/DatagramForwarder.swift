@@ -128,8 +128,6 @@ package final class DatagramForwarder: Sendable {
 
         var shardCount: Int { next.shardCount }
 
-        func accept(_ batch: DatagramBatch) { accept([batch]) }
-
         func accept(_ batches: [DatagramBatch]) {
             if forwarder.isActive.load(ordering: .relaxed) { batches.forEach(forwarder.enqueue) }
             next.accept(batches)

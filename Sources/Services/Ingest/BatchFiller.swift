@@ -13,9 +13,9 @@ func shard(of bytes: RawSpan, udpSource: IPAddress, count: Int) -> Int {
 }
 
 package struct BatchFiller {
-    /// Memory of a batch: several times the largest UDP payload. Unit: bytes.
-    private static let capacityBytes = 512 << 10
-    private static let envelopesPerBatch = 256
+    /// Memory of a batch: with their headers, its datagrams fit into one message to a worker. Unit: bytes.
+    private static let capacityBytes = 960 << 10
+    private static let envelopesPerBatch = 1024
     private static let batches = 16
 
     private let sink: any DatagramSink

@@ -95,6 +95,8 @@ struct ReceiveLoop {
             last = receive(into: batch, waits: false)
             count += last
         }
+        let isDeferrable = pool.hasSpare(inUseMax: queueLength.batches)
+        for batch in received { batch.isDeferrable = isDeferrable }
         if !received.isEmpty { sink.accept(received) }
         received = []
         return (count, last < ReceiveLoop.slots)

@@ -41,8 +41,6 @@ package final class ExecutorPool: DatagramSink, Sendable {
         (self.executors, self.history) = (executors, history.map { LocalHistoryHost($0, executors: executors) })
     }
 
-    package func accept(_ batch: DatagramBatch) { accept([batch]) }
-
     package func accept(_ batches: [DatagramBatch]) {
         let filled = batches.filter { !$0.envelopes.isEmpty }, empty = batches.filter(\.envelopes.isEmpty)
         for batch in filled { batch.startReading(by: executors.count) }

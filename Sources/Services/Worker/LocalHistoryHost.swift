@@ -34,6 +34,8 @@ package final class LocalHistoryHost: HistoryHost {
     }
 
     package func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response {
+        // Deferred datagrams are not recorded yet.
+        for executor in executors { await executor.run { _ in } }
         if let agents = request.namedAgents { await updateNames(of: agents) }
         let current = current.withLock { $0 }, environment = await current.environment()
         return try await service.scan { [store = service.store] isCancelled in

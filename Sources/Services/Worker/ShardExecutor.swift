@@ -1,13 +1,13 @@
 // A thread that owns shards. All access to a shard happens here, one job after the other: batches of datagrams in order of
 // arrival, with queries in between. Therefore shards need no locks. Batches that have queued up are processed together, which costs
-// less per datagram (`DatagramQueue`).
+// less per datagram (`DatagramQueue`). If nothing needs them at once, live datagrams are deferred for that purpose, until the next query
+// at the latest.
 
 internal import Bytes
 package import Datagrams
 package import History
 package import Membership
 package import ShardEngine
-internal import Synchronization
 
 package final class ShardExecutor: Sendable {
     /// Index of the executor in the process. It owns the shards `index`, `index + executorCount`, …
@@ -15,14 +15,8 @@ package final class ShardExecutor: Sendable {
     let executorCount: Int
     private let events: (any EventSink)?
     let history: HistoryStore?
-    private let queue = Mutex<Queue>(Queue())
-    private let wakeUp = Semaphore()
+    private let queue = DeferringQueue<Job>()
     private let stopped = Semaphore()
-
-    private struct Queue {
-        var jobs: [Job] = []
-        var isStopping = false
-    }
 
     enum Job: Sendable {
         case batches([DatagramBatch])
@@ -88,6 +82,9 @@ package final class ShardExecutor: Sendable {
         }
     }
 
+    /// How long live datagrams are collected. A longer time saves no more CPU time, and the next query would wait for more.
+    private static let deferral = Duration.milliseconds(100)
+
     /// A quarter of the receiver's long queue, so that it can fill the rest meanwhile.
     private static let batchesTogetherMax = 256
 
@@ -117,7 +114,7 @@ package final class ShardExecutor: Sendable {
     }
 
     /// Queues batches, of which this executor processes its own datagrams.
-    package func ingest(_ batches: [DatagramBatch]) { enqueue(.batches(batches)) }
+    package func ingest(_ batches: [DatagramBatch]) { queue.add(.batches(batches), isDeferrable: batches.allSatisfy(\.isDeferrable)) }
 
     /// Runs `body` on the executor's thread with the selected ones of its shards, after everything queued before.
     /// - Parameter wanted: the shards to include; nil for all.
@@ -138,25 +135,21 @@ package final class ShardExecutor: Sendable {
     /// Runs `body` on the executor's thread, after everything queued before, with access to all state of the executor.
     func work<Result: Sendable>(_ body: @escaping @Sendable (Owned) -> Result) async -> Result {
         await withCheckedContinuation { continuation in
-            enqueue(.work { owned in continuation.resume(returning: body(owned)) })
+            queue.add(.work { owned in continuation.resume(returning: body(owned)) }, isDeferrable: false)
         }
     }
 
     /// Advances the shards' time, after everything queued before.
     package func advance(to instant: Int64) async {
-        await withCheckedContinuation { continuation in
-            enqueue(
-                .work { [self] owned in
-                    let instant = max(0, instant)
-                    if owned.lastAdvance - instant > Shard.latenessMax { owned.goBack(to: instant) }
-                    // The instant lags behind the clock, and may be before the start of the process.
-                    if instant > 0 { history?.note(arrival: min(instant, historyTimeMax) + ShardExecutor.advanceDelay) }
-                    history?.note(processed: instant, by: index)
-                    advance(owned, to: instant)
-                    owned.sweep(at: instant)
-                    report(owned)
-                    continuation.resume()
-                })
+        await work { [self] owned in
+            let instant = max(0, instant)
+            if owned.lastAdvance - instant > Shard.latenessMax { owned.goBack(to: instant) }
+            // The instant lags behind the clock, and may be before the start of the process.
+            if instant > 0 { history?.note(arrival: min(instant, historyTimeMax) + ShardExecutor.advanceDelay) }
+            history?.note(processed: instant, by: index)
+            advance(owned, to: instant)
+            owned.sweep(at: instant)
+            report(owned)
         }
     }
 
@@ -167,25 +160,12 @@ package final class ShardExecutor: Sendable {
 
     /// Processes everything in the queue, then ends the thread. Blocks.
     package func stop() {
-        queue.withLock { $0.isStopping = true }
-        wakeUp.signal()
+        queue.close()
         stopped.wait()
     }
 
-    private func enqueue(_ job: Job) {
-        let wasEmpty = queue.withLock { queue in
-            queue.jobs.append(job)
-            return queue.jobs.count == 1
-        }
-        if wasEmpty { wakeUp.signal() }
-    }
-
     private func run(_ owned: Owned) {
-        while true {
-            let (jobs, isStopping) = queue.withLock { queue in
-                defer { queue.jobs.removeAll(keepingCapacity: true) }
-                return (queue.jobs, queue.isStopping)
-            }
+        while let jobs = queue.take(interval: owned.shards.first?.mayDeferDatagrams == true ? ShardExecutor.deferral : .zero) {
             for job in jobs {
                 switch job {
                 case .batches(let batches):
@@ -202,10 +182,6 @@ package final class ShardExecutor: Sendable {
                 }
             }
             ingestTaken(owned)
-            if jobs.isEmpty {
-                if isStopping { return }
-                wakeUp.wait()
-            }
         }
     }
 

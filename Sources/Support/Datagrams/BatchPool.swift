@@ -51,6 +51,9 @@ package final class BatchPool: Sendable {
         batches.withLock { $0.made - $0.free.count < inUseMax ? free(&$0) : nil }
     }
 
+    /// Whether fewer than half of the batches are in use, so that the rest can absorb a burst.
+    package func hasSpare(inUseMax: Int = .max) -> Bool { batches.withLock { $0.made - $0.free.count < min(limit, inUseMax) / 2 } }
+
     /// Returns the memory of batches that have not been used since the last call to the kernel.
     package func releaseUnused() {
         batches.withLock { state in

@@ -58,6 +58,8 @@ package final class DatagramBatch: @unchecked Sendable {
     package var whenFinished: (@Sendable () -> Void)?
     /// Whether its pages go back to the kernel when the batch is returned.
     package var releasesMemory = false
+    /// Whether it may wait to be processed with later batches: nothing waits for it, and its source has memory to spare.
+    package var isDeferrable = false
     private let memory: UnsafeMutableRawPointer
     /// The memory with the datagrams, and its owner if that is not the batch itself.
     private var bytes: UnsafeRawBufferPointer
@@ -94,7 +96,7 @@ package final class DatagramBatch: @unchecked Sendable {
         bytes = UnsafeRawBufferPointer(start: memory, count: capacityBytes)
         owner = nil
         if releasesMemory { releaseMemory() }
-        releasesMemory = false
+        (releasesMemory, isDeferrable) = (false, false)
     }
 
     func releaseMemory() { madvise(memory, capacityBytes / 4096 * 4096, MADV_DONTNEED) }
@@ -124,12 +126,10 @@ package final class DatagramBatch: @unchecked Sendable {
 package protocol DatagramSink: Sendable {
     /// Number of shards to which agents are hashed.
     var shardCount: Int { get }
-    /// Hands the batch to the owners of the shards in its envelopes.
-    func accept(_ batch: DatagramBatch)
-    /// The same for several batches in order. A sink can wake its threads once for all of them.
+    /// Hands the batches, in order, to the owners of the shards in their envelopes. A sink can wake its threads once for all of them.
     func accept(_ batches: [DatagramBatch])
 }
 
 extension DatagramSink {
-    package func accept(_ batches: [DatagramBatch]) { for batch in batches { accept(batch) } }
+    package func accept(_ batch: DatagramBatch) { accept([batch]) }
 }

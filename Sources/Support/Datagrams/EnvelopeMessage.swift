@@ -1,11 +1,12 @@
-// The format of datagrams sent from an ingest node to a worker: one message per batch, in which the worker reads the datagrams
-// without copying them.
+// The format of datagrams sent from an ingest node to a worker: one message for some batches, in which the worker reads the
+// datagrams without copying them.
 //
 // ```
 //  0  kind          1 byte    1 datagrams, 2 time
 //  1  epoch         8 bytes   of the map that the sender went by
 //  9  number        8 bytes   counted by the sender from 1 over all workers: what one batch has for each of them has the same
 // 17  time          8 bytes   of kind 2: nothing that arrived earlier follows; nanoseconds since the Unix epoch
+//                            of kind 1: 1 if the worker may defer the datagrams, else 0; earlier versions send 0 and ignore it
 // 25  count         4 bytes   datagrams
 // 29  datagrams     each: shard (2), weight (1), arrival (8), family of the UDP source (1: 4 or 6), source (4 or 16), length (4), bytes
 // ```
@@ -29,6 +30,12 @@ package enum EnvelopeMessage {
         package var number: UInt64
         package var time: Int64
         package var count: Int
+
+        /// See `DatagramBatch.isDeferrable`.
+        package var isDeferrable: Bool {
+            get { kind == .datagrams && time == 1 }
+            set { if kind == .datagrams { time = newValue ? 1 : 0 } }
+        }
 
         package init(kind: Kind, epoch: UInt64, number: UInt64, time: Int64 = 0, count: Int = 0) {
             self.kind = kind

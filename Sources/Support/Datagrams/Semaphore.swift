@@ -9,4 +9,5 @@ package final class Semaphore: Sendable {
 
     package func signal() { semaphore.signal() }
     package func wait() { semaphore.wait() }
+    package func wait(atMost duration: Duration) { _ = semaphore.wait(timeout: .now() + duration / .seconds(1)) }
 }

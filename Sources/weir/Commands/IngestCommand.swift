@@ -77,7 +77,8 @@ struct IngestCommand {
         node.begin(forwarder)
         link.beat()
         say("ready role=ingest name=\(name) cluster=\(port) sflow=\(sflow)\n")
-        source.start(into: collectors.start(before: forwarder, listener: source.listener))
+        let collector = isReplay || settings.demo ? nil : BatchCollector(before: forwarder)
+        source.start(into: collectors.start(before: collector ?? forwarder, listener: source.listener))
         let ticking = Task { await tellTime(forwarder, clock) }
 
         let reason = await ending.value
@@ -85,6 +86,7 @@ struct IngestCommand {
         forwarder.stopHolding()
         source.stop()
         collectors.stop()
+        collector?.stop()
         ticking.cancel()
         if await drain(forwarder) { await sayGoodbye(node, link, membership) }
         membership.cancel()

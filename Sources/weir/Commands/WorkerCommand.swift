@@ -4,6 +4,7 @@
 internal import ActiveDefinitions
 internal import BGP
 internal import ClusterRPC
+internal import Datagrams
 internal import Glibc
 internal import HistoryStorage
 internal import Logging
@@ -30,6 +31,7 @@ struct WorkerCommand {
     }
 
     func run() async throws {
+        ProcessMemory.retainFreed()
         let ends = EndOfService()
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
         let peers = PeerDialer(group: group, tls: peerTLS(settings), secret: try clusterSecret(settings, logger: logger), logger: logger)

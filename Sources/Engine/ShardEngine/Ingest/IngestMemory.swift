@@ -13,6 +13,8 @@ package final class IngestMemory {
     var offsets: [Int] = []
     /// Rows that the current counter sample has updated and whose thresholds are tested at its end.
     var updated: [(structure: StructureID, source: Int)] = []
+    /// Number of shards that collect samples for DDoS detection.
+    var tappedShards = 0
     /// nil if no history is recorded.
     let recording: Recording?
 

@@ -5,6 +5,10 @@ package import Bytes
 internal import SFlow
 
 extension Shard {
+    /// Whether only queries read the state of the shards that share this one's `memory`, so that their datagrams may be processed later.
+    /// Events and flow records must not be delayed, and a poll of DDoS detection must not find a backlog.
+    package var mayDeferDatagrams: Bool { memory.tappedShards == 0 && thresholds.isEmpty && loggedFlows.isEmpty }
+
     /// Processes one datagram. Never fails: errors are counted by reason.
     /// - Parameters:
     ///   - bytes: the UDP payload.

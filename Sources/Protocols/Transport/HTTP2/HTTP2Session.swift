@@ -138,6 +138,14 @@ package import NIOCore
         if connectionBytes > 0 { unsafe nghttp2_session_consume_connection(handle, connectionBytes) }
     }
 
+    /// Enlarges the receive window of one stream. Relative, because the window also grows when the peer acknowledges the settings,
+    /// which may happen before or after.
+    func widenWindow(stream: Int32, by byteCount: Int) {
+        guard streams[stream] != nil else { return }
+        let size = Int(unsafe nghttp2_session_get_stream_effective_local_window_size(handle, stream)) + byteCount
+        unsafe nghttp2_session_set_local_window_size(handle, UInt8(NGHTTP2_FLAG_NONE.rawValue), stream, Int32(clamping: size))
+    }
+
     // MARK: Output
 
     /// Whether nghttp2 expects neither input nor output any more: the connection can be closed.

@@ -109,6 +109,11 @@ final class MessageEndpoint {
         serveReceivers()
     }
 
+    func widenWindow(by byteCount: Int) {
+        driver?.session.widenWindow(stream: stream, by: byteCount)
+        driver?.scheduleFlush()
+    }
+
     func giveUp(_ call: MessageCall) {
         func extract(_ waiters: inout [MessageWaiter]) -> MessageWaiter? {
             waiters.firstIndex { $0.call === call }.map { waiters.remove(at: $0) }

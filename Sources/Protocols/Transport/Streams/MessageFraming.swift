@@ -34,7 +34,7 @@ struct FramedMessage: Sendable {
 /// Decodes one message after the other.
 struct MessageDecoder {
     /// Most memory reserved because of a length field alone. Longer messages get more as their bytes arrive.
-    private static let reserveBytesMax = 512 * 1024
+    private static let reserveBytesMax = 1024 * 1024
 
     private let messageBytesMax: Int
     /// The header bytes received so far, the latest in the lowest byte.

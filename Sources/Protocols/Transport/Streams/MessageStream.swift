@@ -77,6 +77,11 @@ package final class MessageStream: Sendable {
         }
     }
 
+    /// Adds to `MessageStreamLimits.streamWindowBytes` for this stream.
+    package func widenWindow(by byteCount: Int) {
+        perform { $0.widenWindow(by: byteCount) }
+    }
+
     /// Ends this side's messages. Those sent so far still arrive.
     package func finish() {
         perform { $0.finish() }
@@ -92,11 +97,6 @@ package final class MessageStream: Sendable {
     /// Runs `body` and its child tasks on the stream's event loop. For tasks that only pass messages on, and never block.
     package func onEventLoop(_ body: @Sendable () async throws -> Void) async throws {
         try await withTaskExecutorPreference(StreamExecutor(eventLoop: endpoint.eventLoop, outcome: outcome)) { try await body() }
-    }
-
-    /// A short pause that wakes no other thread, unlike `Task.sleep`. Cancellation does not end it.
-    package func pause(for duration: Duration) async throws {
-        if outcome.value == nil { try await endpoint.eventLoop.scheduleTask(in: TimeAmount(duration)) {}.futureResult.get() }
     }
 
     private func perform(_ action: @escaping @Sendable (MessageEndpoint) -> Void) {

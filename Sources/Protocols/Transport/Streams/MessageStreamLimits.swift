@@ -4,7 +4,7 @@ package struct MessageStreamLimits: Sendable {
     /// Size of one message, compressed or not. The largest are snapshots of shards; a larger message ends the stream.
     package var messageBytesMax = 64 * 1024 * 1024
     /// Bytes that the peer may send on a stream before ``MessageStream/receive()`` takes them: the memory that a stream with an
-    /// idle reader can hold, beside one message being assembled. Streams of large batches want 4 MiB.
+    /// idle reader can hold, beside one message being assembled.
     package var streamWindowBytes = 1024 * 1024
     /// Bytes that the peer may send on all streams of a connection together before they are taken. This is more than they can
     /// hold in total, since otherwise streams with idle readers would block the others.

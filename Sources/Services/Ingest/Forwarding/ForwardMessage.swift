@@ -1,6 +1,7 @@
 // Assembles a message for a worker directly in the buffer that is sent. Separate from the format (`EnvelopeMessage`), which
 // does not depend on the transport's buffers.
 
+internal import Bytes
 internal import Datagrams
 internal import NIOCore
 
@@ -20,6 +21,8 @@ struct ForwardMessage: Sendable {
         let byteCount = EnvelopeMessage.byteCount(of: envelope)
         bytes.writeWithUnsafeMutableBytes(minimumWritableBytes: byteCount) { room in
             EnvelopeMessage.write(payload, envelope, to: room)
+            // The memory for the next datagram is not in the cache.
+            UnsafeRawBufferPointer(rebasing: room.dropFirst(byteCount).prefix(byteCount)).bytes.prefetch()
             return byteCount
         }
         count += 1

@@ -12,6 +12,9 @@ package enum QueueLimit: Sendable {
     /// Unit: bytes.
     private static let least = 64 << 20
 
+    /// The size up to which batches share a message. Downsampling adapts once per message, so a queue must hold many. Unit: bytes.
+    var messageBytes: Int { min(1 << 20, bytes(flow: ForwardFlow(), workers: 1) / 32) }
+
     /// Unit: bytes.
     func bytes(flow: ForwardFlow, workers: Int) -> Int {
         switch self {

@@ -44,45 +44,11 @@ package final class ShardForwarder: DatagramSink, Sendable {
     private let onSettled: @Sendable () -> Void
 
     private struct State {
-        var routing: Routing?
+        var routing: WorkerRouting?
         var isStopped = false
         var waitingThreads = 0
         var counters = Counters()
         var settledEpoch: UInt64 = 0
-    }
-
-    /// A map with its links; always replaced as a whole.
-    private final class Routing: Sendable {
-        let map: ShardMap
-        /// Links to the workers, in the order of the map's workers.
-        let links: [WorkerLink]
-
-        init(map: ShardMap, links: [WorkerLink]) {
-            self.map = map
-            self.links = links
-        }
-
-        /// For each worker, the upper limit of a batch's size in its message.
-        func byteCounts(of envelopes: [Envelope]) -> [Int] {
-            var byteCounts = Array(repeating: EnvelopeMessage.headerBytes, count: links.count)
-            for envelope in envelopes {
-                let owners = map.owners[envelope.shard]
-                let byteCount = EnvelopeMessage.byteCount(of: envelope)
-                if let place = owners.primary { byteCounts[place] += byteCount }
-                if let place = owners.replica { byteCounts[place] += byteCount }
-                if let place = owners.incoming { byteCounts[place] += byteCount }
-            }
-            return byteCounts
-        }
-
-        /// For each worker, the weight of each datagram there; nil if the worker gets all of its datagrams with weight 1.
-        func weights(of envelopes: [Envelope], byteCounts: [Int]) -> [[UInt8]?] {
-            links.indices.map { place in
-                links[place].weights(of: envelopes, byteCount: byteCounts[place], workers: links.count) {
-                    map.owners[$0].places.contains(place)
-                }
-            }
-        }
     }
 
     /// - Parameters:
@@ -120,7 +86,7 @@ package final class ShardForwarder: DatagramSink, Sendable {
             let links = map.workers.map { worker in
                 old.first { $0.worker == worker } ?? WorkerLink(worker, settings, peers: peers, logger: logger)
             }
-            state.routing = Routing(map: map, links: links)
+            state.routing = WorkerRouting(map: map, links: links)
             defer { state.waitingThreads = 0 }
             return (old.filter { link in !links.contains { $0 === link } }, state.waitingThreads)
         }
@@ -144,11 +110,26 @@ package final class ShardForwarder: DatagramSink, Sendable {
 
     // MARK: Datagrams
 
-    package func accept(_ batch: DatagramBatch) {
-        batch.startReading(by: 1)
-        defer { batch.finishReading() }
+    package func accept(_ batches: [DatagramBatch]) {
+        var group: [DatagramBatch] = [], groupBytes = EnvelopeMessage.headerBytes
+        for batch in batches {
+            let byteCount = batch.envelopes.reduce(0) { $0 + EnvelopeMessage.byteCount(of: $1) }
+            if !group.isEmpty, groupBytes + byteCount > settings.queue.messageBytes {
+                forward(group)
+                (group, groupBytes) = ([], EnvelopeMessage.headerBytes)
+            }
+            group.append(batch)
+            groupBytes += byteCount
+        }
+        forward(group)
+    }
+
+    /// Sends one message to each worker that owns any of the datagrams.
+    private func forward(_ batches: [DatagramBatch]) {
+        for batch in batches { batch.startReading(by: 1) }
+        defer { for batch in batches { batch.finishReading() } }
         var counters = Counters()
-        counters.received = UInt64(batch.envelopes.count)
+        counters.received = UInt64(batches.reduce(0) { $0 + $1.envelopes.count })
         defer { state.withLock { $0.counters.add(counters) } }
         while true {
             // Datagrams that arrive before the first map wait for it; the limited number of batches limits their memory, and the
@@ -157,68 +138,30 @@ package final class ShardForwarder: DatagramSink, Sendable {
                 counters.noOwner = counters.received
                 return
             }
-            var sorted = sort(batch, by: routing)
+            var sorted = WorkerMessages(batches, by: routing)
             for (link, message) in zip(routing.links, sorted.messages) where message.count > 0 {
                 link.waitForRoom(forBytes: message.byteCount)
             }
             let (isSent, full) = order.withLock { number -> (Bool, [Int]) in
-                // If a newer map has arrived meanwhile, sort the batch again by that.
+                // If a newer map has arrived meanwhile, sort the datagrams again by that.
                 guard isCurrent(routing) else { return (false, []) }
                 number += 1
-                return (true, send(&sorted.messages, by: routing, number, &counters))
+                var header = EnvelopeMessage.Header(kind: .datagrams, epoch: routing.map.epoch, number: number)
+                header.isDeferrable = batches.allSatisfy(\.isDeferrable)
+                return (true, send(&sorted.messages, by: routing, header, &counters))
             }
             guard !isSent else {
                 (counters.noOwner, counters.thinned) = (sorted.noOwner, sorted.thinned)
-                for place in full { sorted.noteShort(of: batch.envelopes, at: place, by: routing) }
+                for place in full { sorted.noteShort(of: batches, at: place, by: routing) }
                 noteShort(sorted.short, by: routing)
                 return
             }
         }
     }
 
-    private func isCurrent(_ routing: Routing) -> Bool { state.withLock { $0.routing === routing } }
+    private func isCurrent(_ routing: WorkerRouting) -> Bool { state.withLock { $0.routing === routing } }
 
-    /// The parts of a batch for each worker.
-    private struct Sorted {
-        /// Messages in the order of the workers.
-        var messages: [ForwardMessage]
-        var noOwner: UInt64 = 0, thinned: UInt64 = 0
-        /// For each worker, given by its index, the shards whose datagrams it does not receive like the other owners.
-        var short: [Int: ShardSet] = [:]
-
-        mutating func add(_ bytes: RawSpan, _ envelope: Envelope, to place: Int?, _ weights: [[UInt8]?], _ number: Int) {
-            guard let place else { return }
-            var envelope = envelope
-            envelope.weight = weights[place]?[number] ?? 1
-            if envelope.weight != 1 { short[place, default: ShardSet()].insert(envelope.shard) }
-            if envelope.weight == 0 { thinned += 1 } else { messages[place].add(bytes, envelope) }
-        }
-
-        /// Records that a worker receives none of these datagrams.
-        mutating func noteShort(of envelopes: [Envelope], at place: Int, by routing: Routing) {
-            for envelope in envelopes where routing.map.owners[envelope.shard].places.contains(place) {
-                short[place, default: ShardSet()].insert(envelope.shard)
-            }
-        }
-    }
-
-    private func sort(_ batch: DatagramBatch, by routing: Routing) -> Sorted {
-        let byteCounts = routing.byteCounts(of: batch.envelopes)
-        var sorted = Sorted(messages: byteCounts.map(ForwardMessage.init))
-        let weights = routing.weights(of: batch.envelopes, byteCounts: byteCounts)
-        for (number, envelope) in batch.envelopes.enumerated() {
-            let owners = routing.map.owners[envelope.shard]
-            if owners.primary == nil { sorted.noOwner += 1 }
-            batch.withBytes(of: envelope) { bytes in
-                sorted.add(bytes, envelope, to: owners.primary, weights, number)
-                sorted.add(bytes, envelope, to: owners.replica, weights, number)
-                sorted.add(bytes, envelope, to: owners.incoming, weights, number)
-            }
-        }
-        return sorted
-    }
-
-    private func noteShort(_ shards: [Int: ShardSet], by routing: Routing) {
+    private func noteShort(_ shards: [Int: ShardSet], by routing: WorkerRouting) {
         guard !shards.isEmpty else { return }
         let now = monotonicNow
         short.withLock { short in
@@ -231,12 +174,11 @@ package final class ShardForwarder: DatagramSink, Sendable {
 
     /// - Returns: indices of the workers whose queues are full.
     private func send(
-        _ messages: inout [ForwardMessage], by routing: Routing, _ number: UInt64, _ counters: inout Counters
+        _ messages: inout [ForwardMessage], by routing: WorkerRouting, _ header: EnvelopeMessage.Header, _ counters: inout Counters
     ) -> [Int] {
         var full: [Int] = []
         for place in messages.indices where messages[place].count > 0 {
             let count = UInt64(messages[place].count)
-            let header = EnvelopeMessage.Header(kind: .datagrams, epoch: routing.map.epoch, number: number)
             if routing.links[place].offer(&messages[place], header) {
                 counters.passedOn += count
             } else {
@@ -247,7 +189,7 @@ package final class ShardForwarder: DatagramSink, Sendable {
         return full
     }
 
-    private func waitForMap() -> Routing? {
+    private func waitForMap() -> WorkerRouting? {
         while true {
             let (routing, isStopped) = state.withLock { state in
                 if state.routing == nil, !state.isStopped { state.waitingThreads += 1 }

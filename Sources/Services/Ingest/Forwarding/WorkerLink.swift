@@ -25,10 +25,6 @@ final class WorkerLink: Sendable {
     /// processes before it confirms.
     private static let sentBytesMax = 512 << 10
 
-    /// Pause after sending live datagrams, during which more queue up. Each time that messages are sent, some ten threads of
-    /// two processes are woken, which costs as much as processing a hundred datagrams. A datagram after a silence does not wait.
-    private static let linger = Duration.milliseconds(16)
-
     let worker: ShardMap.Worker
     private let settings: Settings
     private let peers: PeerDialer
@@ -83,20 +79,20 @@ final class WorkerLink: Sendable {
     /// The time at which the oldest unconfirmed message was queued; nil when there is none.
     var waitingSince: ContinuousClock.Instant? { state.withLock { $0.queue.waitingSince } }
 
-    /// The number of datagrams that each of these represents; 0 for those that the worker does not get because it is too slow.
+    /// The weight of each datagram of the batches; 0 for those that the worker does not get because it is too slow.
     /// - Parameters:
     ///   - byteCount: size of their message if none is left out.
     ///   - workers: number of workers among which the memory for queues is divided.
     ///   - isOwner: whether the worker receives the datagrams of a shard.
     /// - Returns: nil when the worker gets all of them with weight 1.
-    func weights(of envelopes: [Envelope], byteCount: Int, workers: Int, isOwner: (_ shard: Int) -> Bool) -> [UInt8]? {
+    func weights(of batches: [DatagramBatch], byteCount: Int, workers: Int, isOwner: (_ shard: Int) -> Bool) -> [UInt8]? {
         guard !settings.waitsForRoom else { return nil }
         return state.withLock { state in
             state.flow.note(byteCount, at: .now)
             state.queue.bytesMax = settings.queue.bytes(flow: state.flow, workers: workers)
             state.thinning.follow(fill: Double(state.queue.byteCount) / Double(state.queue.bytesMax))
             guard state.thinning.isActive else { return nil }
-            return envelopes.map { isOwner($0.shard) ? state.thinning.weight(of: $0.shard, using: &state.random) : 0 }
+            return batches.flatMap(\.envelopes).map { isOwner($0.shard) ? state.thinning.weight(of: $0.shard, using: &state.random) : 0 }
         }
     }
 
@@ -128,6 +124,9 @@ final class WorkerLink: Sendable {
     func offer(_ message: inout ForwardMessage, _ header: EnvelopeMessage.Header) -> Bool {
         state.withLock { state in
             guard !state.isClosed, settings.waitsForRoom || state.queue.hasRoom(forBytes: message.byteCount) else { return false }
+            // Deferred messages stay in the queue for longer, which must not lead to downsampling.
+            var header = header
+            header.isDeferrable = header.isDeferrable && state.queue.byteCount + message.byteCount < state.queue.bytesMax / 4
             state.queue.add(number: header.number, datagrams: message.count, message.finish(header), at: .now)
             state.wake?.yield()
             return true
@@ -218,7 +217,6 @@ final class WorkerLink: Sendable {
                         if messages.isEmpty { break }
                         try await stream.send(messages)
                     }
-                    if !self.settings.waitsForRoom { try await stream.pause(for: WorkerLink.linger) }
                 }
             }
             defer {

@@ -24,6 +24,8 @@ final class RunningShards: Sendable {
     static let messageBytesMax = 16 << 20
     /// Limit for messages that are processed together. Unit: bytes.
     static let messagesBytes = 1 << 20
+    /// Added to the receive window of a stream of datagrams, whose sender is woken each time that half of it is reopened. Unit: bytes.
+    static let extraWindowBytes = 7 << 20
     private static let batchesMax = 64
     /// Time for which shards are kept after another worker has taken them over. By then all coordinators use the new map: the
     /// leader does as soon as all workers do, and it waits at most three seconds for a dead one.
@@ -196,6 +198,7 @@ final class RunningShards: Sendable {
     ) {
         let number = header.number
         batch.origin = BatchOrigin(sender: ingest, number: number, epoch: header.epoch)
+        batch.isDeferrable = header.isDeferrable && batches.hasSpare()
         let feed = state.withLock { state -> Ownership.Feed? in
             // If an ingest process has two streams, the newer one may repeat a message that the older one is still processing.
             guard number > state.taken[ingest] ?? 0 else { return nil }

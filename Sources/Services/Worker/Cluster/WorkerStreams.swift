@@ -33,6 +33,7 @@ extension WorkerNode: StreamAcceptor {
     }
 
     private func takeEnvelopes(from stream: MessageStream, of ingest: UInt64, _ running: RunningShards) async throws {
+        stream.widenWindow(by: RunningShards.extraWindowBytes)
         try await stream.send(running.lastTaken(from: ingest))
         // Only the newest number is needed: a confirmation covers all messages before it.
         let (finished, finish) = AsyncStream.makeStream(of: UInt64.self, bufferingPolicy: .bufferingNewest(1))
