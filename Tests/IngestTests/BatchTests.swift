@@ -71,16 +71,16 @@ import Testing
         #expect(!pool.take().isDeferrable)
     }
 
-    @Test func theCollectorPassesOnEverythingInOrderBeforeItStops() {
-        let sink = CollectingSink(), collector = BatchCollector(before: sink)
+    @Test func theForwardingBufferPassesOnEverythingInOrderBeforeItStops() {
+        let sink = CollectingSink(), buffer = ForwardingBuffer(before: sink)
         let pool = BatchPool(batches: 100, capacityBytes: 64, envelopesPerBatch: 1)
         for arrival in 1...100 as ClosedRange<Int64> {
             let batch = pool.take()
             batch.envelopes.append(Envelope(offset: 0, byteCount: 0, udpSource: IPAddress(v4: 1), arrival: arrival, shard: 0))
             batch.isDeferrable = true
-            collector.accept(batch)
+            buffer.accept(batch)
         }
-        collector.stop()
+        buffer.stop()
         #expect(sink.received.map(\.arrival) == Array(1...100))
     }
 

@@ -2,7 +2,6 @@
 // and scans run at a low priority, so that they delay neither ingest nor live queries.
 
 internal import Datagrams
-internal import Dispatch
 internal import Glibc
 package import History
 package import Logging
@@ -30,7 +29,7 @@ package final class HistoryService: Sendable {
     package let store: HistoryStore
     private let maintenance: Mutex<Maintenance>
     private let scans = Mutex(0)
-    private let stopping = DispatchSemaphore(value: 0), stopped = DispatchSemaphore(value: 0)
+    private let stopping = Semaphore(), stopped = Semaphore()
     private let logger: Logger
 
     /// Limit for concurrent scans, from all coordinators together.
@@ -48,7 +47,7 @@ package final class HistoryService: Sendable {
         }
         maintenance = Mutex(Maintenance(tasks: HistoryMaintenance(store), writer: writer))
         startThread(named: "weir-history") { [self] in
-            while stopping.wait(timeout: .now() + .milliseconds(250)) == .timedOut { maintain() }
+            while !stopping.wait(atMost: .milliseconds(250)) { maintain() }
             maintain(isLast: true)
             stopped.signal()
         }

@@ -144,6 +144,15 @@ int64_t csocket_monotonic_ns(void) { return clock_ns(CLOCK_MONOTONIC); }
 
 int64_t csocket_boot_ns(void) { return clock_ns(CLOCK_BOOTTIME); }
 
+int csocket_semaphore_wait(sem_t *semaphore, int64_t nanoseconds) {
+    int64_t end = csocket_monotonic_ns() + nanoseconds;
+    struct timespec deadline = {.tv_sec = end / 1000000000, .tv_nsec = end % 1000000000};
+    while (sem_clockwait(semaphore, CLOCK_MONOTONIC, &deadline) != 0) {
+        if (errno != EINTR) return -errno;
+    }
+    return 0;
+}
+
 int csocket_count_drops(int descriptor) {
     int on = 1;
     return setsockopt(descriptor, SOL_SOCKET, SO_RXQ_OVFL, &on, sizeof on) < 0 ? -errno : 0;

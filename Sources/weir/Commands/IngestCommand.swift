@@ -77,8 +77,8 @@ struct IngestCommand {
         node.begin(forwarder)
         link.beat()
         say("ready role=ingest name=\(name) cluster=\(port) sflow=\(sflow)\n")
-        let collector = isReplay || settings.demo ? nil : BatchCollector(before: forwarder)
-        source.start(into: collectors.start(before: collector ?? forwarder, listener: source.listener))
+        let buffer = isReplay || settings.demo ? nil : ForwardingBuffer(before: forwarder)
+        source.start(into: collectors.start(before: buffer ?? forwarder, listener: source.listener))
         let ticking = Task { await tellTime(forwarder, clock) }
 
         let reason = await ending.value
@@ -86,7 +86,7 @@ struct IngestCommand {
         forwarder.stopHolding()
         source.stop()
         collectors.stop()
-        collector?.stop()
+        buffer?.stop()
         ticking.cancel()
         if await drain(forwarder) { await sayGoodbye(node, link, membership) }
         membership.cancel()

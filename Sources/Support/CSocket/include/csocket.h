@@ -3,6 +3,7 @@
 #ifndef CSOCKET_H
 #define CSOCKET_H
 
+#include <semaphore.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -43,6 +44,9 @@ int64_t csocket_monotonic_ns(void);
 
 /// Time since the machine has started, which nobody can set. Goes on while the machine is suspended. Unit: nanoseconds.
 int64_t csocket_boot_ns(void);
+
+/// Waits for the semaphore for at most this long by the monotonic clock (sem_clockwait). Returns 0 or -errno.
+int csocket_semaphore_wait(sem_t *semaphore, int64_t nanoseconds);
 
 /// Returns freed memory of the allocator to the system (malloc_trim).
 void csocket_trim_memory(void);

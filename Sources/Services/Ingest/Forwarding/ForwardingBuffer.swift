@@ -3,7 +3,7 @@
 
 package import Datagrams
 
-package final class BatchCollector: DatagramSink {
+package final class ForwardingBuffer: DatagramSink {
     /// A third of the time by which a threshold event may be delayed.
     private static let interval = Duration.milliseconds(16)
 
@@ -13,8 +13,8 @@ package final class BatchCollector: DatagramSink {
 
     package init(before next: any DatagramSink) {
         shardCount = next.shardCount
-        startThread(named: "weir-collector") { [queue, stopped] in
-            while let collected = queue.take(interval: BatchCollector.interval) { next.accept(Array(collected.joined())) }
+        startThread(named: "weir-buffer") { [queue, stopped] in
+            while let collected = queue.take(interval: ForwardingBuffer.interval) { next.accept(Array(collected.joined())) }
             stopped.signal()
         }
     }
