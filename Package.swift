@@ -326,8 +326,8 @@ let package = Package(
             name: "WorkerTests",
             dependencies: [
                 "Bytes", "Capture", "Membership", "ClusterRPC", "ClusterStore", "Coordinator", "DatagramBuilding", "Datagrams",
-                "Definitions", "ExactStatistics", "FairWaiting", "FlowLanguage", "JSON", "NetworkTopology", "Queries",
-                "SeededRandom", "SFlow", "ShardEngine", "Transport", "Wire", "Worker", nioCore, nioPosix, logging,
+                "Definitions", "ExactStatistics", "FairWaiting", "FlowLanguage", "History", "HistoryStorage", "JSON", "NetworkTopology",
+                "Queries", "SeededRandom", "SFlow", "ShardEngine", "Transport", "Wire", "Worker", nioCore, nioPosix, logging,
             ],
             swiftSettings: common),
         .testTarget(
