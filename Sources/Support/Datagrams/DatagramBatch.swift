@@ -2,7 +2,6 @@
 // batches through reused memory: one synchronisation a batch, no allocation and no copy a datagram.
 
 package import Bytes
-internal import Glibc
 internal import Synchronization
 
 /// Metadata of a datagram before it is decoded.
@@ -60,7 +59,7 @@ package final class DatagramBatch: @unchecked Sendable {
     package var releasesMemory = false
     /// Whether it may wait to be processed with later batches: nothing waits for it, and its source has memory to spare.
     package var isDeferrable = false
-    private let memory: UnsafeMutableRawPointer
+    private let memory: SparseBuffer
     /// The memory with the datagrams, and its owner if that is not the batch itself.
     private var bytes: UnsafeRawBufferPointer
     private var owner: AnyObject?
@@ -70,17 +69,15 @@ package final class DatagramBatch: @unchecked Sendable {
     init(capacityBytes: Int, envelopes count: Int, pool: BatchPool) {
         self.capacityBytes = capacityBytes
         self.pool = pool
-        // Pages that were never written take no physical memory.
-        memory = .allocate(byteCount: capacityBytes, alignment: 4096)
-        bytes = UnsafeRawBufferPointer(start: memory, count: capacityBytes)
+        let memory = SparseBuffer(byteCount: capacityBytes)
+        bytes = UnsafeRawBufferPointer(start: memory.start, count: capacityBytes)
+        self.memory = memory
         envelopes.reserveCapacity(count)
     }
 
-    deinit { memory.deallocate() }
-
     /// The memory for receiving datagrams.
     package var writableBytes: UnsafeMutableRawBufferPointer {
-        UnsafeMutableRawBufferPointer(start: memory, count: capacityBytes)
+        UnsafeMutableRawBufferPointer(start: memory.start, count: capacityBytes)
     }
 
     /// Uses the datagrams in somebody else's memory until the batch is returned to its pool.
@@ -93,13 +90,13 @@ package final class DatagramBatch: @unchecked Sendable {
     func empty() {
         envelopes.removeAll(keepingCapacity: true)
         origin = nil
-        bytes = UnsafeRawBufferPointer(start: memory, count: capacityBytes)
+        bytes = UnsafeRawBufferPointer(start: memory.start, count: capacityBytes)
         owner = nil
         if releasesMemory { releaseMemory() }
         (releasesMemory, isDeferrable) = (false, false)
     }
 
-    func releaseMemory() { madvise(memory, capacityBytes / 4096 * 4096, MADV_DONTNEED) }
+    func releaseMemory() { memory.release() }
 
     /// The bytes of one datagram.
     package func withBytes<Result>(of envelope: Envelope, _ body: (RawSpan) -> Result) -> Result {

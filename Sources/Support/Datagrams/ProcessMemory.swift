@@ -7,7 +7,7 @@ package enum ProcessMemory {
     package static var resident: Int { max(0, Int(csocket_resident_bytes())) }
 
     /// Memory that is allocated and in use. Unit: bytes.
-    package static var allocated: Int { Int(csocket_allocated_bytes()) }
+    package static var allocated: Int { Int(csocket_allocated_bytes()) - SparseBuffer.untouchedBytes }
 
     /// Returns freed memory to the system.
     package static func release() { csocket_trim_memory() }
