@@ -22,7 +22,7 @@ struct ElectionTurn: Sendable {
         case others(leader: Candidate?, term: Int64)
     }
     let standing: Standing
-    /// Pause before the next turn.
+    /// Pause before the next turn. For a leader it counts from the start of this one.
     let pause: Duration
 }
 
@@ -125,10 +125,15 @@ private final class Campaign<Part: Election>: Sendable {
     private func takeTurns() async {
         while !Task.isCancelled {
             do throws(StoreFault) {
-                let turn = try await election.turn()
-                if case .mine(_, let end) = turn.standing { lease.renew(until: end, time) }
+                let begin = time.now(), turn = try await election.turn()
+                var pause = turn.pause
+                if case .mine(_, let end) = turn.standing {
+                    lease.renew(until: end, time)
+                    // A slow renewal has used up part of the lease; a full pause could outlast the rest.
+                    pause = max(.zero, begin + pause - time.now())
+                }
                 tell { $0.take(turn.standing, now: $1) }
-                await time.sleep(turn.pause)
+                await time.sleep(pause)
             } catch {
                 if Task.isCancelled { return }
                 tell { tenure, _ in tenure.fail(error) }

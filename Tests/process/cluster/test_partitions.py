@@ -13,6 +13,8 @@ from cluster.test_faults import AGENTS, OPTIONS, check_books, check_no_gap, memb
 pytestmark = pytest.mark.timeout(280)
 
 COMPLETE = {"Weir-Require": "complete"}
+# How long a leader relies on a lease from etcd.
+LEASE_SECONDS = 2.5
 
 
 # --- One direction -----------------------------------------------------------------------------------------------------
@@ -172,11 +174,17 @@ def store_survives(what, etcd):
             dying = etcd.processes[etcd.leader()]
             dying.kill()
             dying.wait(10)
+            killed = time.monotonic()
             wait_until("etcd has another leader", lambda: etcd.leader() is not None, 20)
             leader = wait_until("a coordinator leads", lambda: next((n for n in cluster.coordinators if n.leads), None), 20)
-            wait_until("a definition is taken", lambda: leader.ask(
-                "/flow/after/json", "PUT", body=b"{keys:'ipsource',value:'bytes'}", timeout=30).status == 204, 20)
+
+            def accepts_change():
+                return leader.ask("/flow/after/json", "PUT", body=b"{keys:'ipsource',value:'bytes'}", timeout=30).status == 204
+
+            wait_until("a definition is taken", accepts_change, 20)
             figure(f"{what}: until a change is kept again, s", f"{time.monotonic() - begin:.1f}")
+            # That change may have relied on the lease from before the fault, which can still expire.
+            wait_until("the lease is renewed", lambda: time.monotonic() > killed + LEASE_SECONDS and accepts_change(), 20)
             put_and_query(what, leader, cluster)
             load.wait_rounds(1)
             load.traffic.stop()
