@@ -79,9 +79,13 @@ let package = Package(
         library("Support/CYAML", pkgConfig: "yaml-0.1", apt: "libyaml-dev"),
         library("Support/CZlib", pkgConfig: "zlib", apt: "zlib1g-dev"),
         module("Support/Bytes", ["CPrefetch"], pure + busy),
+        module("Support/Clocks", ["CSocket"], common),
+        module("Support/Daemon", ["DataFiles"], common + requests),
         module("Support/DataFiles", [], pure),
         module("Support/Datagrams", ["Bytes", "CSocket"], common + fuzzed),
         module("Support/JSON", ["Bytes"], pure),
+        module("Support/Secrets", ["Bytes"], common + requests),
+        module("Support/Timestamps", [], pure + requests),
         module("Support/YAML", ["CYAML", "JSON"], common + requests),
         module("Support/Wire", ["Bytes"], pure + busy),
         module("Support/ExactStatistics", ["Wire"], pure + busy),
@@ -92,7 +96,7 @@ let package = Package(
         module("Protocols/OutboundHTTP", ["CCurl", "Datagrams"], common + requests),
         module("Protocols/Packets", ["Bytes"], pure + busy),
         module("Protocols/SFlow", ["Bytes"], pure + busy),
-        module("Protocols/SNMP", ["Bytes", "CSNMP", "Datagrams"], common + requests),
+        module("Protocols/SNMP", ["Bytes", "Clocks", "CSNMP"], common + requests),
         module("Protocols/Simulator", ["Bytes", "Capture"], pure),
         module("Protocols/Transport", ["CNghttp2", "COpenSSL", "CZlib", nioCore, nioPosix, nioHTTP1, logging], pure),
 
@@ -102,7 +106,7 @@ let package = Package(
         module("Engine/Protection", ["Bytes", "FloodSampling", "Packets"], pure + busy),
         module(
             "Engine/Definitions", ["BGP", "Bytes", "FlowLanguage", "JSON", "NetworkTopology", "Packets", "Protection"], pure + requests),
-        module("Engine/Alerts", ["Bytes", "Definitions", "JSON"], pure + requests),
+        module("Engine/Alerts", ["Bytes", "Definitions", "JSON", "Timestamps"], pure + requests),
         module(
             "Engine/ShardEngine",
             ["BGP", "Bytes", "CPrefetch", "FloodSampling", "FlowLanguage", "NetworkTopology", "Packets", "SFlow", "Wire"], pure + busy),
@@ -119,60 +123,74 @@ let package = Package(
         module(
             "Cluster/ClusterRPC",
             [
-                "BGP", "Bytes", "DataFiles", "Datagrams", "ExactStatistics", "Membership", "Queries", "ShardEngine", "Transport", "Wire",
-                nioCore, logging,
+                "BGP", "Bytes", "Clocks", "DataFiles", "ExactStatistics", "Membership", "Queries", "Secrets", "ShardEngine", "Transport",
+                "Wire", nioCore, logging,
             ], common),
-        module("Cluster/ClusterStore", ["COpenSSL", "CSocket", "DataFiles", "JSON", "Transport", nioCore], common + requests),
+        module(
+            "Cluster/ClusterStore", ["COpenSSL", "CSocket", "DataFiles", "JSON", "Timestamps", "Transport", nioCore], common + requests),
 
-        module("Services/HistoryStorage", ["Bytes", "CZlib", "DataFiles", "Datagrams", "History", "Wire", logging], common + requests),
+        module(
+            "Services/HistoryStorage", ["Bytes", "Clocks", "CZlib", "DataFiles", "Datagrams", "History", "Wire", logging], common + requests
+        ),
         module("Services/FlowExport", ["Bytes", "DataFiles", "Datagrams", "FlowLanguage", "ShardEngine"], pure),
         module(
             "Services/ActiveDefinitions",
             [
-                "AddressDatabases", "BGP", "Bytes", "DataFiles", "Datagrams", "Definitions", "FlowExport", "FlowLanguage", "JSON",
+                "AddressDatabases", "BGP", "Bytes", "Clocks", "DataFiles", "Datagrams", "Definitions", "FlowExport", "FlowLanguage", "JSON",
                 "NetworkTopology", "ShardEngine",
             ], pure + requests),
         module(
             "Services/BGPSpeaker", ["BGP", "Bytes", "CSocket", "DataFiles", "Transport", nioCore, nioPosix, logging], common + requests),
         module(
             "Services/DatagramForwarding",
-            ["Bytes", "CSend", "DataFiles", "Datagrams", "Definitions", "Membership", "Packets", "Queries", "SFlow"], common + busy),
+            ["Bytes", "Clocks", "CSend", "DataFiles", "Datagrams", "Definitions", "Membership", "Packets", "Queries", "SFlow"],
+            common + busy),
         module(
             "Services/Ingest",
             [
-                "Bytes", "Capture", "ClusterRPC", "CSocket", "DataFiles", "DatagramForwarding", "Datagrams", "Definitions", "Membership",
-                "Queries", "SFlow", "Simulator", "Transport", "Wire", nioCore, logging,
+                "Bytes", "Capture", "Clocks", "ClusterRPC", "CSocket", "DataFiles", "DatagramForwarding", "Datagrams", "Definitions",
+                "Membership", "Queries", "SFlow", "Simulator", "Transport", "Wire", nioCore, logging,
             ], common),
         module(
             "Services/Worker",
             [
-                "BGP", "Bytes", "ClusterRPC", "Datagrams", "ExactStatistics", "FlowLanguage", "History", "HistoryStorage", "Membership",
-                "NetworkTopology", "Queries", "ShardEngine", "Transport", "Wire", nioCore, logging,
+                "BGP", "Bytes", "Clocks", "ClusterRPC", "Datagrams", "ExactStatistics", "FlowLanguage", "History", "HistoryStorage",
+                "Membership", "NetworkTopology", "Queries", "ShardEngine", "Transport", "Wire", nioCore, logging,
             ], common),
+        module("Services/EventLogs", ["Bytes", "FlowExport", "ShardEngine"], common + requests),
         module(
-            "Services/Coordinator",
+            "Services/QueryDistribution",
+            ["Bytes", "Clocks", "Definitions", "ExactStatistics", "FlowLanguage", "History", "Queries", "ShardEngine"], common + requests),
+        module(
+            "Services/Monitors",
             [
-                "ActiveDefinitions", "BGP", "BGPSpeaker", "Bytes", "ClusterRPC", "ClusterStore", "DataFiles", "Datagrams", "Definitions",
-                "ExactStatistics", "FlowExport", "FlowLanguage", "History", "JSON", "Membership", "NetworkTopology", "Queries",
-                "FabricHealth", "ShardEngine", "Transport", "Wire", nioCore, logging,
+                "ActiveDefinitions", "Bytes", "Definitions", "EventLogs", "FabricHealth", "FlowLanguage", "History", "NetworkTopology",
+                "Queries", "QueryDistribution", "ShardEngine", logging,
+            ], common + requests),
+        module(
+            "Services/ClusterLeadership",
+            [
+                "ActiveDefinitions", "BGP", "BGPSpeaker", "Bytes", "Clocks", "ClusterRPC", "ClusterStore", "DataFiles", "Datagrams",
+                "Definitions", "EventLogs", "ExactStatistics", "History", "JSON", "Membership", "Monitors", "NetworkTopology", "Queries",
+                "ShardEngine", "Transport", "Wire", nioCore, logging,
             ], common + requests),
         module(
             "Services/AlertService",
             [
-                "Alerts", "Bytes", "ClusterStore", "Coordinator", "DataFiles", "Datagrams", "Definitions", "FabricHealth", "FlowLanguage",
-                "History", "OutboundHTTP", "Queries", "ShardEngine", "Transport", nioCore, logging,
+                "Alerts", "Bytes", "Clocks", "ClusterStore", "DataFiles", "Definitions", "EventLogs", "FabricHealth", "FlowLanguage",
+                "History", "Monitors", "OutboundHTTP", "Queries", "QueryDistribution", "ShardEngine", "Timestamps", "Transport", nioCore,
+                logging,
             ], common + requests),
         module(
             "Services/ProtectionService",
             [
-                "Alerts", "AlertService",
-                "ActiveDefinitions", "BGP", "BGPSpeaker", "Bytes", "Coordinator", "Datagrams", "Definitions", "FloodSampling",
-                "FlowLanguage", "History", "JSON", "NetworkTopology", "Packets", "Protection", "Queries", "SFlow",
-                "ShardEngine", logging,
+                "ActiveDefinitions", "Alerts", "AlertService", "BGP", "BGPSpeaker", "Bytes", "Clocks", "Definitions", "EventLogs",
+                "FloodSampling", "FlowLanguage", "History", "JSON", "NetworkTopology", "Packets", "Protection", "Queries",
+                "QueryDistribution", "SFlow", "ShardEngine", "Timestamps", logging,
             ], common + requests),
         module("Services/TopologyImport", ["Bytes", "JSON", "NetworkTopology", "YAML"], pure + requests),
         module(
-            "Services/SNMPPolling", ["Bytes", "Coordinator", "Datagrams", "FabricHealth", "Queries", "ShardEngine", "SNMP", logging],
+            "Services/SNMPPolling", ["Bytes", "Datagrams", "FabricHealth", "Queries", "QueryDistribution", "ShardEngine", "SNMP", logging],
             common + requests),
         module("Services/CJavaScript"),
         module(
@@ -183,20 +201,18 @@ let package = Package(
         module(
             "API/RestAPI",
             [
-                "Alerts", "AlertService", "TopologyImport",
-                "ActiveDefinitions", "BGP", "BGPSpeaker", "Bytes", "Capture", "Coordinator", "DataFiles", "Definitions", "ExactStatistics",
-                "FlowExport", "FlowLanguage", "HTTPRouter", "Ingest", "JSON", "Membership", "NetworkTopology", "Packets", "Protection",
-                "History",
-                "ProtectionService", "Queries", "SFlow", "ShardEngine", "Transport", nioCore,
-                "FabricHealth", "SNMP", "SNMPPolling",
+                "ActiveDefinitions", "Alerts", "AlertService", "BGP", "BGPSpeaker", "Bytes", "Capture", "ClusterLeadership", "Daemon",
+                "DataFiles", "Definitions", "EventLogs", "ExactStatistics", "FabricHealth", "FlowExport", "FlowLanguage", "History",
+                "HTTPRouter", "Ingest", "JSON", "Membership", "Monitors", "NetworkTopology", "Packets", "Protection", "ProtectionService",
+                "Queries", "QueryDistribution", "SFlow", "ShardEngine", "SNMP", "SNMPPolling", "Timestamps", "TopologyImport", "Transport",
+                nioCore,
             ], common + requests),
         module(
             "API/Prometheus",
             [
-                "Alerts", "AlertService",
-                "BGP", "BGPSpeaker", "Bytes", "ClusterStore", "Coordinator", "Definitions", "FlowLanguage", "HTTPRouter", "Ingest", "JSON",
-                "Membership", "Packets", "Protection", "ProtectionService", "Queries", "RestAPI", "ShardEngine", "Transport", nioCore,
-                "FabricHealth",
+                "ActiveDefinitions", "Alerts", "AlertService", "BGP", "BGPSpeaker", "Bytes", "ClusterLeadership", "ClusterStore", "Daemon",
+                "Definitions", "FabricHealth", "FlowLanguage", "HTTPRouter", "Ingest", "JSON", "Membership", "Monitors", "Packets",
+                "Protection", "ProtectionService", "Queries", "QueryDistribution", "RestAPI", "ShardEngine", "Transport", nioCore,
             ], common + requests),
         module(
             "API/Applications",
@@ -208,8 +224,8 @@ let package = Package(
         module(
             "API/Access",
             [
-                "Bytes", "CCrypt", "ClusterRPC", "ClusterStore", "COpenSSL", "DataFiles", "Datagrams", "HTTPRouter", "JSON", "Transport",
-                nioCore, logging,
+                "Bytes", "CCrypt", "Clocks", "ClusterStore", "COpenSSL", "DataFiles", "HTTPRouter", "JSON", "Secrets", "Transport", nioCore,
+                logging,
             ], common + requests),
         module("API/CPages"),
         module(
@@ -221,15 +237,12 @@ let package = Package(
         program(
             "weir/Commands",
             [
-                "AlertService",
-                "Access", "ActiveDefinitions", "Applications", "BGP", "BGPSpeaker", "Bytes", "Capture", "ClusterRPC", "ClusterStore",
-                "Coordinator", "DataFiles", "Datagrams", "Definitions", "Diagnosis", "FlowExport", "FlowLanguage", "HTTPRouter", "Ingest",
-                "History", "HistoryStorage",
-                "JSON", "Membership", "NetworkTopology", "Packets", "Prometheus", "ProtectionService", "Queries", "RestAPI",
-                "DatagramForwarding", "SNMP", "SNMPPolling",
-                "ScriptRuntime", "Settings", "SFlow", "ShardEngine", "Simulator", "Transport", "WebUI", "Worker", nioCore, nioPosix,
-                "FabricHealth",
-                logging,
+                "Access", "ActiveDefinitions", "AlertService", "Applications", "BGP", "BGPSpeaker", "Bytes", "Capture", "Clocks",
+                "ClusterLeadership", "ClusterRPC", "ClusterStore", "CSocket", "DataFiles", "DatagramForwarding", "Datagrams", "Definitions",
+                "Diagnosis", "EventLogs", "FlowExport", "FlowLanguage", "History", "HistoryStorage", "HTTPRouter", "Ingest", "JSON",
+                "Membership", "Monitors", "NetworkTopology", "Packets", "Prometheus", "ProtectionService", "Queries", "QueryDistribution",
+                "RestAPI", "ScriptRuntime", "Secrets", "Settings", "SFlow", "ShardEngine", "Simulator", "SNMP", "SNMPPolling", "Timestamps",
+                "Transport", "WebUI", "Worker", nioCore, nioPosix, logging,
             ]),
 
         .testTarget(
@@ -241,10 +254,8 @@ let package = Package(
             swiftSettings: common),
         .testTarget(
             name: "AccessTests",
-            dependencies: [
-                "Access", "Bytes", "ClusterRPC", "ClusterStore", "HTTPRouter", "JSON", "SeededRandom", "Transport", nioCore, logging,
-                memoryLog,
-            ], swiftSettings: common),
+            dependencies: ["Access", "Bytes", "HTTPRouter", "JSON", "Secrets", "SeededRandom", "Transport", nioCore, logging, memoryLog],
+            swiftSettings: common),
         .testTarget(name: "AlertsTests", dependencies: ["Alerts", "Definitions", "JSON", "SeededRandom"], swiftSettings: common),
         .testTarget(name: "BGPTests", dependencies: ["BGP", "Bytes", "SeededRandom"], swiftSettings: common),
         .testTarget(
@@ -260,12 +271,13 @@ let package = Package(
             swiftSettings: common),
         .testTarget(name: "BytesTests", dependencies: ["Bytes", "SeededRandom"], swiftSettings: common),
         .testTarget(name: "WireTests", dependencies: ["Bytes", "SeededRandom", "Wire"], swiftSettings: common),
-        .testTarget(name: "DatagramsTests", dependencies: ["Bytes", "Datagrams"], swiftSettings: common),
+        .testTarget(name: "DatagramsTests", dependencies: ["Bytes", "Clocks", "Datagrams"], swiftSettings: common),
         .testTarget(name: "ClusterRPCTests", dependencies: ["ClusterRPC"], swiftSettings: common),
         .testTarget(name: "MembershipTests", dependencies: ["Membership", "SeededRandom", "Wire"], swiftSettings: common),
         .testTarget(name: "CaptureTests", dependencies: ["Bytes", "Capture", "Simulator"], swiftSettings: common),
         .testTarget(
-            name: "DefinitionsTests", dependencies: ["Bytes", "Definitions", "FlowLanguage", "JSON", "NetworkTopology", "SeededRandom"],
+            name: "DefinitionsTests",
+            dependencies: ["BGP", "Bytes", "Definitions", "FlowLanguage", "JSON", "NetworkTopology", "Protection", "SeededRandom"],
             swiftSettings: common),
         .testTarget(name: "JSONTests", dependencies: ["JSON", "SeededRandom"], swiftSettings: common),
         .testTarget(name: "DiagnosisTests", dependencies: ["Diagnosis", "JSON"], swiftSettings: common),
@@ -277,16 +289,16 @@ let package = Package(
         .testTarget(
             name: "IngestTests",
             dependencies: [
-                "Bytes", "Capture", "Membership", "ClusterRPC", "DatagramBuilding", "Datagrams", "FairWaiting", "Ingest", "SeededRandom",
-                "SFlow", nioCore, nioPosix, logging,
+                "Bytes", "Capture", "Clocks", "ClusterRPC", "DatagramBuilding", "Datagrams", "FairWaiting", "Ingest", "Membership",
+                "SeededRandom", "SFlow", nioCore, nioPosix, logging,
             ],
             swiftSettings: common),
         .testTarget(
             name: "RestAPITests",
             dependencies: [
-                "ActiveDefinitions", "Bytes", "Capture", "Coordinator", "DatagramBuilding", "Datagrams", "Definitions",
-                "FairWaiting", "FlowLanguage", "Ingest", "JSON", "NetworkTopology", "Prometheus", "Queries", "RestAPI", "HTTPRouter",
-                "SeededRandom", "SFlow", "ShardEngine", "Transport", "WebUI", "Worker", nioCore, logging, memoryLog,
+                "ActiveDefinitions", "Bytes", "Capture", "Clocks", "DatagramBuilding", "Definitions", "EventLogs", "FairWaiting",
+                "FlowLanguage", "HTTPRouter", "Ingest", "JSON", "Prometheus", "Queries", "QueryDistribution", "RestAPI", "SeededRandom",
+                "SFlow", "ShardEngine", "Transport", "WebUI", "Worker", nioCore, logging, memoryLog,
             ],
             swiftSettings: common),
         .testTarget(
@@ -325,21 +337,23 @@ let package = Package(
         .testTarget(
             name: "WorkerTests",
             dependencies: [
-                "Bytes", "Capture", "Membership", "ClusterRPC", "ClusterStore", "Coordinator", "DatagramBuilding", "Datagrams",
-                "Definitions", "ExactStatistics", "FairWaiting", "FlowLanguage", "History", "HistoryStorage", "JSON", "NetworkTopology",
-                "Queries", "SeededRandom", "SFlow", "ShardEngine", "Transport", "Wire", "Worker", nioCore, nioPosix, logging,
+                "Bytes", "Capture", "Clocks", "ClusterLeadership", "ClusterRPC", "ClusterStore", "DatagramBuilding", "Datagrams",
+                "Definitions", "EventLogs", "ExactStatistics", "FairWaiting", "FlowLanguage", "History", "HistoryStorage", "JSON",
+                "Membership", "NetworkTopology", "Queries", "QueryDistribution", "SeededRandom", "SFlow", "ShardEngine", "Transport",
+                "Wire", "Worker", nioCore, nioPosix, logging,
             ],
             swiftSettings: common),
         .testTarget(
             name: "ActiveDefinitionsTests",
             dependencies: [
-                "ActiveDefinitions", "Bytes", "Capture", "Coordinator", "DataFiles", "DatagramBuilding", "Datagrams", "Definitions",
-                "ExactStatistics", "FairWaiting", "FlowLanguage", "Ingest", "JSON", "NetworkTopology", "Queries", "RestAPI",
-                "HTTPRouter", "SeededRandom", "SFlow", "ShardEngine", "Transport", "Worker", nioCore, logging,
+                "ActiveDefinitions", "Bytes", "Capture", "Clocks", "DataFiles", "DatagramBuilding", "Definitions", "EventLogs",
+                "FairWaiting", "FlowLanguage", "HTTPRouter", "Ingest", "JSON", "NetworkTopology", "QueryDistribution", "RestAPI",
+                "SeededRandom", "SFlow", "ShardEngine", "Transport", "Worker", nioCore, logging,
             ],
             swiftSettings: common),
         .testTarget(
-            name: "ClusterStoreTests", dependencies: ["ClusterStore", "FairWaiting", "SeededRandom", "Transport", nioCore, nioPosix],
+            name: "ClusterStoreTests",
+            dependencies: ["ClusterStore", "FairWaiting", "SeededRandom", "Timestamps", "Transport", nioCore, nioPosix],
             exclude: ["fake_kubernetes.py"], swiftSettings: common),
         .testTarget(name: "ScriptRuntimeTests", dependencies: ["ScriptRuntime", "SeededRandom"], swiftSettings: common),
         .testTarget(name: "SettingsTests", dependencies: ["SeededRandom", "Settings"], swiftSettings: common),
@@ -352,8 +366,8 @@ if isFuzzing {
         .executableTarget(
             name: "weir-fuzz",
             dependencies: [
-                "BGP", "Bytes", "Capture", "CZlib", "Datagrams", "Definitions", "ExactStatistics", "FlowLanguage",
-                "JSON", "NetworkTopology", "Packets", "Queries", "Settings", "SFlow", "ShardEngine", "Wire", nioCore,
+                "BGP", "Bytes", "Capture", "CZlib", "Datagrams", "Definitions", "ExactStatistics", "FlowLanguage", "JSON", "Packets",
+                "Queries", "Settings", "SFlow", "ShardEngine", "Wire", nioCore,
             ],
             path: "Tests/Fuzz",
             exclude: ["corpus", "corpus.py"],

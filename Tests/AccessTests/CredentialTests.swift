@@ -1,7 +1,7 @@
 // The users file, secrets and session cookies.
 
-import ClusterRPC
 import HTTPRouter
+import Secrets
 import SeededRandom
 import Testing
 

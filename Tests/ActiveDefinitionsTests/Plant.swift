@@ -3,16 +3,17 @@
 
 import ActiveDefinitions
 import Bytes
-import Coordinator
+import Clocks
 import DatagramBuilding
-import Datagrams
 import Definitions
+import EventLogs
 import FairWaiting
 import HTTPRouter
 import Ingest
 import Logging
 import NIOCore
 import NetworkTopology
+import QueryDistribution
 import RestAPI
 import ShardEngine
 import Synchronization
@@ -65,7 +66,7 @@ final class Plant: Sendable {
             queries: QueryCoordinator(hosts: { [pool] in pool.hosts }, clock: clock, catalogue: .standard),
             events: EventLog(eventsMax: 10, flowsMax: 10), indent: 0, version: "0.0-0", started: 0,
             ingest: { [counters] in counters.snapshot }, http: { .none })
-        context.definitions = { [service] in service.inForce }
+        context.definitions = { [service] in service.active }
         let routes =
             RestAPI.routes(context) + TopologyRoutes.routes(context, service)
             + DefinitionRoutes.routes(

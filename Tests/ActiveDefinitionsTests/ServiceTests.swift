@@ -2,7 +2,6 @@
 
 import ActiveDefinitions
 import Bytes
-import Coordinator
 import DataFiles
 import Definitions
 import FlowLanguage

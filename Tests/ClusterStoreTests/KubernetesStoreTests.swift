@@ -3,6 +3,7 @@
 @testable import ClusterStore
 import Foundation
 import Testing
+import Timestamps
 
 @Suite(.serialized) struct KubernetesStoreTests {
     @Test func theTokenIsReadAgain() async throws {
@@ -151,13 +152,13 @@ import Testing
     }
 
     @Test func timesAreWrittenAsTheAPIWantsThem() {
-        #expect(microTime(microsecondsSinceEpoch: 0) == "1970-01-01T00:00:00.000000Z")
-        #expect(microTime(microsecondsSinceEpoch: 951_827_696_000_007) == "2000-02-29T12:34:56.000007Z")
+        #expect(Timestamp.text(0, decimals: 6) == "1970-01-01T00:00:00.000000Z")
+        #expect(Timestamp.text(951_827_696_000_007_000, decimals: 6) == "2000-02-29T12:34:56.000007Z")
         let formatter = ISO8601DateFormatter()
         for day in stride(from: Int64(0), to: 60_000, by: 1) {
             let second = day * 86_400 + day
             #expect(
-                microTime(microsecondsSinceEpoch: second * 1_000_000).replacing(".000000", with: "")
+                Timestamp.text(second * 1_000_000_000, decimals: 6).replacing(".000000", with: "")
                     == formatter.string(from: Date(timeIntervalSince1970: Double(second))))
         }
     }

@@ -1,6 +1,6 @@
 // A clock that is set does not make the time of datagrams jump.
 
-import Datagrams
+import Clocks
 import Testing
 
 @Suite struct SteadyTimeTests {
@@ -39,13 +39,13 @@ import Testing
         var time = SteadyTime()
         let wrong = { (now: Int64) in Self.start + (now - 120) * Self.second }
         _ = time.now(steady: 0, machine: wrong(0))
-        time.follow(leader: Self.start, doubt: 1_000_000, machine: wrong(0))
+        time.follow(leader: Self.start, uncertainty: 1_000_000, machine: wrong(0))
         #expect(time.now(steady: Self.second, machine: wrong(1)) == Self.start + Self.second, "at once, before any datagram")
         // The machine's clock is set right, and nothing changes.
-        time.follow(leader: Self.start + 1_000, doubt: 1_000_000, machine: Self.start)
+        time.follow(leader: Self.start + 1_000, uncertainty: 1_000_000, machine: Self.start)
         #expect(time.now(steady: 2 * Self.second, machine: Self.start + 2 * Self.second) == Self.start + 2 * Self.second)
         // Another leader with another clock is followed slowly.
-        time.follow(leader: Self.start + 60 * Self.second, doubt: 1_000_000, machine: Self.start)
+        time.follow(leader: Self.start + 60 * Self.second, uncertainty: 1_000_000, machine: Self.start)
         #expect(time.now(steady: 3 * Self.second, machine: Self.start + 3 * Self.second) < Self.start + 4 * Self.second)
         time.lead()
         let steps = Self.run(&time, from: 4, seconds: 100) { Self.start + $0 * Self.second }
@@ -55,7 +55,7 @@ import Testing
     /// A reading that took long says little.
     @Test func doubtIsNoDifference() {
         var time = SteadyTime()
-        time.follow(leader: Self.start + 2 * Self.second, doubt: 3 * Self.second, machine: Self.start)
+        time.follow(leader: Self.start + 2 * Self.second, uncertainty: 3 * Self.second, machine: Self.start)
         #expect(time.now(steady: Self.second, machine: Self.start + Self.second) == Self.start + Self.second)
     }
 }

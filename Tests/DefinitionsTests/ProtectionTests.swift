@@ -6,8 +6,8 @@ import Testing
 
 struct ProtectionDefinitionTests {
     private func definition(_ text: String) throws -> ProtectionDefinition {
-        var doubts: [Doubt] = []
-        return try ProtectionDefinition(json: RelaxedJSON.parse(Array(text.utf8), sizeMax: 1 << 20), &doubts)
+        var warnings: [DefinitionWarning] = []
+        return try ProtectionDefinition(json: RelaxedJSON.parse(Array(text.utf8), sizeMax: 1 << 20), &warnings)
     }
 
     @Test func everyMember() throws {

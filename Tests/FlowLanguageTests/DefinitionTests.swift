@@ -12,8 +12,8 @@ private func fault(_ definition: FlowDefinition) -> FlowSyntaxError? {
     } catch { return error }
 }
 
-private func doubts(_ definition: FlowDefinition) -> [String] {
-    (try? CompiledFlow(definition, environment: testEnvironment))?.doubts.map(\.error.description) ?? ["not compiled"]
+private func warnings(_ definition: FlowDefinition) -> [String] {
+    (try? CompiledFlow(definition, environment: testEnvironment))?.warnings.map(\.error.description) ?? ["not compiled"]
 }
 
 struct DefinitionTests {
@@ -43,7 +43,7 @@ struct DefinitionTests {
     func published(_ keys: String, _ value: String, _ values: String, _ filter: String) {
         let definition = FlowDefinition(keys: [keys], value: value, values: [values], filter: filter)
         #expect(fault(definition) == nil)
-        #expect(doubts(definition) == [])
+        #expect(warnings(definition) == [])
     }
 
     @Test(
@@ -58,7 +58,7 @@ struct DefinitionTests {
         ])
     func publishedFilters(_ filter: String) {
         #expect(fault(FlowDefinition(value: "bytes", filter: filter)) == nil)
-        #expect(doubts(FlowDefinition(value: "bytes", filter: filter)) == [])
+        #expect(warnings(FlowDefinition(value: "bytes", filter: filter)) == [])
     }
 
     /// Unknown names are accepted, because older versions accepted them, but they are reported with the name that was probably
@@ -92,14 +92,14 @@ struct DefinitionTests {
             ("", "bytes", "country:ipsource=Germany", "a two-letter country code; to match a name use country:key:name"),
         ])
     func mistakes(_ keys: String, _ value: String, _ filter: String, _ says: String) {
-        let found = doubts(FlowDefinition(keys: [keys], value: value, filter: filter))
+        let found = warnings(FlowDefinition(keys: [keys], value: value, filter: filter))
         #expect(found.count == 1 && found.first?.contains(says) == true, "\(found)")
     }
 
     @Test("hints take a bounded time, whatever is written")
     func manyMistakes() {
         let filter = (0..<5_000).map { "nosuch\($0)=1" }.joined(separator: "|")
-        #expect(doubts(FlowDefinition(value: "bytes", filter: filter)).count == FlowLimits.doubts)
+        #expect(warnings(FlowDefinition(value: "bytes", filter: filter)).count == FlowLimits.warnings)
     }
 
     @Test("an unknown function is refused with the one that was meant")

@@ -45,7 +45,7 @@ struct MeaningTests {
         ])
     func meanings(_ filter: String, _ isAccepted: Bool) throws {
         #expect(try packet.passes(filter, environment) == isAccepted)
-        #expect(try CompiledFlow(FlowDefinition(value: "bytes", filter: filter), environment: environment).doubts.isEmpty)
+        #expect(try CompiledFlow(FlowDefinition(value: "bytes", filter: filter), environment: environment).warnings.isEmpty)
     }
 
     @Test(

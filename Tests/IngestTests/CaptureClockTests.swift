@@ -2,8 +2,8 @@
 
 import Bytes
 import Capture
+import Clocks
 import DatagramBuilding
-import Datagrams
 import Foundation
 import Ingest
 import Logging

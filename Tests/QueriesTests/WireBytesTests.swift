@@ -17,7 +17,7 @@ import Wire
         // A text is encoded as its length and its bytes.
         (.gathered(FlowLocationQuery(agents: .all, flow: "src", keyText: "::1")), "06 00 03 73 72 63 03 3a 3a 31"),
         (.gathered(KeyArrivalQuery()), "07"),
-        (.gathered(BookQuery()), "08"),
+        (.gathered(ShardStatisticsQuery()), "08"),
         (.gathered(PortQuery(agents: .edge)), "09 03"),
         // No address, no ifIndex, at most 10 hosts (signed numbers are doubled).
         (.gathered(HostQuery(agents: .all, hostsMax: 10)), "0a 00 00 00 14"),

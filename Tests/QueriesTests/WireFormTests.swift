@@ -62,7 +62,7 @@ private func canonicalText(_ value: some Any) -> String {
                 .rows(RowQuery(agents: .core, columns: try .init("ifname,load_one"), filter: .none, wantsLabels: true)),
                 .rows(RowQuery(agents: .all, columns: .all, filter: .none)),
                 .gathered(AgentQuery(agents: .topology)), .gathered(AgentQuery(agents: .all)), .gathered(DataSourceQuery(agents: agents)),
-                .gathered(MetricArrivalQuery()), .gathered(KeyArrivalQuery()), .gathered(BookQuery()),
+                .gathered(MetricArrivalQuery()), .gathered(KeyArrivalQuery()), .gathered(ShardStatisticsQuery()),
                 .flows(
                     ActiveFlowsQuery(agents: agents, flow: "src", maxFlows: 7, minValue: -1.5, mode: .edge, keyFilter: "10.0.0.1,,\u{0}")),
                 .flows(ActiveFlowsQuery(agents: .all, flow: "src")),
@@ -170,7 +170,7 @@ private func canonicalText(_ value: some Any) -> String {
         // Checks that the messages are not all empty.
         for (name, bytesMin) in [
             ("Outbox", 100), ("Optional<Array<Row>>", 500), ("Optional<TextPage>", 1_000), ("Array<MetricPartial>", 300),
-            ("ShardBooks", 20), ("Arrivals", 50), ("Array<PollingSummary>", 100), ("Array<TriggeredPlace>", 50),
+            ("ShardBooks", 20), ("Arrivals", 50), ("Array<PollingSummary>", 100), ("Array<TriggeredSource>", 50),
         ] {
             #expect(messages.contains { $0.name == name && $0.bytes.count >= bytesMin }, "\(name)")
         }

@@ -1,7 +1,7 @@
 // /events/json and /flows/json: the format, the parameters, and waiting.
 
 import Bytes
-import Coordinator
+import EventLogs
 import FairWaiting
 import HTTPRouter
 import ShardEngine

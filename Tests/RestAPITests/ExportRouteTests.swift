@@ -2,7 +2,6 @@
 
 import ActiveDefinitions
 import Bytes
-import Coordinator
 import DatagramBuilding
 import Definitions
 import FlowLanguage

@@ -2,15 +2,16 @@
 
 import ActiveDefinitions
 import Bytes
-import Coordinator
+import Clocks
 import DatagramBuilding
-import Datagrams
 import Definitions
+import EventLogs
 import HTTPRouter
 import Ingest
 import Logging
 import NIOCore
 import Prometheus
+import QueryDistribution
 import RestAPI
 import ShardEngine
 import Synchronization
@@ -85,7 +86,7 @@ func withAPI<Result>(
         targets: .init(setTopology: pool.setTopology, setFlows: pool.setFlows),
         reservedMetricNames: Set(Catalogue.standard.names)
     ) { _ in }
-    context.definitions = { definitions.inForce }
+    context.definitions = { definitions.active }
     let wallTime = WallTime()
     let scraped = TemporaryFlows(definitions, namePrefix: "prometheus_", countMax: DefinitionLimits.scrapedFlows) { wallTime.now }
     var routes = RestAPI.routes(context) + PrometheusRoutes.routes(context, configuration.prometheus)

@@ -49,7 +49,7 @@ import Testing
     }
 
     @Test func allShardsShareTheRoom() {
-        let room = AgentRoom(agentsMax: 5)
+        let room = AgentQuota(agentsMax: 5)
         let shards = (0..<3).map { _ in Shard(room: room) }
         func send(_ agent: UInt32, _ number: UInt32) {
             let address = IPAddress(v4: agent), datagram = Datagram(agent: address, sequence: number, uptime: number * 1_000)

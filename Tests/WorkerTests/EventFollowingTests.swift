@@ -1,8 +1,10 @@
 // The events that a follower receives from the leader, and the numbers, which two leaders must not assign twice.
 
 import Bytes
+@testable import ClusterLeadership
+import Clocks
 import ClusterRPC
-import Datagrams
+@testable import EventLogs
 import Logging
 import Membership
 import NIOPosix
@@ -13,7 +15,6 @@ import Testing
 import Wire
 
 @testable import ClusterStore
-@testable import Coordinator
 
 @Suite struct EventFollowingTests {
     private static func event(_ number: Int) -> ThresholdEvent {

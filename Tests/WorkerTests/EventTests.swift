@@ -1,9 +1,10 @@
 // The same datagrams lead to the same events and flow records, however agents are distributed over shards.
 
 import Bytes
-import Coordinator
+import Clocks
 import DatagramBuilding
 import Datagrams
+import EventLogs
 import FlowLanguage
 import SeededRandom
 import ShardEngine

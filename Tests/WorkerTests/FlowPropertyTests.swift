@@ -1,9 +1,9 @@
 // Every answer about flows is identical in every bit, however agents are distributed over shards, and shards over threads.
 
 import Bytes
-import Coordinator
 import DatagramBuilding
 import FlowLanguage
+import QueryDistribution
 import SeededRandom
 import SFlow
 import ShardEngine

@@ -2,10 +2,10 @@
 // flows of each data source, and both over all data sources, for any distribution over shards and hosts.
 
 import Bytes
-import Coordinator
 import DatagramBuilding
 import FlowLanguage
 import Queries
+import QueryDistribution
 import SeededRandom
 import SFlow
 import ShardEngine
@@ -209,7 +209,7 @@ private struct ReferencedFlow {
                 let capacity = Double(max(16, 3 * flow.definition.n))
                 for source in Set(flow.slow.flows.keys.map(\.source)) {
                     let living = flow.slow.living(at: source, at: now)
-                    let doubt = living.reduce(0) { $0 + $1.rate } / capacity
+                    let warning = living.reduce(0) { $0 + $1.rate } / capacity
                     for (rank, one) in living.enumerated() {
                         let text = ReferencedFlow.text(one.key)
                         let query = FlowLocationQuery(
@@ -220,13 +220,13 @@ private struct ReferencedFlow {
                         let found = places.first { "\($0.place.source)" == "\(source & 0xFF)" }?.reading.value
                         if let found {
                             #expect(
-                                found <= one.rate * (1 + 1e-9) && found >= one.rate - doubt * (1 + 1e-9), "seed \(seed), \(name) \(text)")
+                                found <= one.rate * (1 + 1e-9) && found >= one.rate - warning * (1 + 1e-9), "seed \(seed), \(name) \(text)")
                         }
                         // No other flow can have a guaranteed rate this high.
                         let next = living.count > flow.definition.n ? living[flow.definition.n].rate : 0
-                        guard rank < flow.definition.n, one.rate - doubt > next else { continue }
+                        guard rank < flow.definition.n, one.rate - warning > next else { continue }
                         heavyCount += 1
-                        #expect(found != nil, "seed \(seed), \(name) \(text) at \(source): \(one.rate) of \(doubt * capacity)")
+                        #expect(found != nil, "seed \(seed), \(name) \(text) at \(source): \(one.rate) of \(warning * capacity)")
                     }
                 }
             }

@@ -1,11 +1,11 @@
 // A query under a map that has been replaced: the coordinator is told so, learns the new map, repeats the query, and gets a
 // complete answer.
 
-import Coordinator
-import Datagrams
+import Clocks
 import ExactStatistics
 import Membership
 import Queries
+import QueryDistribution
 import ShardEngine
 import Synchronization
 import Testing

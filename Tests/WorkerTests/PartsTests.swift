@@ -1,11 +1,12 @@
 // Batches, their pool, the clock, and executors separately.
 
 import Bytes
-import Coordinator
+import Clocks
 import DatagramBuilding
 import Datagrams
 import Membership
 import Queries
+import QueryDistribution
 import SFlow
 import ShardEngine
 import Synchronization
@@ -66,7 +67,7 @@ import Worker
         let pool = ExecutorPool(executors: executors, shards: shards, expiry: .standard, catalogue: .standard)
         #expect(pool.shardCount == max(1, shards))
         #expect(pool.executors.count == max(1, min(executors, shards)))
-        for host in pool.hosts.hosts { #expect(try await host.answer(BookQuery(), at: Instant(nanoseconds: 0)).agentCount == 0) }
+        for host in pool.hosts.hosts { #expect(try await host.answer(ShardStatisticsQuery(), at: Instant(nanoseconds: 0)).agentCount == 0) }
         pool.stop()
     }
 
@@ -86,7 +87,7 @@ import Worker
             })
         let given = (1...100 as ClosedRange<UInt32>).count { [1, 2].contains(IPAddress(v4: $0).stableHash % 4) }
         await process.pool.forget(ShardSet([1, 2]))
-        let books = try await process.coordinator.gather(BookQuery(), at: Instant(nanoseconds: 1_000))
+        let books = try await process.coordinator.gather(ShardStatisticsQuery(), at: Instant(nanoseconds: 1_000))
         #expect(given > 0 && books.agentCount == 100 - given)
         #expect(books.counters.accepted == 100)
         process.stop()
@@ -99,7 +100,7 @@ import Worker
             return Arrival(datagram: datagram, bytes: datagram.bytes, time: 1_000)
         }
         process.feed(arrivals)
-        let books = try await process.coordinator.gather(BookQuery(), at: Instant(nanoseconds: 1_000))
+        let books = try await process.coordinator.gather(ShardStatisticsQuery(), at: Instant(nanoseconds: 1_000))
         #expect(books.counters.accepted == 500, "a query comes after what was handed over before")
         #expect(books.agentCount == 500)
         process.stop()

@@ -1,11 +1,13 @@
 // The parts of one process: executors, and the coordinator that queries them.
 
 import Bytes
-import Coordinator
+import Clocks
 import DatagramBuilding
 import Datagrams
+import EventLogs
 import Membership
 import Queries
+import QueryDistribution
 import SFlow
 import ShardEngine
 import Worker
@@ -103,7 +105,7 @@ struct Process {
         for (name, arrival) in try await coordinator.gather(MetricArrivalQuery(), at: instant).byName.sorted(by: { $0.key < $1.key }) {
             lines.append("\(name) \(arrival)")
         }
-        let books = try await coordinator.gather(BookQuery(), at: instant)
+        let books = try await coordinator.gather(ShardStatisticsQuery(), at: instant)
         let counters = books.counters
         lines.append(
             "\(books.agentCount) \(counters.datagrams) \(counters.bytes) \(counters.accepted) \(counters.duplicates) \(counters.refusedTotal) \(counters.flowSamples) \(counters.counterSamples) \(counters.namedSamples)"

@@ -2,11 +2,11 @@
 // threads; and it is the answer of the slow reference.
 
 import Bytes
-import Coordinator
 import DatagramBuilding
 import Datagrams
 import ExactStatistics
 import Queries
+import QueryDistribution
 import SFlow
 import SeededRandom
 import ShardEngine

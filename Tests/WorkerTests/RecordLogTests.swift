@@ -1,6 +1,6 @@
 // Numbering and waiting. The test controls the clock of the timeouts.
 
-import Coordinator
+import EventLogs
 import FairWaiting
 import ShardEngine
 import Synchronization

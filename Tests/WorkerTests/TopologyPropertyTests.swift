@@ -1,13 +1,13 @@
 // Ports and hosts are the same, however agents are distributed over shards, and shards over threads.
 
 import Bytes
-import Coordinator
 import DatagramBuilding
 import Definitions
 import FlowLanguage
 import JSON
 import NetworkTopology
 import Queries
+import QueryDistribution
 import SeededRandom
 import SFlow
 import ShardEngine

@@ -1,12 +1,12 @@
 // Authentication on the public port: finds out who makes a request and with which role. `Router` compares that role with the
 // route's permission.
 
-package import ClusterRPC
+internal import Clocks
 internal import ClusterStore
 internal import DataFiles
-internal import Datagrams
 package import HTTPRouter
 package import Logging
+package import Secrets
 internal import Synchronization
 package import Transport
 

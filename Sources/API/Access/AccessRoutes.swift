@@ -1,6 +1,6 @@
 // Routes for logging in, and for the users and the audit log.
 
-internal import Datagrams
+internal import Clocks
 package import HTTPRouter
 internal import JSON
 internal import NIOCore

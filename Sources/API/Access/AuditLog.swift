@@ -1,6 +1,6 @@
 // Who changed what, when and from where. The log is the durable record; the latest entries are also held in memory for the API.
 
-internal import Datagrams
+internal import Clocks
 internal import HTTPRouter
 internal import JSON
 internal import Logging

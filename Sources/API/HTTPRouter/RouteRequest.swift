@@ -11,13 +11,13 @@ package struct RouteRequest: Sendable {
     /// The query's `name=value` pairs in order.
     package let query: [(name: String, value: String)]
     /// Notes for the client that accompany the answer.
-    package let remarks: Remarks
+    package let warnings: ResponseWarnings
 
-    init(_ http: HTTPRequest, caller: Caller, parameters: [String: String], remarks: Remarks) throws {
+    init(_ http: HTTPRequest, caller: Caller, parameters: [String: String], warnings: ResponseWarnings) throws {
         self.http = http
         self.caller = caller
         self.parameters = parameters
-        self.remarks = remarks
+        self.warnings = warnings
         query = try RouteRequest.parse(http.query ?? "")
     }
 
@@ -28,15 +28,15 @@ package struct RouteRequest: Sendable {
     package func values(_ name: String) -> [String] { query.filter { $0.name == name }.map(\.value) }
 
     /// Reports query parameters that the route does not have. They are ignored, not refused, because published monitors send
-    /// some; the remark makes a misspelt one noticeable.
-    func remarkUnknownParameters(of route: Route) {
+    /// some; the warning makes a misspelt one noticeable.
+    func warnAboutUnknownParameters(of route: Route) {
         guard route.readsQuery, !route.takesFilters else { return }
         let known = route.queryParameters.map(\.name)
         for (name, _) in query where !known.contains(name) {
             let hint =
                 slip(of: name, among: known).map { didYouMean([$0]) }
                 ?? (known.isEmpty ? "; this endpoint takes no parameters" : "; valid parameters: \(known.joined(separator: ", "))")
-            remarks.add("unknown parameter '\(name)' is ignored\(hint)")
+            warnings.add("unknown parameter '\(name)' is ignored\(hint)")
         }
     }
 

@@ -17,7 +17,7 @@ package struct Router: HTTPResponder {
     private let locks = ResourceLocks()
     private let tree: PathTree<Entry>
     private let logger: Logger
-    private let remarkLog: RemarkLog
+    private let warningLog: ResponseWarningLog
     /// Value of `Access-Control-Allow-Origin`; nil for none.
     private let allowedOrigin: String?
     private let logsRequests: Bool
@@ -25,7 +25,7 @@ package struct Router: HTTPResponder {
     package init(_ routes: [Route], access: any AccessControl, allowedOrigin: String? = nil, logsRequests: Bool = false, logger: Logger) {
         self.access = access
         self.logger = logger
-        remarkLog = RemarkLog(logger)
+        warningLog = ResponseWarningLog(logger)
         self.allowedOrigin = allowedOrigin
         self.logsRequests = logsRequests
         tree = routes.reduce(into: PathTree()) { $0.insert(($1, PathTree<Route>.parameterNames(of: $1.path)), at: $1.path) }
@@ -36,12 +36,12 @@ package struct Router: HTTPResponder {
     /// - Parameter caller: a caller that is already authenticated, such as a script; nil to authenticate the request.
     /// - Returns: also the role that the request needed, if it was permitted.
     package func dispatch(_ request: HTTPRequest, as caller: Caller?) async -> (response: HTTPResponse, role: Role?) {
-        let remarks = Remarks()
+        let warnings = ResponseWarnings()
         var role: Role?
-        var response = await answer(request, as: caller, remarks, permitted: &role)
-        for remark in remarks.all {
-            response.headers.add("warning", Remarks.header(remark))
-            remarkLog.tell(remark, about: request)
+        var response = await answer(request, as: caller, warnings, permitted: &role)
+        for warning in warnings.all {
+            response.headers.add("warning", ResponseWarnings.header(warning))
+            warningLog.log(warning, about: request)
         }
         if let allowedOrigin {
             response.headers.add("access-control-allow-origin", allowedOrigin)
@@ -59,7 +59,7 @@ package struct Router: HTTPResponder {
         return (response, role)
     }
 
-    private func answer(_ request: HTTPRequest, as caller: Caller?, _ remarks: Remarks, permitted: inout Role?) async -> HTTPResponse {
+    private func answer(_ request: HTTPRequest, as caller: Caller?, _ warnings: ResponseWarnings, permitted: inout Role?) async -> HTTPResponse {
         do {
             let (entries, values) = try find(request.path)
             if request.method == "OPTIONS" { return preflight(entries) }
@@ -72,10 +72,10 @@ package struct Router: HTTPResponder {
             var caller = caller
             if caller == nil, route.permission.role != nil { caller = try await access.identify(request, for: route) }
             let understood = try RouteRequest(
-                request, caller: caller ?? .anonymous(role: nil, address: request.remoteAddress), parameters: parameters, remarks: remarks)
+                request, caller: caller ?? .anonymous(role: nil, address: request.remoteAddress), parameters: parameters, warnings: warnings)
             permitted = try authorize(understood, for: route)
             if let response = await relay?(understood, route) { return response }
-            understood.remarkUnknownParameters(of: route)
+            understood.warnAboutUnknownParameters(of: route)
             guard let role = permitted, Router.isChange(route, role) else { return try await route.handler(understood) }
             return await audit(understood, route, role, resource: [route.path] + values)
         } catch {

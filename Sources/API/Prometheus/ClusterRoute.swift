@@ -1,8 +1,8 @@
 // Metrics of a cluster for Prometheus: the completeness of its answers, and the state of each member. A separate path, because
 // a single process has no such metrics.
 
+package import ClusterLeadership
 internal import ClusterStore
-package import Coordinator
 package import HTTPRouter
 internal import Membership
 internal import Queries

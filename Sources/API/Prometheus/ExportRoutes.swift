@@ -1,11 +1,13 @@
 // The paths of sFlow-RT's application "prometheus", which existing scrape configurations use: flows by keys that the scrape
 // itself specifies, statistics of groups of agents, and the paths of the application's first version.
 
-internal import Coordinator
+package import ActiveDefinitions
+internal import Daemon
 internal import Definitions
 internal import FlowLanguage
 package import HTTPRouter
 internal import Queries
+internal import QueryDistribution
 package import RestAPI
 internal import ShardEngine
 
@@ -99,8 +101,8 @@ package enum ExportRoutes {
                     terms: try MetricTerm.list(request.parameter("metrics"), in: context.names),
                     filter: try context.filter(request))
             }
-            context.remark(metrics: query.terms.map(\.reference.metric.name), in: request)
-            await context.remarkFilters(in: request)
+            context.warnIfUnknown(metrics: query.terms.map(\.reference.metric.name), in: request)
+            await context.warnAboutFilters(in: request)
             let labels = PrometheusText.labels([("group", request.parameter("group"))])
             var names: Set<String> = []
             var text = ""

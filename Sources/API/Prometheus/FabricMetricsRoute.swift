@@ -1,9 +1,9 @@
 // Fabric problems for Prometheus.
 
 internal import Bytes
-package import Coordinator
 internal import FabricHealth
 package import HTTPRouter
+package import Monitors
 internal import Queries
 
 package enum FabricMetricsRoute {

@@ -1,11 +1,11 @@
 // A scrape of flows: parses its query, and writes the answer.
 
-internal import Coordinator
 internal import Definitions
 internal import FlowLanguage
 internal import HTTPRouter
 internal import JSON
 internal import Queries
+internal import QueryDistribution
 internal import RestAPI
 internal import ShardEngine
 

@@ -1,13 +1,14 @@
 // Metrics for Prometheus: those of the network, and the server's own.
 
 internal import Bytes
-internal import Coordinator
+internal import Daemon
 internal import Definitions
 package import HTTPRouter
 internal import Ingest
 internal import Membership
 internal import NIOCore
 internal import Queries
+internal import QueryDistribution
 package import RestAPI
 internal import ShardEngine
 internal import Transport
@@ -69,8 +70,8 @@ package enum PrometheusRoutes {
             }
             return part
         }
-        context.remark(columns, in: request)
-        await context.remarkFilters(in: request, except: [part.name])
+        context.warnIfUnknown(columns, in: request)
+        await context.warnAboutFilters(in: request, except: [part.name])
         let names = try await metricNames(columns, context)
         let scrape = Scrape(
             context: context, configuration: configuration, agents: agents, part: wantedPart, filter: filter, metrics: names,
@@ -119,7 +120,7 @@ package enum PrometheusRoutes {
     }
 
     static func snapshot(_ context: APIContext, _ process: ProcessStatistics) async throws -> AnalyzerSnapshot {
-        let books = try await context.queries.gather(BookQuery(), at: context.queries.now)
+        let books = try await context.queries.gather(ShardStatisticsQuery(), at: context.queries.now)
         let dropped = try await context.queries.gather(DropQuery(), at: context.queries.now)
         return AnalyzerSnapshot(
             books: books, dropped: dropped, events: context.events, ingest: context.ingest(), http: context.http(),

@@ -1,8 +1,8 @@
 // The answer to a scrape, created piece by piece.
 
-internal import Coordinator
 internal import NIOCore
 internal import Queries
+internal import QueryDistribution
 internal import RestAPI
 internal import ShardEngine
 

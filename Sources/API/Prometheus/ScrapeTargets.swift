@@ -1,9 +1,9 @@
 // Service discovery for Prometheus (`http_sd_configs`): divides the scrape of a large data centre into parts.
 
-internal import Coordinator
 internal import HTTPRouter
 internal import JSON
 internal import Queries
+internal import QueryDistribution
 internal import RestAPI
 internal import ShardEngine
 internal import Transport

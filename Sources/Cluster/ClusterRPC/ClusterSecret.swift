@@ -4,6 +4,7 @@
 internal import DataFiles
 package import Logging
 internal import NIOCore
+internal import Secrets
 internal import Synchronization
 package import Transport
 

@@ -1,6 +1,6 @@
 // Ingest nodes, which stamp datagrams, and coordinators, which ask queries, go by the leading coordinator's clock.
 
-internal import Datagrams
+internal import Clocks
 package import Transport
 
 package enum LeaderTime {

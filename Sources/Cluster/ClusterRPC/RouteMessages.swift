@@ -5,11 +5,11 @@ package import Bytes
 package import Wire
 
 extension ClusterPath {
-    /// From workers to any coordinator: a `RouteQuestion` up, then `RouteAnswer`s down until `end`.
+    /// From workers to any coordinator: a `RouteRequestMessage` up, then `RouteResponse`s down until `end`.
     package static let routes = "/weir/routes"
 }
 
-package struct RouteQuestion: WireCodable, Sendable {
+package struct RouteRequestMessage: WireCodable, Sendable {
     /// The neighbours whose routes the worker's agents need, with what it knows of them.
     package var neighbors: [String: Known]
 
@@ -26,7 +26,7 @@ package struct RouteQuestion: WireCodable, Sendable {
     package init(from reader: inout WireReader) throws(WireError) { neighbors = try reader.value() }
 }
 
-package enum RouteAnswer: WireCodable, Sendable {
+package enum RouteResponse: WireCodable, Sendable {
     /// Which agents need which neighbours' routes; nil from a coordinator that speaks with none. Always the first.
     case outline(AgentRoutes.Outline?)
     /// All that was known of a neighbour is old: everything follows.

@@ -4,6 +4,7 @@
 
 internal import CSocket
 internal import JSON
+internal import Timestamps
 
 actor KubernetesElection: Election {
     private static let leaseSeconds = 6
@@ -70,7 +71,7 @@ actor KubernetesElection: Election {
         _ = try? await api.store(.lease, name, at: lease.resourceVersion, ("spec", spec))
     }
 
-    private static var now: String { microTime(microsecondsSinceEpoch: csocket_now_ns() / 1000) }
+    private static var now: String { Timestamp.text(csocket_now_ns(), decimals: 6) }
 }
 
 /// The contents of a Lease object (Kubernetes API, coordination.k8s.io/v1, LeaseSpec).
@@ -92,7 +93,7 @@ private struct LeaseRecord {
         let holder = try spec?.text("holderIdentity").flatMap { $0.isEmpty ? nil : $0 }
         self.holder = holder
         seconds = try spec?.number("leaseDurationSeconds") ?? 1
-        acquireTime = try spec?.text("acquireTime") ?? microTime(microsecondsSinceEpoch: 0)
+        acquireTime = try spec?.text("acquireTime") ?? Timestamp.text(0, decimals: 6)
         let transitions = try spec?.number("leaseTransitions") ?? 0
         guard (0..<Int64(Int32.max)).contains(transitions) else {
             throw StoreFault(.damaged, "the Lease has an invalid number of transitions (\(transitions)): delete it")
@@ -104,26 +105,4 @@ private struct LeaseRecord {
         // Without an address the leader cannot be contacted, so treat it as unknown.
         leader = if let holder, let address { Candidate(name: holder, address: address) } else { nil }
     }
-}
-
-/// The time format of the Kubernetes API (MicroTime): RFC 3339 with six decimals, in UTC.
-func microTime(microsecondsSinceEpoch time: Int64) -> String {
-    let (second, micro) = (time / 1_000_000, time % 1_000_000)
-    // Days to a date of the proleptic Gregorian calendar, from 0000-03-01 on, in eras of 400 years (Hinnant,
-    // "chrono-Compatible Low-Level Date Algorithms", civil_from_days).
-    let day = second / 86_400 + 719_468
-    let (era, dayOfEra) = (day / 146_097, day % 146_097)
-    let yearOfEra = (dayOfEra - dayOfEra / 1_460 + dayOfEra / 36_524 - dayOfEra / 146_096) / 365
-    let dayOfYear = dayOfEra - (365 * yearOfEra + yearOfEra / 4 - yearOfEra / 100)
-    let monthFromMarch = (5 * dayOfYear + 2) / 153
-    let month = monthFromMarch < 10 ? monthFromMarch + 3 : monthFromMarch - 9
-    let year = yearOfEra + era * 400 + (month <= 2 ? 1 : 0)
-
-    func digits(_ number: Int64, _ count: Int) -> String {
-        let text = String(number)
-        return String(repeating: "0", count: max(0, count - text.count)) + text
-    }
-    let date = "\(digits(year, 4))-\(digits(month, 2))-\(digits(dayOfYear - (153 * monthFromMarch + 2) / 5 + 1, 2))"
-    let clock = "\(digits(second / 3600 % 24, 2)):\(digits(second / 60 % 60, 2)):\(digits(second % 60, 2))"
-    return "\(date)T\(clock).\(digits(micro, 6))Z"
 }

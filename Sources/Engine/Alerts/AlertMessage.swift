@@ -5,6 +5,7 @@
 internal import Bytes
 package import Definitions
 internal import JSON
+internal import Timestamps
 
 package struct AlertMessage: Equatable, Sendable {
     /// The JSON body of a request, or the MSG part of a syslog message.

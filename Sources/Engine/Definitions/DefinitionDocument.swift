@@ -76,22 +76,22 @@ extension DefinitionSet {
     /// The set after applying everything in a document, as a whole or not at all. The version increases by at most one.
     /// - Parameters:
     ///   - script: the script that sends the document, if any.
-    ///   - doubted: called for accepted definitions that are probably mistakes.
+    ///   - suspect: called for accepted definitions that are probably mistakes.
     package func applying(
         _ document: DefinitionDocument, by script: String? = nil, reservedMetricNames: Set<String>,
-        doubted: (DefinitionError) -> Void = { _ in }
+        suspect: (DefinitionError) -> Void = { _ in }
     ) throws(DefinitionError) -> DefinitionSet {
         var set = self
-        for entry in document.entries { try set.apply(entry, by: script, reservedMetricNames: reservedMetricNames, doubted) }
+        for entry in document.entries { try set.apply(entry, by: script, reservedMetricNames: reservedMetricNames, suspect) }
         if set != self { set.continueVersions(after: version + 1, topology: 0) }
         return set
     }
 
     /// Applies a document that this program wrote earlier. Definitions that are no longer valid are left out and returned as
     /// errors; versions continue from the document's. The limit for the number of definitions is not checked: it may have been higher.
-    /// - Parameter doubted: called for definitions that would be refused today and stay nevertheless.
+    /// - Parameter suspect: called for definitions that would be refused today and stay nevertheless.
     package mutating func restore(
-        _ document: DefinitionDocument, reservedMetricNames: Set<String>, doubted: (DefinitionError) -> Void = { _ in }
+        _ document: DefinitionDocument, reservedMetricNames: Set<String>, suspect: (DefinitionError) -> Void = { _ in }
     ) -> [DefinitionError] {
         var refused: [DefinitionError] = []
         let definitionsMax = definitionsMax
@@ -101,7 +101,7 @@ extension DefinitionSet {
             do throws(DefinitionError) {
                 if entry.kind == .baseline { protectionState = ProtectionState(baseline: entry.body) }
                 let (body, owners) = StoredMembers.separate(entry.body, of: entry.kind)
-                try apply(.init(kind: entry.kind, name: entry.name, body: body), reservedMetricNames: reservedMetricNames, doubted)
+                try apply(.init(kind: entry.kind, name: entry.name, body: body), reservedMetricNames: reservedMetricNames, suspect)
                 setOwners(owners, entry.kind, entry.name)
             } catch {
                 refused.append(error)
@@ -112,14 +112,14 @@ extension DefinitionSet {
     }
 
     private mutating func apply(
-        _ entry: DefinitionDocument.Entry, by script: String? = nil, reservedMetricNames: Set<String>, _ doubted: (DefinitionError) -> Void
+        _ entry: DefinitionDocument.Entry, by script: String? = nil, reservedMetricNames: Set<String>, _ suspect: (DefinitionError) -> Void
     ) throws(DefinitionError) {
         let place = entry.kind.isOnlyOne ? entry.kind.rawValue : "\(entry.kind.rawValue) \(shown(entry.name))"
         do throws(DefinitionError) {
-            var doubts: [Doubt] = []
-            let change = DefinitionChange.put(name: entry.name, try Definition(entry.kind, json: entry.body, &doubts))
+            var warnings: [DefinitionWarning] = []
+            let change = DefinitionChange.put(name: entry.name, try Definition(entry.kind, json: entry.body, &warnings))
             try apply(change.by(script), reservedMetricNames: reservedMetricNames)
-            for doubt in doubts where doubt.isRefusal { doubted(doubt.error.inside(place)) }
+            for warning in warnings where warning.isRefusal { suspect(warning.error.inside(place)) }
         } catch {
             throw error.inside(place)
         }

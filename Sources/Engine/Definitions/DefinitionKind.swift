@@ -80,28 +80,28 @@ package enum Definition: Equatable, Sendable {
     case tenant(TenantDefinition)
 
     /// Parses the body of a PUT, or a part of a document.
-    package init(_ kind: DefinitionKind, json: JSONValue, _ doubts: inout [Doubt]) throws(DefinitionError) {
+    package init(_ kind: DefinitionKind, json: JSONValue, _ warnings: inout [DefinitionWarning]) throws(DefinitionError) {
         do throws(DefinitionError) {
             switch kind {
-            case .flow: self = .flow(try FlowDefinition(json: json, &doubts))
-            case .threshold: self = .threshold(try ThresholdDefinition(json: json, &doubts))
+            case .flow: self = .flow(try FlowDefinition(json: json, &warnings))
+            case .threshold: self = .threshold(try ThresholdDefinition(json: json, &warnings))
             case .group: self = .group(try AddressGroupDefinition(json: json))
             case .map: self = .map(try ValueMapDefinition(json: json))
-            case .topology: self = .topology(try Topology(json: json, &doubts))
-            case .neighbor: self = .neighbor(try NeighborDefinition(json: json, &doubts))
-            case .route: self = .route(try RouteDefinition(json: json, &doubts))
-            case .rule: self = .rule(try RuleDefinition(json: json, &doubts))
-            case .source: self = .source(try SourceDefinition(json: json, &doubts))
+            case .topology: self = .topology(try Topology(json: json, &warnings))
+            case .neighbor: self = .neighbor(try NeighborDefinition(json: json, &warnings))
+            case .route: self = .route(try RouteDefinition(json: json, &warnings))
+            case .rule: self = .rule(try RuleDefinition(json: json, &warnings))
+            case .source: self = .source(try SourceDefinition(json: json, &warnings))
             case .nextHops: self = .nextHops(try NextHops(json: json))
-            case .protection: self = .protection(try ProtectionDefinition(json: json, &doubts))
+            case .protection: self = .protection(try ProtectionDefinition(json: json, &warnings))
             case .baseline: self = .baseline(try Baseline(json: json))
-            case .notification: self = .notification(try NotificationDefinition(json: json, &doubts))
-            case .forwarding: self = .forwarding(try ForwardingDefinition(json: json, &doubts))
-            case .tenant: self = .tenant(try TenantDefinition(json: json, &doubts))
+            case .notification: self = .notification(try NotificationDefinition(json: json, &warnings))
+            case .forwarding: self = .forwarding(try ForwardingDefinition(json: json, &warnings))
+            case .tenant: self = .tenant(try TenantDefinition(json: json, &warnings))
             }
         } catch {
             // A missing member may just be misspelt: then report the misspelt one.
-            throw error.reason == .missing ? doubts.refusal() ?? error : error
+            throw error.reason == .missing ? warnings.refusal() ?? error : error
         }
     }
 

@@ -9,10 +9,10 @@ extension FlowDefinition {
     ]
 
     /// Parses a request body. `n`, `t` and `activeTimeout` are clamped to their limits.
-    package init(json: JSONValue, _ doubts: inout [Doubt]) throws(DefinitionError) {
+    package init(json: JSONValue, _ warnings: inout [DefinitionWarning]) throws(DefinitionError) {
         let members = try MemberReader(
             json, at: "", what: "an object such as {\"keys\":\"ipsource\",\"value\":\"bytes\"}")
-        members.doubtOthers(than: FlowDefinition.members, knownElsewhere: ThresholdDefinition.members, &doubts)
+        members.warnAboutOthers(than: FlowDefinition.members, knownElsewhere: ThresholdDefinition.members, &warnings)
         let filter = try members.text("filter") ?? ""
         self.init(
             keys: try members.list("keys", countMax: FlowLimits.keys),
@@ -28,14 +28,14 @@ extension FlowDefinition {
             activeTimeout: try members.number("activeTimeout").map { nearestInt(to: $0.rounded()) } ?? 60,
             ipfixCollectors: try members.list("ipfixCollectors", countMax: DefinitionLimits.ipfixCollectors),
             aggMode: try FlowDefinition.readAggregationMode(members))
-        try checkSyntax(&doubts)
+        try checkSyntax(&warnings)
     }
 
     /// Compiles the definition as a check, and discards the program: each user of the definition compiles it again.
-    private func checkSyntax(_ doubts: inout [Doubt]) throws(DefinitionError) {
+    private func checkSyntax(_ warnings: inout [DefinitionWarning]) throws(DefinitionError) {
         do throws(FlowSyntaxError) {
             let flow = try CompiledFlow(self, environment: FlowEnvironment(seed: 0))
-            doubts += flow.doubts.map { Doubt(DefinitionError($0.error), isRefusal: true, missing: $0.unknownKey) }
+            warnings += flow.warnings.map { DefinitionWarning(DefinitionError($0.error), isRefusal: true, missing: $0.unknownKey) }
         } catch {
             throw DefinitionError(error)
         }

@@ -23,12 +23,12 @@ struct MemberReader {
 
     /// Reports unknown members. Published scripts send some, including those of other kinds of definitions; one that almost
     /// equals a known member is a probable mistake.
-    func doubtOthers(than known: [String], knownElsewhere: [String] = [], _ doubts: inout [Doubt]) {
-        for member in object.members where !known.contains(member.name) && doubts.count < Doubt.countMax {
+    func warnAboutOthers(than known: [String], knownElsewhere: [String] = [], _ warnings: inout [DefinitionWarning]) {
+        for member in object.members where !known.contains(member.name) && warnings.count < DefinitionWarning.countMax {
             let meant = knownElsewhere.contains(member.name) ? nil : slip(of: member.name, among: known)
             let hint = didYouMean(meant.map { [$0] } ?? [])
-            doubts.append(
-                Doubt(DefinitionError(.unknownMember, at: place(of: member.name), "unknown member\(hint)"), isRefusal: meant != nil))
+            warnings.append(
+                DefinitionWarning(DefinitionError(.unknownMember, at: place(of: member.name), "unknown member\(hint)"), isRefusal: meant != nil))
         }
     }
 

@@ -55,9 +55,9 @@ package struct NotificationDefinition: Hashable, Sendable {
     static let members = ["url", "format", "key", "routing_key", "routingKey", "problems", "attacks"]
     private static let secretBytesMax = 4096
 
-    package init(json: JSONValue, _ doubts: inout [Doubt]) throws(DefinitionError) {
+    package init(json: JSONValue, _ warnings: inout [DefinitionWarning]) throws(DefinitionError) {
         let members = try MemberReader(json, at: "", what: #"an object such as {"url":"https://example.com/hook","format":"json"}"#)
-        members.doubtOthers(than: NotificationDefinition.members, &doubts)
+        members.warnAboutOthers(than: NotificationDefinition.members, &warnings)
         url = try members.requiredText("url", meaning: "the URL of a webhook or syslog server; it is required in every PUT")
         try NotificationDefinition.checkSecret(url, at: "url")
         do throws(DefinitionError) { address = try NotificationAddress(url) } catch { throw error.inside("url") }

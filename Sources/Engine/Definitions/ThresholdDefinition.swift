@@ -52,9 +52,9 @@ extension ThresholdDefinition {
     static let members = ["metric", "value", "filter", "byFlow", "timeout", "notify", "duration", "severity"]
 
     /// Parses a request body.
-    package init(json: JSONValue, _ doubts: inout [Doubt]) throws(DefinitionError) {
+    package init(json: JSONValue, _ warnings: inout [DefinitionWarning]) throws(DefinitionError) {
         let members = try MemberReader(json, at: "", what: "an object such as {\"metric\":\"load_one\",\"value\":4}")
-        members.doubtOthers(than: ThresholdDefinition.members, knownElsewhere: FlowDefinition.members, &doubts)
+        members.warnAboutOthers(than: ThresholdDefinition.members, knownElsewhere: FlowDefinition.members, &warnings)
         let metric = try members.requiredText("metric", meaning: "the name of a metric or of a flow definition")
         if let prefix = ThresholdDefinition.statistics.first(where: { metric.hasPrefix($0 + ":") }) {
             throw DefinitionError(

@@ -7,21 +7,21 @@ package import NetworkTopology
 
 extension Topology {
     /// Parses a request body; its `version` is ignored. An empty object is the empty topology.
-    package init(json: JSONValue, _ doubts: inout [Doubt]) throws(DefinitionError) {
+    package init(json: JSONValue, _ warnings: inout [DefinitionWarning]) throws(DefinitionError) {
         let top = try MemberReader(json, at: "", what: "an object with \"links\" and optionally \"nodes\"")
-        doubtMisspelt(top, ["links", "nodes", "version"], &doubts)
+        warnAboutMisspelt(top, ["links", "nodes", "version"], &warnings)
         if json.object?["links"] == .null {
             let advice = "must not be null: omit links, or send {} to delete the topology"
-            doubts.append(Doubt(DefinitionError(.wrongType, at: "links", advice), isRefusal: true))
+            warnings.append(DefinitionWarning(DefinitionError(.wrongType, at: "links", advice), isRefusal: true))
         }
         var portCount = 0
         var nodes: [Node] = []
         for (name, value) in try Topology.members(top, "nodes") {
-            nodes.append(try Topology.readNode(name, value, at: memberPlace("nodes", name), portCount: &portCount, &doubts))
+            nodes.append(try Topology.readNode(name, value, at: memberPlace("nodes", name), portCount: &portCount, &warnings))
         }
         var links: [Link] = []
         for (name, value) in try Topology.members(top, "links") {
-            links.append(try Topology.readLink(name, value, at: memberPlace("links", name), &doubts))
+            links.append(try Topology.readLink(name, value, at: memberPlace("links", name), &warnings))
         }
         self.init(document: json.object?.without("version") ?? JSONObject(), nodes: nodes, links: links)
     }
@@ -50,10 +50,10 @@ extension Topology {
     }
 
     private static func readNode(
-        _ name: String, _ value: JSONValue, at place: String, portCount: inout Int, _ doubts: inout [Doubt]
+        _ name: String, _ value: JSONValue, at place: String, portCount: inout Int, _ warnings: inout [DefinitionWarning]
     ) throws(DefinitionError) -> Node {
         let members = try MemberReader(value, at: place, what: "an object, which may be empty")
-        doubtMisspelt(members, ["agent", "ports", "tags", "tag", "dpid"], &doubts)
+        warnAboutMisspelt(members, ["agent", "ports", "tags", "tag", "dpid"], &warnings)
         var agent: IPAddress?
         if let text = try members.text("agent")?.trimmed, !text.isEmpty {
             guard let address = IPAddress(text) else {
@@ -65,7 +65,7 @@ extension Topology {
         }
         var ports: [Port] = []
         for (name, value) in try Topology.members(members, "ports") {
-            ports.append(try readPort(name, value, at: memberPlace(members.place(of: "ports"), name), &doubts))
+            ports.append(try readPort(name, value, at: memberPlace(members.place(of: "ports"), name), &warnings))
         }
         portCount += ports.count
         guard portCount <= DefinitionLimits.topologyPorts else {
@@ -76,10 +76,10 @@ extension Topology {
     }
 
     private static func readPort(
-        _ name: String, _ value: JSONValue, at place: String, _ doubts: inout [Doubt]
+        _ name: String, _ value: JSONValue, at place: String, _ warnings: inout [DefinitionWarning]
     ) throws(DefinitionError) -> Port {
         let members = try MemberReader(value, at: place, what: "an object, which may be empty")
-        doubtMisspelt(members, ["ifindex", "ofport", "dpid", "tags", "tag"], &doubts)
+        warnAboutMisspelt(members, ["ifindex", "ofport", "dpid", "tags", "tag"], &warnings)
         var ifIndex: UInt32?
         if let text = try members.text("ifindex")?.trimmed, !text.isEmpty {
             guard let number = UInt32(text), text.utf8.first != UInt8(ascii: "+") else {
@@ -93,10 +93,10 @@ extension Topology {
     }
 
     private static func readLink(
-        _ name: String, _ value: JSONValue, at place: String, _ doubts: inout [Doubt]
+        _ name: String, _ value: JSONValue, at place: String, _ warnings: inout [DefinitionWarning]
     ) throws(DefinitionError) -> Link {
         let members = try MemberReader(value, at: place, what: "an object with node1, port1, node2 and port2")
-        doubtMisspelt(members, ["node1", "port1", "node2", "port2", "tags", "tag"], &doubts)
+        warnAboutMisspelt(members, ["node1", "port1", "node2", "port2", "tags", "tag"], &warnings)
         return Link(
             name: name,
             end1: LinkEnd(
@@ -111,8 +111,8 @@ extension Topology {
 
 /// Reports misspelt members. Other unknown members are accepted, stored and shown again, since tools add their own to a
 /// topology.
-private func doubtMisspelt(_ members: MemberReader, _ known: [String], _ doubts: inout [Doubt]) {
-    var found: [Doubt] = []
-    members.doubtOthers(than: known, &found)
-    doubts += found.filter(\.isRefusal).prefix(Doubt.countMax - min(Doubt.countMax, doubts.count))
+private func warnAboutMisspelt(_ members: MemberReader, _ known: [String], _ warnings: inout [DefinitionWarning]) {
+    var found: [DefinitionWarning] = []
+    members.warnAboutOthers(than: known, &found)
+    warnings += found.filter(\.isRefusal).prefix(DefinitionWarning.countMax - min(DefinitionWarning.countMax, warnings.count))
 }

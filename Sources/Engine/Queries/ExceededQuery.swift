@@ -11,7 +11,7 @@ package struct ExceededQuery: GatheredQuery {
     package static let number: UInt8 = 50
     package static let protocolVersion = 4
 
-    package func answer(of shards: [Shard], at instant: Instant) -> [TriggeredPlace] {
+    package func answer(of shards: [Shard], at instant: Instant) -> [TriggeredSource] {
         TriggeredQuery(agents: .all, thresholds: thresholds).answer(of: shards, at: instant, onlyExceeded: true)
     }
 

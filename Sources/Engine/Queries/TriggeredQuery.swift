@@ -5,7 +5,7 @@ package import ShardEngine
 package import Wire
 
 /// A threshold that is exceeded, or was within its timeout, at a data source.
-package struct TriggeredPlace: Sendable {
+package struct TriggeredSource: Sendable {
     package let threshold: String, metric: String
     package let place: Place
     /// nil when the threshold is on a value of the whole data source.
@@ -29,18 +29,18 @@ package struct TriggeredQuery: GatheredQuery {
     package static let number: UInt8 = 13
     package static let protocolVersion = 3
 
-    package func answer(of shards: [Shard], at instant: Instant) -> [TriggeredPlace] {
+    package func answer(of shards: [Shard], at instant: Instant) -> [TriggeredSource] {
         answer(of: shards, at: instant, onlyExceeded: false)
     }
 
-    func answer(of shards: [Shard], at instant: Instant, onlyExceeded: Bool) -> [TriggeredPlace] {
+    func answer(of shards: [Shard], at instant: Instant, onlyExceeded: Bool) -> [TriggeredSource] {
         shards.views(of: agents, at: instant).flatMap { view in
             view.triggeredThresholds.compactMap { triggered in
                 let threshold = triggered.threshold
                 guard thresholds.isEmpty || thresholds.contains(threshold.name), agents.selects(view, source: triggered.source),
                     triggered.isExceeded || !onlyExceeded
                 else { return nil }
-                return TriggeredPlace(
+                return TriggeredSource(
                     threshold: threshold.name, metric: threshold.metric,
                     place: Place(agent: view.agent.address, source: view.agent.sources[triggered.source]), flowKey: triggered.flowKey)
             }
@@ -48,7 +48,7 @@ package struct TriggeredQuery: GatheredQuery {
     }
 
     /// Sorted by threshold, place and flow.
-    package func sorted(_ answer: [TriggeredPlace]) -> [TriggeredPlace] {
+    package func sorted(_ answer: [TriggeredSource]) -> [TriggeredSource] {
         answer.ordered { ($0.threshold, $0.place, $0.flowKey ?? "") < ($1.threshold, $1.place, $1.flowKey ?? "") }
     }
 }
@@ -64,7 +64,7 @@ extension TriggeredQuery: WireCodable {
     }
 }
 
-extension TriggeredPlace: WireCodable {
+extension TriggeredSource: WireCodable {
     package func encode(into writer: inout WireWriter) {
         writer.write(text: threshold)
         writer.write(text: metric)

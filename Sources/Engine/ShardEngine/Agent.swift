@@ -149,7 +149,7 @@ package final class Agent {
     }
 
     /// Moves the flow states to the indices of new definitions, and drops those of removed and changed ones.
-    func arrangeFlows(_ definitions: [ActiveFlow], _ change: ChangeInForce) {
+    func arrangeFlows(_ definitions: [ActiveFlow], _ change: InstallationChange) {
         if flows.count > change.firstMoved {
             var arranged = [FlowState?](repeating: nil, count: definitions.count)
             for place in flows.indices { if let next = change.newPlaces[place] { arranged[next] = flows[place] } }

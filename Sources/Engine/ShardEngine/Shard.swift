@@ -37,7 +37,7 @@ package final class Shard {
     package internal(set) var counters = ShardCounters()
     /// Estimated number of samples that were dropped on purpose and are represented by others.
     package internal(set) var samplesLeftOut: UInt64 = 0
-    private(set) var inForce = InForce.nothing
+    private(set) var installed = InstalledDefinitions.nothing
     /// Active flow definitions. Each agent keeps its flows of a definition at the same index.
     package private(set) var flows: [ActiveFlow] = []
     package private(set) var topology = Topology.empty
@@ -63,7 +63,7 @@ package final class Shard {
     /// Agents and flows that were dropped to save memory.
     package internal(set) var dropped = Dropped()
     /// The limit for agents, shared by all shards of the process.
-    let room: AgentRoom
+    let room: AgentQuota
     /// Number of this shard's agents that `room` has counted.
     private var countedAgents = 0
 
@@ -75,7 +75,7 @@ package final class Shard {
     ///   - memory: shared by the shards that one thread processes.
     ///   - room: shared by all shards of the process.
     package init(
-        expiry: Expiry = .standard, catalogue: Catalogue = .standard, memory: IngestMemory = IngestMemory(), room: AgentRoom = AgentRoom()
+        expiry: Expiry = .standard, catalogue: Catalogue = .standard, memory: IngestMemory = IngestMemory(), room: AgentQuota = AgentQuota()
     ) {
         self.room = room
         self.expiry = expiry
@@ -86,7 +86,7 @@ package final class Shard {
     deinit { room.add(-countedAgents) }
 
     /// Activates other flow definitions and thresholds.
-    func put(_ change: ChangeInForce) {
+    func put(_ change: InstallationChange) {
         memory.flows.forgetDefinitions()
         let before = flows, list = change.after.flows
         flows = list.all
@@ -94,7 +94,7 @@ package final class Shard {
             let old = change.oldPlaces[place].flatMap { change.before.flows.all[$0] === list.all[place] ? before[$0] : nil }
             flows[place] = old ?? list.all[place].asking(names)
         }
-        inForce = change.after
+        installed = change.after
         loggedFlows = list.logged
         asksNames = hasTopology || !list.asking.isEmpty
         (thresholds, watch) = (change.after.thresholds, change.after.watch)
@@ -147,12 +147,12 @@ package final class Shard {
     package func setTopology(_ topology: Topology) {
         self.topology = topology
         hasTopology = !topology.isEmpty
-        asksNames = hasTopology || !inForce.flows.asking.isEmpty
+        asksNames = hasTopology || !installed.flows.asking.isEmpty
         names.forgetPlaces()
     }
 
     /// The index of a definition in `flows`.
-    package func flow(named name: String) -> Int? { inForce.flows.places[name] }
+    package func flow(named name: String) -> Int? { installed.flows.places[name] }
 
     /// Removes expired values and agents. This frees memory and changes no answer.
     package func removeExpired(asOf: Int64) {

@@ -162,7 +162,7 @@ package struct Neighbor: Sendable {
     package mutating func takeView() -> RouteView? { table?.isChanged == true ? table?.makeView() : nil }
 
     /// The changes since a position, or the complete table; nil without a table.
-    package mutating func news(since position: RoutePosition?) -> RouteNews? {
+    package mutating func news(since position: RoutePosition?) -> RouteChanges? {
         guard let table else { return nil }
         return log.changes(since: position).map { .changes($0, log.position) } ?? .table(table.view, log.position)
     }

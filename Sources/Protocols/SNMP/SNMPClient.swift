@@ -2,7 +2,7 @@
 
 package import Bytes
 internal import CSNMP
-internal import Datagrams
+internal import Clocks
 
 package struct SNMPError: Error, Sendable, CustomStringConvertible {
     package let description: String

@@ -28,13 +28,13 @@ package struct DefineFile: Sendable {
         do throws(DefinitionError) {
             var warnings: [String] = []
             document = try DefinitionDocument(text: bytes, sizeMax: DefinitionStore.fileSizeMax) { warnings.append("\(path): \($0)") }
-            var doubted: [DefinitionError] = []
+            var suspect: [DefinitionError] = []
             var empty = DefinitionSet.empty
             // The number of definitions is checked when they are merged with others.
             empty.definitionsMax = .max
-            set = try empty.applying(document, reservedMetricNames: reservedMetricNames) { doubted.append($0) }
-            if let ambiguous = doubted.first(where: { $0.reason == .ambiguous }) { throw ambiguous }
-            messages = warnings + DefinitionStore.messages(doubted: doubted.map(\.description), in: path)
+            set = try empty.applying(document, reservedMetricNames: reservedMetricNames) { suspect.append($0) }
+            if let ambiguous = suspect.first(where: { $0.reason == .ambiguous }) { throw ambiguous }
+            messages = warnings + DefinitionStore.messages(suspect: suspect.map(\.description), in: path)
         } catch {
             throw StoreError(.damaged, "\(path): \(error)")
         }

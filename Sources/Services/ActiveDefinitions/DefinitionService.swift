@@ -7,8 +7,8 @@
 
 package import BGP
 package import Bytes
+internal import Clocks
 internal import DataFiles
-internal import Datagrams
 package import Definitions
 package import FlowLanguage
 package import NetworkTopology
@@ -52,7 +52,7 @@ package actor DefinitionService {
     package private(set) var current = DefinitionSet.empty { didSet { latest.withLock { $0 = current } } }
     private let latest = Mutex(DefinitionSet.empty)
     /// The active definitions for queries, which do not wait for the actor during a change.
-    package nonisolated var inForce: DefinitionSet { latest.withLock { $0 } }
+    package nonisolated var active: DefinitionSet { latest.withLock { $0 } }
     private var programs: FlowPrograms
     private var files: AddressFiles
     private let targets: Targets
@@ -221,7 +221,7 @@ package actor DefinitionService {
         let absent = set.absentNames(counters: catalogue.names) { [catalogue] name in
             !catalogue.columns(named: MetricName(name, in: catalogue).name).isEmpty
         }
-        DefinitionStore.messages(doubted: absent.map(\.description), in: "the definitions").forEach(report)
+        DefinitionStore.messages(suspect: absent.map(\.description), in: "the definitions").forEach(report)
         (isFollower, unreplicated) = (false, [])
         await putInForce(set, programs, kinds: DefinitionKind.allCases, isStart: true)
     }
@@ -238,10 +238,10 @@ package actor DefinitionService {
 
     private func add(_ document: DefinitionDocument, by script: String?) async throws {
         await followFiles()
-        var doubt: DefinitionError?
-        let set = try current.applying(document, by: script, reservedMetricNames: reservedMetricNames) { doubt = doubt ?? $0 }.begun(
+        var warning: DefinitionError?
+        let set = try current.applying(document, by: script, reservedMetricNames: reservedMetricNames) { warning = warning ?? $0 }.begun(
             at: DefinitionService.now)
-        if let doubt { throw doubt }
+        if let warning { throw warning }
         try await commit(set, programs.changed(from: current, to: set), kinds: document.kinds)
         if let script { for id in document.definitionIDs { gracePeriods.confirm(id, of: script) } }
     }

@@ -37,9 +37,9 @@ extension DefinitionStore {
                     messages.append(
                         "\(directory.path)/\(name): \(why); moved to \(aside), continuing without its definitions")
                 case .document(let document, let bytes):
-                    var doubted: [String] = []
-                    let refused = set.restore(document, reservedMetricNames: reservedMetricNames) { doubted.append("\($0)") }
-                    messages += DefinitionStore.messages(doubted: doubted, in: "\(directory.path)/\(name)")
+                    var suspect: [String] = []
+                    let refused = set.restore(document, reservedMetricNames: reservedMetricNames) { suspect.append("\($0)") }
+                    messages += DefinitionStore.messages(suspect: suspect, in: "\(directory.path)/\(name)")
                     guard !refused.isEmpty else { break }
                     mended.append(kind)
                     let aside = try directory.keepAside(bytes, of: name)
@@ -83,9 +83,9 @@ extension DefinitionStore {
     }
 
     /// Warnings about definitions that stay active although they would be refused today.
-    package static func messages(doubted: [String], in place: String) -> [String] {
-        let messages = doubted.prefix(namedRefusalsMax).map { "\(place): \($0); the definition remains active" }
-        let more = doubted.count - messages.count
+    package static func messages(suspect: [String], in place: String) -> [String] {
+        let messages = suspect.prefix(namedRefusalsMax).map { "\(place): \($0); the definition remains active" }
+        let more = suspect.count - messages.count
         return more > 0 ? messages + ["\(place): \(more) similar warnings omitted"] : messages
     }
 

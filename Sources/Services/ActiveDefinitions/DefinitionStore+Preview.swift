@@ -25,7 +25,7 @@ extension DefinitionStore {
                 case .document(let document, _):
                     var warnings: [String] = []
                     let rejected = set.restore(document, reservedMetricNames: reservedMetricNames) { warnings.append("\($0)") }
-                    messages += DefinitionStore.messages(doubted: warnings, in: file)
+                    messages += DefinitionStore.messages(suspect: warnings, in: file)
                     messages += rejected.map { "\(file): \($0); a start would skip it" }
                 }
             }

@@ -3,6 +3,7 @@
 
 internal import AddressDatabases
 package import Bytes
+internal import Clocks
 internal import Datagrams
 internal import FlowLanguage
 internal import Synchronization

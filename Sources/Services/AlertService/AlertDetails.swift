@@ -2,11 +2,11 @@
 
 internal import Alerts
 internal import Bytes
-internal import Coordinator
 internal import Definitions
 internal import FlowLanguage
 internal import History
 internal import Queries
+internal import QueryDistribution
 internal import ShardEngine
 
 struct AlertDetails: Sendable {

@@ -5,11 +5,13 @@
 // successor repeat that one notification, with the same ID; none is lost.
 
 package import Alerts
-package import Coordinator
-internal import Datagrams
+internal import Clocks
 package import Definitions
+package import EventLogs
 internal import FabricHealth
 package import Logging
+package import Monitors
+package import QueryDistribution
 internal import ShardEngine
 internal import Synchronization
 

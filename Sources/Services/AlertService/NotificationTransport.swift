@@ -1,11 +1,12 @@
 // Sends one message to a webhook or a syslog server.
 
 internal import Alerts
-internal import Datagrams
+internal import Clocks
 package import Definitions
 internal import NIOCore
 internal import OutboundHTTP
 internal import Synchronization
+internal import Timestamps
 package import Transport
 
 /// Its text has no part of the URL: even a host name can be a secret.

@@ -1,7 +1,7 @@
 // Delivers messages with bounded retries. Each destination has its own queue, so that an unresponsive one delays no other.
 
 package import Alerts
-internal import Datagrams
+internal import Clocks
 package import Definitions
 package import Logging
 internal import Synchronization

@@ -3,9 +3,11 @@
 
 internal import Alerts
 internal import Bytes
-internal import Coordinator
 internal import Definitions
+internal import EventLogs
+internal import Monitors
 internal import Queries
+internal import QueryDistribution
 internal import ShardEngine
 
 struct ThresholdRules: Sendable {

@@ -171,7 +171,7 @@ package actor Speaker {
     }
 
     /// The changes of a neighbor's Adj-RIB-In since a position; nil if it has none.
-    package func news(of name: String, since position: RoutePosition?) -> RouteNews? { neighbors[name]?.news(since: position) }
+    package func news(of name: String, since position: RoutePosition?) -> RouteChanges? { neighbors[name]?.news(since: position) }
 
     /// What a neighbor has announced, as of a second ago; nil when that is not kept.
     package func routes(of name: String) -> RouteView? { tables.views[name] }

@@ -2,6 +2,7 @@
 // bounded queue; everything else happens on one thread of its own, so that no destination can delay ingest.
 
 package import Bytes
+internal import Clocks
 package import Datagrams
 package import Definitions
 internal import Glibc

@@ -1,6 +1,7 @@
 // One collector to which datagrams are forwarded: its connection and its statistics.
 
 internal import Bytes
+internal import Clocks
 internal import Datagrams
 internal import Definitions
 internal import Membership

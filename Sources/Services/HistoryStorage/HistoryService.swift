@@ -1,6 +1,7 @@
 // Runs the history of one process: the thread that maintains and persists it, and the threads of scans. None of them is an executor,
 // and scans run at a low priority, so that they delay neither ingest nor live queries.
 
+internal import Clocks
 internal import Datagrams
 internal import Glibc
 package import History

@@ -1,6 +1,7 @@
 // The simulated network as a source of datagrams, for `weir serve --demo`.
 
 internal import Bytes
+internal import Clocks
 package import Datagrams
 package import Simulator
 internal import Synchronization

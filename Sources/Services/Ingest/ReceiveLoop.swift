@@ -2,6 +2,7 @@
 
 internal import Bytes
 internal import CSocket
+internal import Clocks
 internal import DatagramForwarding
 internal import Datagrams
 internal import Glibc

@@ -1,7 +1,7 @@
 // When the moments of a capture come: at once, or as far apart as they were recorded. What counts is the time at which a datagram is due,
 // not the time at which a busy machine comes to it. Otherwise samples would come in bursts that nobody has sent.
 
-internal import Datagrams
+internal import Clocks
 
 struct ReplaySchedule {
     /// Time between two steps. Unit: nanoseconds, as of all times here.

@@ -2,6 +2,7 @@
 
 internal import Bytes
 package import Capture
+package import Clocks
 package import Datagrams
 package import Logging
 internal import SFlow

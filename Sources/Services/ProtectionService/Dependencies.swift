@@ -2,7 +2,8 @@
 
 package import ActiveDefinitions
 package import BGPSpeaker
-package import Coordinator
+package import EventLogs
+package import QueryDistribution
 package import ShardEngine
 
 extension Protector {

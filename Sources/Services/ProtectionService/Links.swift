@@ -1,8 +1,8 @@
 // The utilization of the links through which attacks arrive, from the interface counters.
 
-internal import Coordinator
 internal import Protection
 internal import Queries
+internal import QueryDistribution
 internal import ShardEngine
 
 struct Links {

@@ -22,7 +22,7 @@ package struct ProtectionTrial {
     package private(set) var isTruncated = false
 
     private let detector: Detector
-    private let shard = Shard(room: AgentRoom(agentsMax: 32_768))
+    private let shard = Shard(room: AgentQuota(agentsMax: 32_768))
     private var current: [AttackKey: Int] = [:]
     private var samples: [FloodSample] = []
     private var serial: UInt64 = 0

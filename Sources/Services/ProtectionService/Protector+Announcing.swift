@@ -9,11 +9,12 @@ internal import Definitions
 internal import JSON
 internal import Logging
 internal import Protection
+internal import Timestamps
 
 extension Protector {
     /// Makes the changes after which exactly these mitigations are defined.
     func announce(_ mitigations: [Mitigation]) async {
-        let set = dependencies.definitions.inForce, now = Protector.machineTime, names = Set(mitigations.map(\.name))
+        let set = dependencies.definitions.active, now = Protector.machineTime, names = Set(mitigations.map(\.name))
         wanted = mitigations.reduce(into: [:]) { all, one in
             all[one] = wanted[one] ?? Result { () throws(DefinitionError) in try ProtectionDefinition.definition(of: one) }
         }
@@ -53,7 +54,7 @@ extension Protector {
             logger.error("Mitigation is not active", metadata: ["attack": "\(attack.key.name)", "reason": "\(reason)"])
         }
         unmitigated = problems
-        let connected = await dependencies.speaker?.connected ?? [], set = dependencies.definitions.inForce
+        let connected = await dependencies.speaker?.connected ?? [], set = dependencies.definitions.active
         for stale in staleRoutes.update(deliveries, connected: connected, set, at: Protector.machineTime) {
             let until = Timestamp.text(Int64(stale.until * 1e9))
             logger.warning(
@@ -84,7 +85,7 @@ extension Protector {
             case .delivered: status.with(.active)
             }
         }
-        let set = dependencies.definitions.inForce, all = proposal.mitigations + proposal.passes
+        let set = dependencies.definitions.active, all = proposal.mitigations + proposal.passes
         var states: [[String: AdjRIBOut.State]] = []
         for mitigation in all {
             let offer = set.offer(of: mitigation.match == nil ? .route : .rule, name: mitigation.name)

@@ -5,16 +5,18 @@
 internal import ActiveDefinitions
 internal import Alerts
 internal import Bytes
-internal import Coordinator
-internal import Datagrams
+internal import Clocks
 internal import Definitions
+internal import EventLogs
 internal import FloodSampling
 package import Logging
 internal import Packets
 package import Protection
 internal import Queries
+internal import QueryDistribution
 internal import SFlow
 internal import ShardEngine
+internal import Timestamps
 
 package actor Protector {
     let dependencies: Dependencies
@@ -41,7 +43,7 @@ package actor Protector {
     private var lastHousekeeping = 0.0
     private var busy: Set<Lane> = []
     private var links = Links()
-    private var baselineKeeper = BaselineKeeper()
+    private var baselineKeeper = BaselinePersistence()
     private var playsCapture: Bool
 
     /// Changes in different lanes do not wait for one another.
@@ -76,7 +78,7 @@ package actor Protector {
         }
         if !hasTakenOver { await takeOver() }
         let losses = await dependencies.followerLosses()
-        if losses > followerLosses { staleRoutes.coordinatorLost(dependencies.definitions.inForce, at: Protector.machineTime) }
+        if losses > followerLosses { staleRoutes.coordinatorLost(dependencies.definitions.active, at: Protector.machineTime) }
         followerLosses = losses
         let now = Double(instant.nanoseconds) / 1e9
         guard let detector = currentDetector(at: now) else {
@@ -92,7 +94,7 @@ package actor Protector {
         for event in events {
             log(event)
             let port = detector.profile(of: event.attack.key)?.ports.first.flatMap { $0.share > 0.5 ? $0.port : nil }
-            dependencies.notifier.send(event, port: port, destinations: dependencies.definitions.inForce.notifications)
+            dependencies.notifier.send(event, port: port, destinations: dependencies.definitions.active.notifications)
         }
         dependencies.notifier.report(detector.attacks, isComplete: isComplete, entry: entry)
         await announce(detector.mitigations)
@@ -100,7 +102,7 @@ package actor Protector {
         guard hasPassed(1, since: lastHousekeeping, at: now) || now < lastHousekeeping else { return }
         lastHousekeeping = now
         await readLinks(at: instant)
-        let set = dependencies.definitions.inForce, current = Set(detector.attacks.map(\.key.name))
+        let set = dependencies.definitions.active, current = Set(detector.attacks.map(\.key.name))
         let baseline = baselineKeeper.synchronize(detector, stored: set.baseline, at: now)
         let ended = set.protectionState.ignoredAttacks.subtracting(current).map { DefinitionChange.ignoreAttack(name: $0, false) }
         let unused = Protector.machineTime > trafficFlowsUntil ? TrafficFlows.changes(isWanted: false, in: set) : []
@@ -131,7 +133,7 @@ package actor Protector {
 
     private func takeOver() async {
         hasTakenOver = true
-        let set = dependencies.definitions.inForce
+        let set = dependencies.definitions.active
         followerLosses = 0
         if hasFollowed { staleRoutes.coordinatorLost(set, at: Protector.machineTime) }
         guard !dependencies.prefixes.isEmpty,
@@ -143,7 +145,7 @@ package actor Protector {
 
     /// The detector with the current policy; nil if nothing is protected.
     private func currentDetector(at now: Double) -> Detector? {
-        let set = dependencies.definitions.inForce
+        let set = dependencies.definitions.active
         guard set.version != policyVersion || detector == nil else { return detector }
         policyVersion = set.version
         let policy = set.protectionPolicy

@@ -44,7 +44,7 @@ extension Protector {
     /// Returns when the ``TrafficFlows`` are defined, or cannot be: only the leader of a cluster changes definitions.
     package func provideTrafficFlows() async {
         trafficFlowsUntil = Protector.machineTime + TrafficFlows.lifetime
-        for change in TrafficFlows.changes(isWanted: true, in: dependencies.definitions.inForce) {
+        for change in TrafficFlows.changes(isWanted: true, in: dependencies.definitions.active) {
             try? await dependencies.definitions.apply(change)
         }
     }

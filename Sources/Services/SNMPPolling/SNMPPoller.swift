@@ -2,11 +2,11 @@
 // waits for it. Each poll blocks a thread of its own.
 
 package import Bytes
-package import Coordinator
 internal import Datagrams
 package import FabricHealth
 package import Logging
 internal import Queries
+package import QueryDistribution
 package import SNMP
 package import ShardEngine
 

@@ -12,7 +12,7 @@ package final class ExecutorPool: DatagramSink, Sendable {
     package let shardCount: Int
     package let executors: [ShardExecutor]
     /// The limit for agents.
-    package let room: AgentRoom
+    package let room: AgentQuota
     let expiry: Expiry
     let drops = RecentDrops()
     /// nil if no history is recorded.
@@ -24,7 +24,7 @@ package final class ExecutorPool: DatagramSink, Sendable {
     ///   - events: receives the shards' reports; nil drops them.
     package init(
         executors executorCount: Int, shards shardCount: Int, expiry: Expiry, catalogue: Catalogue,
-        room: AgentRoom = AgentRoom(), events: (any EventSink)? = nil, history: HistoryService? = nil
+        room: AgentQuota = AgentQuota(), events: (any EventSink)? = nil, history: HistoryService? = nil
     ) {
         (self.room, self.expiry) = (room, expiry)
         let shardCount = max(1, shardCount)

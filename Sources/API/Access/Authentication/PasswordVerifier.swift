@@ -1,7 +1,7 @@
 // Verifies passwords without letting bcrypt take the CPU from ingest: results are cached, hashes are computed one at a time, and
 // failures are rate-limited.
 
-internal import ClusterRPC
+internal import Secrets
 private import Dispatch
 
 actor PasswordVerifier {

@@ -1,8 +1,8 @@
 // Sessions of the console. The server stores nothing: a cookie is `NAME.EXPIRY.SIGNATURE`. The signature also covers the user's
 // password hash, so a new password ends all sessions, and neither the key nor the users file alone is enough to forge one.
 
-internal import ClusterRPC
 internal import HTTPRouter
+internal import Secrets
 internal import Transport
 
 enum SessionCookie {

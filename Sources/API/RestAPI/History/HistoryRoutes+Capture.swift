@@ -2,10 +2,10 @@
 
 internal import Bytes
 internal import Capture
-internal import Coordinator
 internal import HTTPRouter
 internal import History
 internal import NIOCore
+internal import QueryDistribution
 internal import Transport
 
 extension HistoryRoutes {

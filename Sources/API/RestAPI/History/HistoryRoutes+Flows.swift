@@ -1,7 +1,6 @@
 // Routes for the flows of the past.
 
 internal import Bytes
-internal import Coordinator
 internal import Definitions
 internal import FlowLanguage
 internal import HTTPRouter
@@ -9,8 +8,10 @@ internal import History
 internal import JSON
 internal import NetworkTopology
 internal import Queries
+internal import QueryDistribution
 internal import SFlow
 internal import ShardEngine
+internal import Timestamps
 
 extension HistoryRoutes {
     private static let flowParameters =
@@ -67,7 +68,7 @@ extension HistoryRoutes {
             query.mode = mode
         }
         if query.mode == .edge || query.mode == .core, context.definitions().topology.isEmpty {
-            request.remarks.add("aggMode \(query.mode.rawValue) needs a topology; see /topology/json")
+            request.warnings.add("aggMode \(query.mode.rawValue) needs a topology; see /topology/json")
         }
         query.source = request.text("dataSource").map { DataSource($0).map(SourceName.numbered) ?? .named($0) }
         query.count = try request.count ?? query.count
@@ -79,16 +80,16 @@ extension HistoryRoutes {
     /// Checked like a definition that is stored.
     static func definition(_ request: RouteRequest, _ context: APIContext) async throws -> FlowDefinition {
         let isDropped = try request.isSet("dropped")
-        var members = JSONObject(), doubts: [Doubt] = []
+        var members = JSONObject(), warnings: [DefinitionWarning] = []
         members.set("dropped", .bool(isDropped))
         members.set("value", .string(isDropped ? "frames" : "bytes"))
         for name in ["keys", "value", "filter", "fs"] { if let text = request.text(name) { members.set(name, .string(text)) } }
         let definition: FlowDefinition
-        do { definition = try FlowDefinition(json: .object(members), &doubts) } catch { throw HTTPProblem.badRequest(error.description) }
-        doubts += context.definitions().doubts(about: .flow(definition), counters: []) { _ in false }
-        let seen = doubts.contains { $0.missing != nil } ? await context.seenNames(forThresholds: false) : []
-        if let refusal = doubts.refusal(knowing: seen) { throw HTTPProblem.badRequest(refusal.description) }
-        for doubt in doubts where !(doubt.missing.map(seen.contains) ?? false) { request.remarks.add("\(doubt.error)") }
+        do { definition = try FlowDefinition(json: .object(members), &warnings) } catch { throw HTTPProblem.badRequest(error.description) }
+        warnings += context.definitions().warnings(about: .flow(definition), counters: []) { _ in false }
+        let seen = warnings.contains { $0.missing != nil } ? await context.seenNames(forThresholds: false) : []
+        if let refusal = warnings.refusal(knowing: seen) { throw HTTPProblem.badRequest(refusal.description) }
+        for warning in warnings where !(warning.missing.map(seen.contains) ?? false) { request.warnings.add("\(warning.error)") }
         return definition
     }
 
@@ -97,7 +98,7 @@ extension HistoryRoutes {
         for name in ["key", "total", "rate", "samples", "error", "agent", "dataSource"] { csv.cell(name) }
         if let step = query.step {
             for time in stride(from: query.interval.lowerBound, to: query.interval.upperBound, by: Int(step)) {
-                csv.cell(TimeText.text(time / 1_000_000))
+                csv.cell(Timestamp.text(time))
             }
         }
         csv.endRow()

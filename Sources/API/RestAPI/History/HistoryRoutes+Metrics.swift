@@ -1,11 +1,12 @@
 // Routes for the port counters of the past.
 
 internal import Bytes
-internal import Coordinator
 internal import HTTPRouter
 internal import History
 internal import JSON
+internal import QueryDistribution
 internal import ShardEngine
+internal import Timestamps
 
 extension HistoryRoutes {
     static func metrics(_ context: APIContext) -> [Route] {
@@ -63,7 +64,7 @@ extension HistoryRoutes {
             }
             query.step = try request.step(for: interval, seriesCount: min(max(0, query.count), HistoryMetricsQuery.countMax) * terms.count)
             var result = try await context.queries.history.metrics(query)
-            await context.prometheusHistory?.complete(&result, query, remarks: request.remarks)
+            await context.prometheusHistory?.complete(&result, query, warnings: request.warnings)
             return (query, result)
         }
     }
@@ -73,7 +74,7 @@ extension HistoryRoutes {
         for name in ["time", "metricName", "agent", "dataSource", "ifname", "value", "max"] { csv.cell(name) }
         csv.endRow()
         let times = stride(from: query.interval.lowerBound, to: query.interval.upperBound, by: Int(query.step)).map {
-            TimeText.text($0 / 1_000_000)
+            Timestamp.text($0)
         }
         for series in result.series {
             let labels = [

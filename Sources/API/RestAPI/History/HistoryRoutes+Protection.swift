@@ -1,6 +1,5 @@
 // The route that tries protection settings against the history.
 
-internal import Coordinator
 internal import Definitions
 internal import HTTPRouter
 internal import History
@@ -9,6 +8,7 @@ internal import NIOCore
 internal import Protection
 internal import ProtectionService
 internal import Queries
+internal import QueryDistribution
 internal import Transport
 
 extension HistoryRoutes {
@@ -58,11 +58,11 @@ extension HistoryRoutes {
     private static func settings(in request: RouteRequest) throws -> ProtectionDefinition? {
         guard request.http.body.readableBytes > 0 else { return nil }
         let json = try request.json(bytesMax: 1 << 20)
-        var doubts: [Doubt] = []
+        var warnings: [DefinitionWarning] = []
         let settings: ProtectionDefinition
-        do { settings = try ProtectionDefinition(json: json, &doubts) } catch { throw HTTPProblem.badRequest(error.description) }
-        if let refusal = doubts.refusal() { throw HTTPProblem.badRequest(refusal.description) }
-        for doubt in doubts { request.remarks.add("\(doubt.error)") }
+        do { settings = try ProtectionDefinition(json: json, &warnings) } catch { throw HTTPProblem.badRequest(error.description) }
+        if let refusal = warnings.refusal() { throw HTTPProblem.badRequest(refusal.description) }
+        for warning in warnings { request.warnings.add("\(warning.error)") }
         return settings
     }
 }

@@ -1,11 +1,11 @@
 // Routes for the history, and what they share.
 
 internal import Bytes
-internal import Coordinator
 package import HTTPRouter
 internal import History
 internal import JSON
 internal import Queries
+internal import QueryDistribution
 internal import Transport
 
 package enum HistoryRoutes {
@@ -88,9 +88,9 @@ extension RouteRequest {
 
     /// For formats that cannot say it themselves.
     func warn(gaps: [HistoryGap], oneIn: Int = 1, isTruncated: Bool = false) {
-        if !gaps.isEmpty { remarks.add("the history has gaps in this interval; see /history/json") }
-        if oneIn > 1 { remarks.add("the result is based on downsampled datagrams, down to 1 in \(oneIn)") }
-        if isTruncated { remarks.add("there were too many keys or ports to rank them all; use a filter or a shorter interval") }
+        if !gaps.isEmpty { warnings.add("the history has gaps in this interval; see /history/json") }
+        if oneIn > 1 { warnings.add("the result is based on downsampled datagrams, down to 1 in \(oneIn)") }
+        if isTruncated { warnings.add("there were too many keys or ports to rank them all; use a filter or a shorter interval") }
     }
 }
 

@@ -30,7 +30,7 @@ package struct PrometheusHistory: Sendable {
     package init(url: String, metricPrefix: String) throws { (self.url, self.metricPrefix, client) = (url, metricPrefix, try HTTPClient()) }
 
     /// Leaves the result as it is if Prometheus fails.
-    func complete(_ result: inout HistoryMetrics, _ query: HistoryMetricsQuery, remarks: Remarks) async {
+    func complete(_ result: inout HistoryMetrics, _ query: HistoryMetricsQuery, warnings: ResponseWarnings) async {
         guard let gap = result.gaps.first, gap.interval.lowerBound == query.interval.lowerBound, gap.shardCount == gap.neededCount else {
             return
         }
@@ -42,7 +42,7 @@ package struct PrometheusHistory: Sendable {
             let deadline = ContinuousClock.now + PrometheusHistory.timeout
             for term in query.terms.indices { try await fill(&series, term, query, older: older, of: stepCount, deadline) }
         } catch {
-            return remarks.add("failed to read older port counters from Prometheus: \(error)")
+            return warnings.add("failed to read older port counters from Prometheus: \(error)")
         }
         result.replace(
             series, until: min(query.interval.lowerBound + Int64(older) * query.step, query.interval.upperBound), count: query.count)

@@ -93,11 +93,4 @@ enum TimeText {
         else { return nil }
         return (Int64(seconds) + Int64(number(at: 17) - offset)) * 1000 + Int64(milliseconds)
     }
-
-    static func text(_ milliseconds: Int64) -> String {
-        var seconds = time_t(milliseconds / 1000), parts = tm(), text = [UInt8](repeating: 0, count: 32)
-        gmtime_r(&seconds, &parts)
-        let count = strftime(&text, text.count, "%Y-%m-%dT%H:%M:%S", &parts)
-        return String(decoding: text.prefix(count), as: UTF8.self) + "." + String(1000 + milliseconds % 1000).dropFirst() + "Z"
-    }
 }

@@ -8,9 +8,9 @@ package struct ForwardingDefinition: Hashable, Sendable {
     /// Empty for all agents.
     package let agents: [AddressPrefix]
 
-    package init(json: JSONValue, _ doubts: inout [Doubt]) throws(DefinitionError) {
+    package init(json: JSONValue, _ warnings: inout [DefinitionWarning]) throws(DefinitionError) {
         let members = try MemberReader(json, at: "", what: "an object such as {\"address\":\"10.0.0.9\",\"port\":6343}")
-        members.doubtOthers(than: ["address", "port", "agents"], knownElsewhere: ["state"], &doubts)
+        members.warnAboutOthers(than: ["address", "port", "agents"], knownElsewhere: ["state"], &warnings)
         collector = try CollectorEndpoint(members, host: "address", port: "port")
         agents = try members.parsedList("agents", expected: "an address or a prefix", AddressPrefix.init)
     }

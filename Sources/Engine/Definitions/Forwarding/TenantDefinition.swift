@@ -27,12 +27,12 @@ package struct TenantDefinition: Hashable, Sendable {
 
     private static let filterNames = ["ifindex", "ifname", "cidr", "mac"]
 
-    package init(json: JSONValue, _ doubts: inout [Doubt]) throws(DefinitionError) {
+    package init(json: JSONValue, _ warnings: inout [DefinitionWarning]) throws(DefinitionError) {
         let members = try MemberReader(json, at: "", what: "an object with collectorAddress and filters")
-        members.doubtOthers(than: ["collectorAddress", "collectorPort", "filters"], knownElsewhere: ["state"], &doubts)
+        members.warnAboutOthers(than: ["collectorAddress", "collectorPort", "filters"], knownElsewhere: ["state"], &warnings)
         collector = try CollectorEndpoint(members, host: "collectorAddress", port: "collectorPort")
         let filters = try MemberReader(members.value("filters") ?? .object(JSONObject()), at: "filters", what: "an object")
-        filters.doubtOthers(than: TenantDefinition.filterNames, &doubts)
+        filters.warnAboutOthers(than: TenantDefinition.filterNames, &warnings)
         ifIndexes = try filters.parsedList("ifindex", expected: "AGENT_IFINDEX, such as 10.0.0.1_12", Port.init(_:))
         ifNames = try filters.parsedList("ifname", expected: "AGENT_IFNAME, such as 10.0.0.1_swp5", Port.init(_:))
         prefixes = try filters.parsedList("cidr", expected: "an address or a prefix", AddressPrefix.init)

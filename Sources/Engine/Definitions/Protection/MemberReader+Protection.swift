@@ -46,13 +46,13 @@ extension MemberReader {
         return number
     }
 
-    func prefixes(_ name: String, _ doubts: inout [Doubt]) throws(DefinitionError) -> [AddressPrefix] {
+    func prefixes(_ name: String, _ warnings: inout [DefinitionWarning]) throws(DefinitionError) -> [AddressPrefix] {
         var prefixes: [AddressPrefix] = []
         for text in try list(name, countMax: ProtectionLimits.prefixes) {
             guard let prefix = AddressPrefix(text) else {
                 throw DefinitionError(.badValue, at: place(of: name), "expected prefixes such as 192.0.2.0/24, found \(shown(text))")
             }
-            doubts.checkHostBits(of: text, at: place(of: name), reason: .badValue)
+            warnings.checkHostBits(of: text, at: place(of: name), reason: .badValue)
             prefixes.append(prefix)
         }
         return prefixes

@@ -30,11 +30,11 @@ package struct ProtectionDefinition: Equatable, Sendable {
 
     private init() { (policy, addressGroup, object) = (Policy(), nil, JSONObject()) }
 
-    package init(json: JSONValue, _ doubts: inout [Doubt]) throws(DefinitionError) {
+    package init(json: JSONValue, _ warnings: inout [DefinitionWarning]) throws(DefinitionError) {
         let members = try MemberReader(json, at: "", what: "an object such as {\"groups\":{\"web\":{\"prefixes\":[\"192.0.2.0/24\"]}}}")
         try members.refuseOthers(than: ProtectionDefinition.members)
         var policy = Policy()
-        policy.groups = try ProtectionDefinition.groups(members, &doubts)
+        policy.groups = try ProtectionDefinition.groups(members, &warnings)
         policy.mode = try members.choice("mode") ?? policy.mode
         policy.actions = try members.actions("actions") ?? policy.actions
         policy.patience = try members.amount("patience", in: 1...3600) ?? policy.patience
@@ -46,9 +46,9 @@ package struct ProtectionDefinition: Equatable, Sendable {
         policy.prefixFactor = try members.amount("prefixFactor", in: 1...1e6) ?? policy.prefixFactor
         policy.widePrefixFactor = try members.amount("widePrefixFactor", in: 1...16) ?? policy.widePrefixFactor
         policy.outgoingFactor = try members.amount("outgoingFactor", in: 0...1e6) ?? policy.outgoingFactor
-        policy.exceptions = try members.prefixes("exceptions", &doubts)
-        policy.partners = try members.prefixes("partners", &doubts)
-        policy.excludedSources = try members.prefixes("excludeSources", &doubts)
+        policy.exceptions = try members.prefixes("exceptions", &warnings)
+        policy.partners = try members.prefixes("partners", &warnings)
+        policy.excludedSources = try members.prefixes("excludeSources", &warnings)
         policy.hold = try members.amount("hold", in: 1...3600) ?? policy.hold
         policy.rulesMax = try members.integer("maxRules", in: 0...1000) ?? policy.rulesMax
         policy.lengthMin = try members.integer("minLength", in: 8...32) ?? policy.lengthMin
@@ -66,7 +66,7 @@ package struct ProtectionDefinition: Equatable, Sendable {
         addressGroup = try members.text("group")
         self.policy = policy
         object = json.object ?? JSONObject()
-        try checkMitigations(&doubts)
+        try checkMitigations(&warnings)
     }
 
     /// `thresholds` is an alias of `limits`.
@@ -78,7 +78,7 @@ package struct ProtectionDefinition: Equatable, Sendable {
         return "thresholds"
     }
 
-    private static func groups(_ members: MemberReader, _ doubts: inout [Doubt]) throws(DefinitionError) -> [Policy.Group] {
+    private static func groups(_ members: MemberReader, _ warnings: inout [DefinitionWarning]) throws(DefinitionError) -> [Policy.Group] {
         guard let value = members.value("groups") else { return [] }
         let named = try MemberReader(value, at: "groups", what: "an object with a member for each group")
         var groups: [Policy.Group] = []
@@ -86,7 +86,7 @@ package struct ProtectionDefinition: Equatable, Sendable {
             guard let value = named.value(name) else { continue }
             let group = try MemberReader(value, at: named.place(of: name), what: "an object such as {\"prefixes\":[\"192.0.2.0/24\"]}")
             try group.refuseOthers(than: ["prefixes", "mode", "actions", "limits", "thresholds", "groupThresholds", "learn"])
-            var read = Policy.Group(name: name, prefixes: try group.prefixes("prefixes", &doubts))
+            var read = Policy.Group(name: name, prefixes: try group.prefixes("prefixes", &warnings))
             let thresholds = try thresholdsMember(group)
             read.mode = try group.choice("mode")
             read.actions = try group.actions("actions")
@@ -131,7 +131,7 @@ package struct ProtectionDefinition: Equatable, Sendable {
     }
 
     /// Finds now what would otherwise fail in the middle of an attack.
-    private func checkMitigations(_ doubts: inout [Doubt]) throws(DefinitionError) {
+    private func checkMitigations(_ warnings: inout [DefinitionWarning]) throws(DefinitionError) {
         var policy = policy
         // Any other neighbor gets the global settings.
         policy.allNeighbors = ["other"]
@@ -150,7 +150,7 @@ package struct ProtectionDefinition: Equatable, Sendable {
                 } else {
                     continue
                 }
-                doubts.append(Doubt(DefinitionError(.badValue, at: "actions", message), isRefusal: false))
+                warnings.append(DefinitionWarning(DefinitionError(.badValue, at: "actions", message), isRefusal: false))
             }
         }
     }
@@ -172,9 +172,9 @@ package struct ProtectionDefinition: Equatable, Sendable {
 
     /// A copy with a member changed.
     package func setting(_ name: String, to value: JSONValue) throws(DefinitionError) -> ProtectionDefinition {
-        var changed = object.without(name), doubts: [Doubt] = []
+        var changed = object.without(name), warnings: [DefinitionWarning] = []
         changed.set(name, value)
-        return try ProtectionDefinition(json: .object(changed), &doubts)
+        return try ProtectionDefinition(json: .object(changed), &warnings)
     }
 
     /// A copy that also protects prefixes under the name of a group.
@@ -198,7 +198,7 @@ package struct ProtectionDefinition: Equatable, Sendable {
         func object(_ members: [RuleMember]) -> JSONObject {
             members.reduce(into: JSONObject()) { $0.set($1.name, .string($1.text)) }
         }
-        var definition: JSONObject, kind = DefinitionKind.rule, doubts: [Doubt] = []
+        var definition: JSONObject, kind = DefinitionKind.rule, warnings: [DefinitionWarning] = []
         switch mitigation.content {
         case .rule(let match, let then):
             definition = JSONObject()
@@ -208,7 +208,7 @@ package struct ProtectionDefinition: Equatable, Sendable {
         }
         if !mitigation.neighbors.isEmpty { definition.set("neighbors", .array(mitigation.neighbors.map(JSONValue.string))) }
         definition.set("ttl", .number(lifetime))
-        return try Definition(kind, json: .object(definition), &doubts)
+        return try Definition(kind, json: .object(definition), &warnings)
     }
 }
 
@@ -233,18 +233,18 @@ extension DefinitionSet {
     }
 
     /// Warnings about a new protection definition: names that do not exist, and prefixes of `--protect` that it drops.
-    func doubts(aboutProtection new: ProtectionDefinition) -> [Doubt] {
+    func warnings(aboutProtection new: ProtectionDefinition) -> [DefinitionWarning] {
         var found: [(place: String, message: String)] = []
         let policy = new.policy(groups: groups)
         for (place, names) in [("neighbors", policy.neighbors), ("upstreams", policy.upstreams.map(\.neighbor))] {
-            for name in names.filter({ neighbors[neighborName($0)] == nil }).prefix(Doubt.countMax) {
+            for name in names.filter({ neighbors[neighborName($0)] == nil }).prefix(DefinitionWarning.countMax) {
                 found.append((place, "unknown neighbor \(shown(name))\(didYouMean(closest(to: name, among: self.names(of: .neighbor))))"))
             }
         }
         if let name = new.addressGroup, groups[name] == nil {
             found.append(("group", "unknown address group \(shown(name))\(didYouMean(closest(to: name, among: names(of: .group))))"))
         }
-        for group in policy.groups.filter({ $0.prefixes.isEmpty }).prefix(Doubt.countMax) {
+        for group in policy.groups.filter({ $0.prefixes.isEmpty }).prefix(DefinitionWarning.countMax) {
             let labels = new.addressGroup.flatMap { groups[$0] }?.labels.map(\.label) ?? []
             found.append(("groups", "\(shown(group.name)) has no prefixes\(didYouMean(closest(to: group.name, among: labels)))"))
         }
@@ -253,6 +253,6 @@ extension DefinitionSet {
         if !dropped.isEmpty {
             found.append(("groups", "no longer protected: \(dropped.joined(separator: ", ")) of the group protect, which holds --protect"))
         }
-        return found.map { Doubt(DefinitionError(.badValue, at: $0.place, $0.message), isRefusal: false) }
+        return found.map { DefinitionWarning(DefinitionError(.badValue, at: $0.place, $0.message), isRefusal: false) }
     }
 }

@@ -13,9 +13,9 @@ extension NeighborDefinition {
     /// What a TCP segment can be signed with.
     private static let passwordBytesMax = 80
 
-    package init(json: JSONValue, _ doubts: inout [Doubt]) throws(DefinitionError) {
+    package init(json: JSONValue, _ warnings: inout [DefinitionWarning]) throws(DefinitionError) {
         let members = try MemberReader(json, at: "", what: "an object such as {\"address\":\"198.51.100.1\",\"as\":65000}")
-        members.doubtOthers(than: NeighborDefinition.members, knownElsewhere: ["state"], &doubts)
+        members.warnAboutOthers(than: NeighborDefinition.members, knownElsewhere: ["state"], &warnings)
         let address = try NeighborDefinition.address(members, "address")
         let system = try members.integer("as", in: NeighborDefinition.systems),
             localASN = try members.integer("localAs", in: NeighborDefinition.systems)

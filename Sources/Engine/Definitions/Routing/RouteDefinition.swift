@@ -18,15 +18,15 @@ package struct RouteDefinition: Hashable, Sendable {
         ]
         + OfferTerms.members
 
-    package init(json: JSONValue, _ doubts: inout [Doubt]) throws(DefinitionError) {
+    package init(json: JSONValue, _ warnings: inout [DefinitionWarning]) throws(DefinitionError) {
         let members = try MemberReader(json, at: "", what: "an object such as {\"prefix\":\"203.0.113.7\",\"nexthop\":\"198.51.100.1\"}")
         // The last two are in the answer of /bgp/topprefixes, whose elements can be announced as they are.
-        members.doubtOthers(than: RouteDefinition.members, knownElsewhere: ["state", "parentprefix", "value"], &doubts)
+        members.warnAboutOthers(than: RouteDefinition.members, knownElsewhere: ["state", "parentprefix", "value"], &warnings)
         let text = try members.requiredText("prefix", meaning: "a prefix such as 203.0.113.0/24, or an address")
         guard let prefix = AddressPrefix(text) else {
             throw DefinitionError(.badValue, at: "prefix", "expected a prefix such as 203.0.113.0/24, or an address; found \(shown(text))")
         }
-        doubts.checkHostBits(of: text, at: "prefix")
+        warnings.checkHostBits(of: text, at: "prefix")
         let nextHopText = try members.requiredText("nexthop", meaning: "the address that routers send the packets to")
         guard let nextHop = IPAddress(nextHopText), nextHop.isIPv6 == prefix.address.isIPv6 else {
             throw DefinitionError(
@@ -100,13 +100,13 @@ package struct RouteDefinition: Hashable, Sendable {
     }
 }
 
-extension [Doubt] {
+extension [DefinitionWarning] {
     /// Refuses a prefix such as `203.0.113.7/3`: a typing error in the length would widen it to a large part of the internet.
     mutating func checkHostBits(of text: String, at place: String, reason: DefinitionError.Reason = .ambiguous) {
-        guard count < Doubt.countMax, let prefix = AddressPrefix(text), let address = IPAddress(String(text.prefix { $0 != "/" })),
+        guard count < DefinitionWarning.countMax, let prefix = AddressPrefix(text), let address = IPAddress(String(text.prefix { $0 != "/" })),
             address != prefix.address
         else { return }
         let message = "\(shown(text)) has host bits set; write \(address) for the address, or \(prefix) for the network"
-        append(Doubt(DefinitionError(reason, at: place, message), isRefusal: true))
+        append(DefinitionWarning(DefinitionError(reason, at: place, message), isRefusal: true))
     }
 }

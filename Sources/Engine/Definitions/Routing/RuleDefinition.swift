@@ -20,15 +20,15 @@ package struct RuleDefinition: Hashable, Sendable {
 
     package var offer: RoutingPlan.Offer { .init(announcement, neighbors: terms.neighbors) }
 
-    package init(json: JSONValue, _ doubts: inout [Doubt]) throws(DefinitionError) {
+    package init(json: JSONValue, _ warnings: inout [DefinitionWarning]) throws(DefinitionError) {
         let members = try MemberReader(
             json, at: "", what: "an object such as {\"match\":{\"destination\":\"203.0.113.7\"},\"then\":{\"traffic-rate\":\"0\"}}")
-        members.doubtOthers(than: ["match", "then"] + OfferTerms.members, knownElsewhere: ["state"], &doubts)
+        members.warnAboutOthers(than: ["match", "then"] + OfferTerms.members, knownElsewhere: ["state"], &warnings)
         terms = try OfferTerms(members)
         let match = try MemberReader(
             members.value("match") ?? .null, at: "match", what: "an object such as {\"destination\":\"203.0.113.7\"}")
         let then = try MemberReader(members.value("then") ?? .null, at: "then", what: "an object such as {\"traffic-rate\":\"0\"}")
-        let (packets, matched) = try RuleDefinition.read(match, &doubts)
+        let (packets, matched) = try RuleDefinition.read(match, &warnings)
         let (attributes, done) = try RuleDefinition.readActions(then)
         // Ignoring a misspelt condition would widen the rule.
         try match.refuseOthers(than: matched.map(\.name))
@@ -43,7 +43,7 @@ package struct RuleDefinition: Hashable, Sendable {
         }
     }
 
-    private static func read(_ members: MemberReader, _ doubts: inout [Doubt]) throws(DefinitionError) -> (PacketMatch, [Member]) {
+    private static func read(_ members: MemberReader, _ warnings: inout [DefinitionWarning]) throws(DefinitionError) -> (PacketMatch, [Member]) {
         var found: [(component: PacketMatch.Component, text: String)] = []
         for component in PacketMatch.Component.allCases {
             if let text = try members.conditionText(component.name) { found.append((component, text)) }
@@ -56,17 +56,17 @@ package struct RuleDefinition: Hashable, Sendable {
         var match = PacketMatch(isIPv6: version.map { $0 == "6" } ?? hasColon)
         for (component, text) in found {
             try explain(members.place(of: component.name)) { () throws(RuleError) in try match.set(component, to: text) }
-            if [.destination, .source].contains(component) { doubts.checkHostBits(of: text, at: members.place(of: component.name)) }
+            if [.destination, .source].contains(component) { warnings.checkHostBits(of: text, at: members.place(of: component.name)) }
         }
         for component in match.tautologies {
             let message = "its alternatives together match every packet; join comparisons that must all hold with &, as in >=1024&<2048"
-            doubts.append(Doubt(DefinitionError(.ambiguous, at: members.place(of: component.name), message), isRefusal: true))
+            warnings.append(DefinitionWarning(DefinitionError(.ambiguous, at: members.place(of: component.name), message), isRefusal: true))
         }
         for component in match.overlongComponents {
             let message =
                 "needs more than \(PacketMatch.portableComparisonsMax) comparisons (each != takes two), at which FRR resets the session; "
                 + "split the rule if a neighbor runs FRR"
-            doubts.append(Doubt(DefinitionError(.badValue, at: members.place(of: component.name), message), isRefusal: false))
+            warnings.append(DefinitionWarning(DefinitionError(.badValue, at: members.place(of: component.name), message), isRefusal: false))
         }
         return (
             match,

@@ -20,9 +20,9 @@ package struct SourceDefinition: Hashable, Sendable {
     private static let members = ["agents", "neighbor", "neighbor6", "t", "value"]
     private static let edge = "EDGE", everybody = ["ALL", edge]
 
-    package init(json: JSONValue, _ doubts: inout [Doubt]) throws(DefinitionError) {
+    package init(json: JSONValue, _ warnings: inout [DefinitionWarning]) throws(DefinitionError) {
         let members = try MemberReader(json, at: "", what: "an object such as {\"agents\":\"10.0.0.1\",\"neighbor\":\"edge1\"}")
-        members.doubtOthers(than: SourceDefinition.members, knownElsewhere: ["state"], &doubts)
+        members.warnAboutOthers(than: SourceDefinition.members, knownElsewhere: ["state"], &warnings)
         neighbor = try members.requiredText("neighbor", meaning: "the name of a BGP neighbor")
         neighbor6 = try members.text("neighbor6") ?? neighbor
         var agents: Set<IPAddress> = []

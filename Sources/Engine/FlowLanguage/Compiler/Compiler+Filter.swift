@@ -77,7 +77,7 @@ extension Compiler {
         case .map: tables = [program.mapNames[first]]
         default: return
         }
-        for item in comparison.items where item.text != "null" && program.comparedLabels.count < FlowLimits.doubts {
+        for item in comparison.items where item.text != "null" && program.comparedLabels.count < FlowLimits.warnings {
             program.comparedLabels.append(ComparedLabel(tables: tables, isOfMap: op.code == .map, label: item.text))
         }
     }

@@ -82,7 +82,7 @@ extension Compiler {
         let place = Int32(truncatingIfNeeded: program.names.count)
         program.names.append(name)
         guard let (key, occurrence) = FlowKeys.find(name) else {
-            doubt(at: position, reader, unknownKey: name) { "a known flow key" }
+            warn(at: position, reader, unknownKey: name) { "a known flow key" }
             return Compiled(place: append(Op(code: .key, table: place)), form: nil)
         }
         var next: Int32 = -1
@@ -174,7 +174,7 @@ extension Compiler {
     private mutating func hostAttribute(_ part: Term.Part, _ reader: TermReader) throws(FlowSyntaxError) -> String {
         let name = try text(part, "an attribute such as host_name", reader)
         if !KnownWords.hostAttributes.contains(name) {
-            doubt(at: part.position, reader) { "\(enumeration(of: KnownWords.hostAttributes)), found \(shownWord(name))" }
+            warn(at: part.position, reader) { "\(enumeration(of: KnownWords.hostAttributes)), found \(shownWord(name))" }
         }
         return name
     }
@@ -185,18 +185,18 @@ extension Compiler {
         if text == "null" { return [text] }
         let spellings = Set(subject.readings.flatMap { $0.spellings(of: text) })
         guard spellings.isEmpty else { return spellings.ordered() }
-        doubt(at: position, reader) {
+        warn(at: position, reader) {
             "\(Set(subject.readings.map(\.expected)).ordered().joined(separator: ", or ")), found \(shownWord(text))"
         }
         return [text]
     }
 
     /// - Parameter expected: evaluated only below the limit, since searching for the intended name takes time.
-    private mutating func doubt(at position: Int, _ reader: TermReader, unknownKey: String? = nil, _ expected: () -> String) {
-        guard program.doubts.count < FlowLimits.doubts else { return }
+    private mutating func warn(at position: Int, _ reader: TermReader, unknownKey: String? = nil, _ expected: () -> String) {
+        guard program.warnings.count < FlowLimits.warnings else { return }
         var error = reader.error(expected(), at: position)
         if let unknownKey { error.problem = "unknown flow key '\(unknownKey)'\(KnownWords.hint(key: unknownKey, in: reader.part))" }
-        program.doubts.append(FlowDoubt(error: error, unknownKey: unknownKey))
+        program.warnings.append(FlowWarning(error: error, unknownKey: unknownKey))
     }
 
     private func keys(

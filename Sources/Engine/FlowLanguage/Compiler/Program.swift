@@ -108,7 +108,7 @@ struct Program {
     var mapNames: [String] = []
 
     /// Probable mistakes in the definition.
-    var doubts: [FlowDoubt] = []
+    var warnings: [FlowWarning] = []
     var comparedLabels: [ComparedLabel] = []
 
     var needsHeader = false

@@ -61,7 +61,7 @@ package final class CompiledFlow: Sendable {
         return CompiledFlow(definition, program, environment)
     }
 
-    package var doubts: [FlowDoubt] { program.doubts }
+    package var warnings: [FlowWarning] { program.warnings }
 
     /// Names of the groups and maps that the definition uses, whether they exist or not.
     package var tables: (groups: [String], maps: [String]) { (program.groupNames, program.mapNames) }

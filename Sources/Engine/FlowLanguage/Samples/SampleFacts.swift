@@ -61,12 +61,12 @@ package final class SampleFacts {
     private(set) var frameLength: UInt64?
 
     /// What routers know, for samples that do not say it themselves.
-    var routes: RoutesAtHand?
+    var routes: UnretainedRoutes?
 
     package init() {}
 
     /// - Parameter routes: nil when no router has told any.
-    package func setRoutes(_ routes: AgentRoutes?) { self.routes = routes.map { RoutesAtHand($0, for: agent) } }
+    package func setRoutes(_ routes: AgentRoutes?) { self.routes = routes.map { UnretainedRoutes($0, for: agent) } }
 }
 
 /// The kinds of headers and records in one or several samples.

@@ -17,7 +17,7 @@ package enum FlowLimits {
     /// Length of each of the attributes `keys`, `value`, `values` and `filter`. Unit: bytes.
     package static let textBytes = 65_536
     /// Number of probable mistakes that are reported.
-    package static let doubts = 32
+    package static let warnings = 32
     /// Length of a regular expression. Unit: bytes.
     package static let patternBytes = 1024
     /// Number of states of a regular expression's automaton.

@@ -2,7 +2,7 @@
 
 /// A probable mistake: something that does not exist, or a comparison that can never be true. The definition is valid
 /// nevertheless, and earlier versions accepted it.
-package struct FlowDoubt: Hashable, Sendable {
+package struct FlowWarning: Hashable, Sendable {
     package let error: FlowSyntaxError
     /// The name of a key that is in no table; it may be a field of custom flows.
     package var unknownKey: String?

@@ -22,7 +22,8 @@ struct DatagramEvaluator: DatagramVisitor, ~Copyable {
     }
 
     /// Where the sample of a row was taken.
-    private struct Origin: BitwiseCopyable {
+    /// Not private: that crashes Swift 6.3 in builds without whole-module optimization.
+    struct Origin: BitwiseCopyable {
         /// Indices into `datagrams`, and into `sourceNames` for a custom flow.
         var datagram = 0, name: Int?
         var source = DataSource(classNumber: 0, index: 0), isIngress = false

@@ -19,7 +19,7 @@ struct SubAgent: Sendable {
 }
 
 /// The result of checking a datagram's sequence number.
-struct DatagramPlace {
+struct SequenceCheck {
     var verdict = SequenceVerdict.inOrder
     /// The sub-agent's number of restarts.
     var run: UInt32 = 0
@@ -45,7 +45,7 @@ extension DatagramStamp {
 }
 
 extension Agent {
-    func observe(_ header: DatagramHeader, _ bytes: RawSpan, udpSource: IPAddress, arrival: Int64) -> DatagramPlace {
+    func observe(_ header: DatagramHeader, _ bytes: RawSpan, udpSource: IPAddress, arrival: Int64) -> SequenceCheck {
         var stamp = DatagramStamp(header, arrival: arrival)
         let known = subAgents.firstIndex { $0.number == header.subAgent && $0.source == udpSource }
         if let known {
@@ -58,7 +58,7 @@ extension Agent {
     }
 
     /// Finds the stream that a datagram from a new address continues, or starts one.
-    private func observe(_ stamp: DatagramStamp, of number: UInt32, fromElsewhere source: IPAddress) -> DatagramPlace {
+    private func observe(_ stamp: DatagramStamp, of number: UInt32, fromElsewhere source: IPAddress) -> SequenceCheck {
         let devices = subAgents.indices.filter { subAgents[$0].number == number }
         for place in devices {
             var stamp = stamp, sequence = subAgents[place].sequence
@@ -72,7 +72,7 @@ extension Agent {
         var new = SubAgent(number: number, source: source, firstArrival: stamp.arrival)
         let verdict = new.sequence.observe(stamp)
         guard let oldest = devices.min(by: { subAgents[$0].lastArrival < subAgents[$1].lastArrival }) else {
-            guard subAgents.count < Limits.subAgentsPerAgent else { return DatagramPlace() }
+            guard subAgents.count < Limits.subAgentsPerAgent else { return SequenceCheck() }
             subAgents.append(new)
             return note(verdict, at: subAgents.count - 1, arrival: stamp.arrival)
         }
@@ -81,17 +81,17 @@ extension Agent {
         new.lastArrival = stamp.arrival
         if devices.count < Limits.devicesPerSubAgent, subAgents.count < Limits.subAgentsPerAgent {
             subAgents.append(new)
-            return DatagramPlace(verdict: .restart, run: new.run, device: subAgents.count - 1)
+            return SequenceCheck(verdict: .restart, run: new.run, device: subAgents.count - 1)
         }
         subAgents[oldest] = new
-        return DatagramPlace(verdict: .restart, run: new.run, device: oldest)
+        return SequenceCheck(verdict: .restart, run: new.run, device: oldest)
     }
 
-    private func note(_ verdict: SequenceVerdict, at place: Int, arrival: Int64) -> DatagramPlace {
+    private func note(_ verdict: SequenceVerdict, at place: Int, arrival: Int64) -> SequenceCheck {
         if verdict == .restart { subAgents[place].run = nextRun(of: subAgents[place].number) }
         if verdict == .first { subAgents[place].firstArrival = arrival }
         subAgents[place].lastArrival = max(subAgents[place].lastArrival, arrival)
-        return DatagramPlace(verdict: verdict, run: subAgents[place].run, device: place)
+        return SequenceCheck(verdict: verdict, run: subAgents[place].run, device: place)
     }
 
     /// A run number that no device of this sub-agent has had.

@@ -41,7 +41,7 @@ struct DatagramIngest: DatagramVisitor, ~Copyable {
     var isMetered = false
 
     init(
-        shard: Shard, agent: Agent, _ header: DatagramHeader, _ place: DatagramPlace, arrival: Int64, weight: UInt8
+        shard: Shard, agent: Agent, _ header: DatagramHeader, _ place: SequenceCheck, arrival: Int64, weight: UInt8
     ) {
         self.shard = shard
         self.agent = agent

@@ -57,7 +57,7 @@ final class FlowBatch {
     private var updates = Slab(repeating: Update(), count: FlowHits.capacity)
     private var number: UInt64 = 1
     /// The definitions of the samples' shards, and what was prepared for them.
-    private var active: InForce?
+    private var active: InstalledDefinitions?
     private var evaluator: BatchEvaluator?
     private var definitions = Slab<Definition>()
     private var hasThresholds = false
@@ -73,14 +73,14 @@ final class FlowBatch {
     func flush(ifWaiting agent: Agent, mayRestart: Bool) { if agent.batchNumber == number, mayRestart || !spansDatagrams { flush() } }
 
     @inline(__always)
-    func beginDatagram(_ header: DatagramHeader, byteCount: Int, weight: UInt32, _ active: InForce) {
+    func beginDatagram(_ header: DatagramHeader, byteCount: Int, weight: UInt32, _ active: InstalledDefinitions) {
         if self.active !== active { prepare(active) }
         if !samples.hasRoom(forSamples: header.sampleCount, byteCount: byteCount) { flush() }
         samples.beginDatagram(of: header.agent, weight: weight, byteCount: byteCount)
     }
 
     @inline(never)
-    private func prepare(_ active: InForce) {
+    private func prepare(_ active: InstalledDefinitions) {
         flush()
         self.active = active
         evaluator = BatchEvaluator(active.flows.all.map(\.compiled), samples: samples)

@@ -55,7 +55,7 @@ extension Shard {
             return
         }
         counters.accepted &+= 1
-        memory.flows.beginDatagram(header, byteCount: bytes.byteCount, weight: UInt32(weight), inForce)
+        memory.flows.beginDatagram(header, byteCount: bytes.byteCount, weight: UInt32(weight), installed)
         if asksNames { names.begin(agent, arrival: arrival) }
         var visitor = DatagramIngest(
             shard: self, agent: agent, header, place, arrival: arrival, weight: weight)
@@ -115,7 +115,7 @@ extension Agent {
     }
 
     /// Counts a datagram for its sub-agent and for the agent as a whole.
-    fileprivate func book(_ header: DatagramHeader, _ bytes: RawSpan, udpSource: IPAddress, arrival: Int64) -> DatagramPlace {
+    fileprivate func book(_ header: DatagramHeader, _ bytes: RawSpan, udpSource: IPAddress, arrival: Int64) -> SequenceCheck {
         let place = observe(header, bytes, udpSource: udpSource, arrival: arrival)
         statistics.note(place.verdict, byteCount: bytes.byteCount, from: udpSource)
         lastArrival = max(lastArrival, arrival)

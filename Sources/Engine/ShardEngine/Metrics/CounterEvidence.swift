@@ -29,7 +29,7 @@ struct CounterEvidence {
     }
 
     /// Whether the frames of the current direction are not believed, whatever they did.
-    var doubtsFrames: Bool { if case .leap = octets { true } else { false } }
+    var warnsAboutFrames: Bool { if case .leap = octets { true } else { false } }
 
     /// Records the step of a counter.
     mutating func note(_ step: CounterStep, of kind: ColumnRule.Plausibility) {

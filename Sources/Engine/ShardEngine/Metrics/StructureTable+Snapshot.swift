@@ -21,7 +21,7 @@ extension StructureTable {
         for row in written {
             let isFirst = form == .first && rows[row].slowSeconds != 0
             write(row, isFirst ? numbersWithoutRates(row, structure) : Array(numbers(of: row)), isFirst: isFirst, into: &writer)
-            if form != .first { writeDoubts(row, into: &writer) }
+            if form != .first { writeWarnings(row, into: &writer) }
         }
     }
 
@@ -70,7 +70,7 @@ extension StructureTable {
             guard row(ofSource: source) == nil else { throw reader.fault(.badValue) }
             let row = openRow(source: source, arrival: 0, expiry: expiry)
             try read(row, &reader, bounds)
-            if form != .first { try readDoubts(row, &reader) }
+            if form != .first { try readWarnings(row, &reader) }
         }
     }
 
@@ -98,7 +98,7 @@ extension StructureTable {
     // MARK: Leaps and slow rows
 
     /// Writes leaps and slow intervals; one byte for the many rows that have neither.
-    private func writeDoubts(_ row: Int, into writer: inout WireWriter) {
+    private func writeWarnings(_ row: Int, into writer: inout WireWriter) {
         let missing = (0..<numberCount).filter { numbers[row * numberCount + $0].isMissing }
         let words = rows[row].hasBaseline ? [] : Array(counterWords[row * counterWordCount..<(row + 1) * counterWordCount])
         let hasWords = words.contains { $0 != 0 }
@@ -114,7 +114,7 @@ extension StructureTable {
         if !leaps.isEmpty { writer.write(Dictionary(uniqueKeysWithValues: leaps.map { (UInt32($0.key), $0.value) })) }
     }
 
-    private mutating func readDoubts(_ row: Int, _ reader: inout WireReader) throws(WireError) {
+    private mutating func readWarnings(_ row: Int, _ reader: inout WireReader) throws(WireError) {
         let parts = try reader.byte()
         guard parts < 16, parts & 2 == 0 || !rows[row].hasBaseline else { throw reader.fault(.badValue) }
         if parts & 8 != 0 {

@@ -45,7 +45,7 @@ extension StructureTable {
                 }
                 let last = counter(step, at: word)
                 // Most counters stand still between two records: errors, discards, unused ports. That proves nothing and needs none.
-                if reading.value == last, reading.isKnown, hasPassed, leaps.isEmpty, evidence?.doubtsFrames != true {
+                if reading.value == last, reading.isKnown, hasPassed, leaps.isEmpty, evidence?.warnsAboutFrames != true {
                     evidence?.note(.growth(0, isWrap: false), of: step.plausibility)
                     if numbers[number] != 0 { numbers[number] = 0 }
                     continue

@@ -65,10 +65,10 @@ package struct ShardRestoration {
         shard.counters = try reader.value()
         try takeKeyArrivals(&reader)
         let agents = try reader.unsigned()
-        guard agents <= UInt64(AgentRoom.largest) else { throw reader.fault(.badValue) }
+        guard agents <= UInt64(AgentQuota.largest) else { throw reader.fault(.badValue) }
         if form != .first {
             let resting = try reader.unsigned()
-            guard resting <= UInt64(AgentRoom.largest) else { throw reader.fault(.badValue) }
+            guard resting <= UInt64(AgentQuota.largest) else { throw reader.fault(.badValue) }
             restingLeft = Int(resting)
         }
         agentsLeft = Int(agents)

@@ -49,7 +49,7 @@ struct RouteLog: Sendable {
 }
 
 /// What somebody does not know yet of a table.
-package enum RouteNews: Sendable {
+package enum RouteChanges: Sendable {
     case changes([RouteChange], RoutePosition)
     /// All of it.
     case table(RouteView, RoutePosition)

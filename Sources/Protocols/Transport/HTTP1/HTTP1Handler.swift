@@ -40,7 +40,7 @@ final class HTTP1Handler: ChannelInboundHandler {
 
     let server: ServerContext
     /// Nil for a connection that is refused at once.
-    private let place: ConnectionPlace?
+    private let place: ConnectionSlot?
     var state = State.awaitingRequest(headBegun: false) { didSet { ageTicks = 0 } }
     /// Ticks since the state changed.
     private var ageTicks = 0
@@ -50,7 +50,7 @@ final class HTTP1Handler: ChannelInboundHandler {
     private var remoteAddress: String?
     var context: ChannelHandlerContext?
 
-    init(server: ServerContext, place: ConnectionPlace?) {
+    init(server: ServerContext, place: ConnectionSlot?) {
         self.server = server
         self.place = place
     }

@@ -41,7 +41,7 @@ final class HTTP2Handler: ChannelDuplexHandler, HTTP2Owner {
     }
 
     let server: ServerContext
-    let place: ConnectionPlace
+    let place: ConnectionSlot
     let driver: HTTP2Driver
     var streams: [Int32: ActiveStream] = [:]
     /// Request body bytes that responders hold. While they exceed the limit for one body, the connection's window is not
@@ -61,7 +61,7 @@ final class HTTP2Handler: ChannelDuplexHandler, HTTP2Owner {
     var session: HTTP2Session { driver.session }
     var context: ChannelHandlerContext? { driver.context }
 
-    init(server: ServerContext, place: ConnectionPlace) throws(HTTP2Error) {
+    init(server: ServerContext, place: ConnectionSlot) throws(HTTP2Error) {
         self.server = server
         self.place = place
         let configuration = server.configuration

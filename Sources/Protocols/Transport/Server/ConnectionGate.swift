@@ -11,7 +11,7 @@ final class ConnectionGate: ChannelDuplexHandler {
     typealias OutboundOut = IOData
 
     private let server: ServerContext
-    private let place: ConnectionPlace?
+    private let place: ConnectionSlot?
     private let lingerSeconds: Double
     private var ticking: RepeatedTask?
     private var isLingering = false
@@ -23,7 +23,7 @@ final class ConnectionGate: ChannelDuplexHandler {
     /// - Parameters:
     ///   - place: nil for a refused connection.
     ///   - lingers: whether a refused connection stays open until the client has read the refusal.
-    init(server: ServerContext, place: ConnectionPlace?, lingers: Bool = true) {
+    init(server: ServerContext, place: ConnectionSlot?, lingers: Bool = true) {
         lingerSeconds = lingers ? min(max(server.configuration.lingerSeconds, 0), 60) : 0
         self.server = server
         self.place = place

@@ -14,7 +14,7 @@ package struct HTTPServerConfiguration: Sendable {
 
     /// Threads that do nothing but network work. One carries over 50,000 requests/s; responders run elsewhere.
     package var eventLoopThreads = 1
-    /// Connections at once. At the limit a new one takes the place of the longest idle one (``ConnectionPlaces``); without any, it is
+    /// Connections at once. At the limit a new one takes the place of the longest idle one (``ConnectionSlots``); without any, it is
     /// answered 503. Browsers hold 6 each and scrapers one, so 1024 serves hundreds of users.
     package var maxConnections = 1024
     /// The option that sets it, for messages.

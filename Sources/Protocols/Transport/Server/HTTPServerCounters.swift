@@ -128,7 +128,7 @@ final class ServerLoad: Sendable {
 /// request arrives, then the task that answers, even if the client has disconnected.
 final class RequestTicket: Sendable {
     private let server: ServerContext
-    private let place: ConnectionPlace
+    private let place: ConnectionSlot
     private let bodyBytes = Atomic<Int>(0)
     private let waitingBytes = Atomic<Int>(0)
     private let isLongPoll = Atomic<Bool>(false)
@@ -137,7 +137,7 @@ final class RequestTicket: Sendable {
     private static let largeBytes = 64 * 1024
 
     /// The ticket of a request that ``ServerLoad/takeRequest(limit:)`` has counted.
-    init(server: ServerContext, place: ConnectionPlace) {
+    init(server: ServerContext, place: ConnectionSlot) {
         self.server = server
         self.place = place
         place.beginRequest()

@@ -13,11 +13,11 @@ final class ProtocolSniffer: ChannelInboundHandler, RemovableChannelHandler {
     static let preface = Array("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".utf8)
 
     private let server: ServerContext
-    private let place: ConnectionPlace
+    private let place: ConnectionSlot
     private var received = ByteBuffer()
     private var waitedTicks = 0
 
-    init(server: ServerContext, place: ConnectionPlace) {
+    init(server: ServerContext, place: ConnectionSlot) {
         self.server = server
         self.place = place
     }

@@ -8,7 +8,7 @@ struct ServerContext: Sendable {
     let configuration: HTTPServerConfiguration
     let semantics: HTTPSemantics
     let load: ServerLoad
-    let places: ConnectionPlaces
+    let places: ConnectionSlots
     let timeouts: ConnectionTimeouts
     let logger: Logger
     /// Nil without TLS.
@@ -20,7 +20,7 @@ struct ServerContext: Sendable {
         self.configuration = configuration
         semantics = HTTPSemantics(responder: responder, configuration: configuration)
         load = ServerLoad()
-        places = ConnectionPlaces(countMax: configuration.maxConnections)
+        places = ConnectionSlots(countMax: configuration.maxConnections)
         timeouts = ConnectionTimeouts(configuration)
         self.logger = logger
         tls = configuration.tls.map { PeerTLSContexts($0, side: .server, logger: logger) }
@@ -34,7 +34,7 @@ struct ServerContext: Sendable {
     }
 
     /// Admits or refuses a request whose header fields have been received.
-    func admit(path: String, query: String?, on place: ConnectionPlace) -> Admission {
+    func admit(path: String, query: String?, on place: ConnectionSlot) -> Admission {
         let isLongPoll = configuration.isLongPoll(path, query)
         // The last quarter is reserved for requests that are answered at once.
         let requestsMax = isLongPoll ? configuration.maxRequests * 3 / 4 : configuration.maxRequests

@@ -1,9 +1,9 @@
 // An ingest node as a member of the cluster: it follows the leader's orders and sends heartbeats. The counterpart of
 // `WorkerNode`.
 
+package import Clocks
 internal import ClusterRPC
 package import DatagramForwarding
-package import Datagrams
 internal import Definitions
 package import Membership
 internal import Queries

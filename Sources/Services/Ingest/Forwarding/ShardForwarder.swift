@@ -1,6 +1,7 @@
 // Forwards each datagram to the workers that own its shard. This is all that an ingest node does with datagrams; in a single
 // process the executors take its place.
 
+internal import Clocks
 package import ClusterRPC
 package import Datagrams
 package import Logging

@@ -78,10 +78,10 @@ package actor RouteFollower {
         let wanted = neededNeighbors(running)
         if copies.keys.contains(where: { !wanted.contains($0) }) { isChanged = true }
         copies = copies.filter { wanted.contains($0.key) }
-        var known: [String: RouteQuestion.Known] = [:]
+        var known: [String: RouteRequestMessage.Known] = [:]
         for name in wanted { known[name] = .init(copies[name]?.position) }
-        try await stream.send(RouteQuestion(known))
-        while let answer: RouteAnswer = try await stream.receive() {
+        try await stream.send(RouteRequestMessage(known))
+        while let answer: RouteResponse = try await stream.receive() {
             switch answer {
             case .outline(nil): return false
             case .end:
@@ -102,7 +102,7 @@ package actor RouteFollower {
         }
     }
 
-    private func take(_ answer: RouteAnswer) {
+    private func take(_ answer: RouteResponse) {
         switch answer {
         case .outline(let new):
             if new != outline { isChanged = true }

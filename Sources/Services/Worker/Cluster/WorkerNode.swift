@@ -1,8 +1,8 @@
 // A worker of a cluster: executors as in a single process, which receive datagrams from ingest nodes and answer coordinators.
 // The leader assigns its shards.
 
+internal import Clocks
 package import ClusterRPC
-internal import Datagrams
 internal import History
 package import HistoryStorage
 package import Logging
@@ -140,7 +140,7 @@ extension WorkerNode: MemberDuties {
             let pool = ExecutorPool(
                 executors: parts.executors, shards: terms.shardCount,
                 expiry: Expiry(minimum: terms.expiryMinimum, maximum: terms.expiryMaximum), catalogue: catalogue,
-                room: AgentRoom(agentsMax: parts.agentsMax), events: self, history: parts.history)
+                room: AgentQuota(agentsMax: parts.agentsMax), events: self, history: parts.history)
             let running = RunningShards(pool: pool, catalogue: catalogue, incarnation: parts.incarnation)
             let fetch = ShardFetch(running, peers: parts.peers, logger: logger) { [self] in self.state.withLock { $0.link }?.beat() }
             state.running = running

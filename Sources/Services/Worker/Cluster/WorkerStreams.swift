@@ -26,7 +26,7 @@ extension WorkerNode: StreamAcceptor {
             defer { running.forgetTime(of: ingest) }
             try await stream.onEventLoop { try await self.takeEnvelopes(from: stream, of: ingest, running) }
         case ClusterPath.shards: try await ShardGiver(stream: stream, running: running).serve()
-        case ClusterPath.history: try await HistoryAnswerer(stream: stream, host: running.pool.history ?? DisabledHistory()).answer()
+        case ClusterPath.history: try await HistoryResponder(stream: stream, host: running.pool.history ?? DisabledHistory()).answer()
         default:
             try await Answerer(stream: stream, running: running, logger: logger).answer()
         }

@@ -1,0 +1,168 @@
+// Routes for threshold events and records of logged flows. Both are long polls: the client sends the last number that it has
+// seen, and the answer comes when there is something newer, or is empty after the timeout.
+
+internal import Bytes
+internal import Definitions
+internal import EventLogs
+internal import HTTPRouter
+internal import JSON
+internal import Monitors
+internal import Queries
+internal import QueryDistribution
+internal import ShardEngine
+
+enum EventRoutes {
+    static func routes(_ context: APIContext) -> [Route] { [events(context), triggered(context), flows(context)] }
+
+    private static let eventsPath = "/events/json"
+    private static let flowsPath = "/flows/json"
+    static let paths: Set = [eventsPath, flowsPath]
+
+    private static let contract =
+        """
+        Newest first. A client that passes the last ID it has seen receives every entry, however many arrive at once. IDs start at 0, \
+        increase by one and reset when the server restarts; an ID larger than the newest is treated as -1. In a cluster, IDs continue \
+        after a leader failover, with a gap if the new leader missed entries, and are never reused. If there is nothing newer, the \
+        request waits (long polling) and returns an empty array when `timeout` expires.
+        """
+
+    private static func parameters(_ name: String, _ id: String, _ max: String, of what: String) -> [Route.Parameter] {
+        [
+            Route.Parameter(name, "Filter by \(what); may be repeated."),
+            Route.Parameter(id, "Return only entries with a larger ID; by default all retained entries.", example: "-1"),
+            Route.Parameter(
+                max, "Maximum number of entries: the oldest after `\(id)` if it is given, otherwise the newest.", example: "10"),
+            Route.Parameter("timeout", "Seconds to wait for new entries (default 0).", example: "60"),
+        ]
+    }
+
+    // MARK: Events
+
+    private static func events(_ context: APIContext) -> Route {
+        Route(
+            .get, eventsPath, needs: .read, group: "Thresholds", summary: "List threshold events", details: contract,
+            queryParameters: parameters("thresholdID", "eventID", "maxEvents", of: "threshold"),
+            answer: .json(schema: APISchemas.eventArray), problems: [400: "a parameter is not a number"]
+        ) { request in
+            let poll = try LongPoll(request, name: "thresholdID", id: "eventID", limit: "maxEvents")
+            // Attacks are told under names that no threshold has.
+            context.warnIfUnknown(poll.names.filter { !$0.hasPrefix("protection_") }.sorted(), of: .threshold, in: request)
+            let events = await context.events.events(
+                after: poll.after, thresholds: poll.names, limit: poll.limit, timeout: poll.timeout)
+            return .json(indent: context.indent) { json in
+                json.array { json in
+                    for event in events { json.element { write(event, &$0) } }
+                }
+            }
+        }
+    }
+
+    private static func write(_ numbered: Numbered<ThresholdEvent>, _ json: inout JSONWriter) {
+        let event = numbered.record
+        json.object { json in
+            json.member("eventID", numbered.id)
+            json.member("timestamp", event.time / 1_000_000)
+            json.member("thresholdID", event.threshold)
+            json.member("metric", event.metric)
+            json.member("threshold", event.level)
+            json.member("value", event.value)
+            json.member("agent", event.agent.description)
+            json.member("dataSource", event.source.description)
+            if let key = event.flowKey { json.member("flowKey", key) }
+            json.values(event.values)
+        }
+    }
+
+    // MARK: What is exceeded now
+
+    private static func triggered(_ context: APIContext) -> Route {
+        Route(
+            .get, "/triggered/{agents}/json", needs: .read, group: "Thresholds", summary: "List currently exceeded thresholds",
+            details:
+                "Weir extension. Lists each threshold with each data source on which it is exceeded, or was exceeded within its "
+                + "`timeout`, so that it has not re-armed yet. `flowKey` is present only with `byFlow`.",
+            pathParameters: [RestAPI.agents],
+            queryParameters: [
+                Route.Parameter("thresholdID", "Filter by threshold; may be repeated.", example: "busy"),
+                Route.Parameter("metric", "Filter by data source and metric, as they appear in an event.", example: "4.ifinutilization"),
+                Route.Parameter("flowKey", "Filter by flow key, for thresholds with `byFlow`.", example: "10.0.0.1"),
+            ],
+            answer: .json(schema: #"{"type":"array","items":{"type":"object"}}"#),
+            problems: [400: "invalid agents or metric"]
+        ) { request in
+            let names = request.values("thresholdID").filter { !$0.isEmpty }
+            context.warnIfUnknown(names, of: .threshold, in: request)
+            let metric = try request.text("metric").map { text in try understanding { try MetricReference(text, in: context.names) } }
+            let query = TriggeredQuery(agents: try await context.agents(of: request), thresholds: names)
+            let inShards = try await context.queries.gather(query, at: context.queries.now)
+            let found = query.sorted(inShards + (await context.fabricThresholds?.triggered(query) ?? [])).filter { one in
+                (metric.map { [nil, one.place.source].contains($0.source) && $0.metric == MetricName(one.metric, in: context.names) }
+                    ?? true)
+                    && (one.flowKey == nil || request.values("flowKey").isEmpty || request.values("flowKey").contains(one.flowKey ?? ""))
+            }
+            return .json(indent: context.indent) { json in
+                json.array { json in
+                    for one in found {
+                        json.element { json in
+                            json.object { json in
+                                json.member("thresholdID", one.threshold)
+                                json.member("agent", one.place.agent.description)
+                                json.member("dataSource", one.place.source.description)
+                                json.member("metric", one.metric)
+                                if let key = one.flowKey { json.member("flowKey", key) }
+                            }
+                        }
+                    }
+                }
+            }
+        }
+    }
+
+    // MARK: Flow records
+
+    private static func flows(_ context: APIContext) -> Route {
+        Route(
+            .get, flowsPath, needs: .read, group: "Flows", summary: "List flow records",
+            details: contract + " Only definitions with `log` produce records; `value` is the total for the record.",
+            queryParameters: parameters("name", "flowID", "maxFlows", of: "flow definition"),
+            answer: .json(schema: APISchemas.flowRecordArray), problems: [400: "a parameter is not a number"]
+        ) { request in
+            let poll = try LongPoll(request, name: "name", id: "flowID", limit: "maxFlows")
+            context.warnIfUnknown(poll.names.sorted(), of: .flow, in: request)
+            let flows = await context.events.flows(
+                after: poll.after, names: poll.names, limit: poll.limit, timeout: poll.timeout)
+            return .json(indent: context.indent) { json in
+                json.array { json in
+                    for flow in flows { json.element { write(flow, &$0) } }
+                }
+            }
+        }
+    }
+
+    private static func write(_ numbered: Numbered<FlowRecord>, _ json: inout JSONWriter) {
+        let flow = numbered.record
+        json.object { json in
+            json.member("flowID", numbered.id)
+            json.member("name", flow.name)
+            json.member("flowKeys", flow.flowKey)
+            json.member("value", flow.value)
+            json.values(flow.values)
+            json.member("start", flow.start / 1_000_000)
+            json.member("end", flow.end / 1_000_000)
+            json.member("agent", flow.agent.description)
+            json.member("dataSource", flow.source.description)
+        }
+    }
+}
+
+extension JSONWriter {
+    /// Writes a definition's further values, if it has any.
+    fileprivate mutating func values(_ values: [Double]) {
+        guard !values.isEmpty else { return }
+        member("values") { json in
+            json.array { json in
+                for value in values { json.element { $0.number(value) } }
+            }
+        }
+    }
+}

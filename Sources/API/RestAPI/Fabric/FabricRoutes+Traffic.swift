@@ -1,0 +1,158 @@
+// Routes that add flows to fabric health. They query the recorded samples, so they need no flow definitions and cost nothing until
+// they are requested.
+
+internal import Bytes
+internal import FabricHealth
+internal import FlowLanguage
+internal import HTTPRouter
+internal import History
+internal import JSON
+internal import Monitors
+internal import Queries
+internal import QueryDistribution
+internal import SFlow
+internal import ShardEngine
+
+extension FabricRoutes {
+    private static let selection = [
+        Route.Parameter("source", "Source IP address or prefix.", example: "10.1.1.1"),
+        Route.Parameter("destination", "Destination IP address or prefix.", example: "10.1.0.0/16"),
+        Route.Parameter("filter", "A filter as in flow definitions.", example: "ipprotocol=tcp"),
+    ]
+
+    private static func interval(seconds: Int) -> [Route.Parameter] {
+        [
+            Route.Parameter("from", "Start, as in `/history`; by default \(seconds) seconds before `to`.", example: "-2m"),
+            Route.Parameter("to", "End; by default now.", example: "-1s"),
+        ]
+    }
+
+    var ecmp: Route {
+        Route(
+            .get, "/fabric/ecmp/json", needs: .read, group: FabricRoutes.group, summary: "Get the load of ECMP groups and LAGs",
+            details: "Weir extension. Imbalanced groups first, then by the rate of the busiest member. The first ten imbalanced "
+                + "groups list the large `flows` on that member in the last 30 seconds, which requires the history.",
+            queryParameters: [
+                Route.Parameter("node", "Only the groups of this node or agent address.", example: "leaf1"),
+                Route.Parameter("maxGroups", "Maximum number of groups (default 100).", example: "10"),
+            ],
+            answer: FabricRoutes.object, problems: [400: "invalid parameter"]
+        ) { request in
+            let limit = try request.count("maxGroups", default: 100, max: 100_000), node = request.text("node")
+            let survey = await monitor.current().survey
+            let all = survey.groups.filter { [nil, $0.members[0].location.node, $0.members[0].location.agent?.description].contains(node) }
+            let weights = all.map { ($0.problem == nil ? 0 : 1, $0.busiest.rate) }
+            var traffic = RecordedTraffic(context, try request.interval(now: context.queries.now, default: 30)), groups: [JSONValue] = []
+            for index in all.indices.ordered(by: { weights[$0] > weights[$1] }).prefix(limit) {
+                let namesFlows = weights[index].0 == 1 && groups.count < 10
+                groups.append(all[index].json(flows: namesFlows ? try await traffic.largeFlows(on: all[index].busiest) : nil))
+            }
+            return response(.members(["history": traffic.status, "count": .count(all.count), "groups": .array(groups)]))
+        }
+    }
+
+    var drops: Route {
+        Route(
+            .get, "/fabric/drops/json", needs: .read, group: FabricRoutes.group, summary: "Get dropped packets by reason, port and flow",
+            details: "Weir extension. Reasons and flows come from drop notifications and from samples of discarded packets, which "
+                + "requires the history. The ports' discard counters are current rates, and are omitted with `to` or a filter.",
+            queryParameters: FabricRoutes.selection + FabricRoutes.interval(seconds: 60) + [
+                Route.Parameter("maxRows", "Maximum number of ports, and of flows (default 100).", example: "10")
+            ],
+            answer: FabricRoutes.object, problems: [400: "invalid parameter"]
+        ) { request in
+            let limit = try request.count("maxRows", default: 100, max: 10_000), filter = try await request.trafficFilter(context)
+            var traffic = RecordedTraffic(context, try request.interval(now: context.queries.now, default: 60))
+            let drops = try await traffic.drops(filter: filter), inventory = await monitor.current().survey.inventory
+            let counters = filter == nil && request.text("to") == nil ? try await discardRates(count: limit) : []
+            return response(
+                .members([
+                    "history": traffic.status, "reasons": drops.reasonsJSON,
+                    "ports": drops.portsJSON(inventory, counters: counters, count: limit),
+                    "flows": drops.flowsJSON(inventory, count: limit),
+                ]))
+        }
+    }
+
+    var path: Route {
+        Route(
+            .get, "/fabric/path/json", needs: .read, group: FabricRoutes.group, summary: "Trace traffic through the fabric",
+            details: "Weir extension. The switches that sampled the selected traffic, in order, with its rate and drops at each. Switches "
+                + "on different ECMP branches have the same `hop`. Requires `source`, `destination` or `filter`, and the history.",
+            queryParameters: FabricRoutes.selection + FabricRoutes.interval(seconds: 30), answer: FabricRoutes.object,
+            problems: [400: "invalid parameter"]
+        ) { request in
+            guard let filter = try await request.trafficFilter(context) else {
+                throw HTTPProblem.badRequest("missing parameter: add source=…, destination=… or filter=…")
+            }
+            var traffic = RecordedTraffic(context, try request.interval(now: context.queries.now, default: 30))
+            let samples = try await traffic.pathSamples(filter: filter), drops = try await traffic.drops(filter: filter)
+            let report = await monitor.current()
+            let hops = FlowPath(samples, drops: drops, report.survey).json(problems: request.text("to") == nil ? report.problems : [])
+            return response(.members(["history": traffic.status, "hops": hops]))
+        }
+    }
+
+    var host: Route {
+        Route(
+            .get, "/fabric/host/json", needs: .read, group: FabricRoutes.group, summary: "Find the switch port of a host",
+            details: "Weir extension. `attached` is false if the host's packets were only sampled behind a router or another switch. "
+                + "Without the history, only hosts at the edge ports of a configured topology are found.",
+            queryParameters: [Route.Parameter("address", "A MAC, IPv4 or IPv6 address.", example: "10.1.1.1", isRequired: true)]
+                + FabricRoutes.interval(seconds: 300),
+            answer: FabricRoutes.object, problems: [400: "the address is missing or invalid"]
+        ) { request in
+            guard let text = request.text("address") else { throw HTTPProblem.badRequest("missing parameter address: add ?address=…") }
+            let address = try understanding { try HostAddress(text) }
+            var traffic = RecordedTraffic(context, try request.interval(now: context.queries.now, default: 300))
+            var sightings = try await traffic.sightings(of: address)
+            if sightings.isEmpty, request.text("to") == nil { sightings = try await edgeSightings(of: address) }
+            let byMAC = if case .mac = address { true } else { false }
+            let locations = await monitor.current().survey.hostLocations(sightings, byMAC: byMAC)
+            return response(.members(["history": traffic.status, "locations": locations]))
+        }
+    }
+
+    private func edgeSightings(of address: HostAddress) async throws -> [HostObservation] {
+        let query = HostQuery(agents: .topology, address: address, hostsMax: 100)
+        return try await context.queries.gather(query, at: context.queries.now).latestPerPort.map { found in
+            let host = found.host, ip = if case .ip(let ip) = address { ip } else { host.ipv4 ?? host.ipv6 }
+            return HostObservation(
+                agent: found.agent, ifIndex: host.ifIndex, mac: host.mac, vlan: host.vlan, address: ip, ttl: nil, seen: host.arrival)
+        }
+    }
+
+    /// The ports with the most input discards, and those with the most output discards.
+    private func discardRates(count: Int) async throws -> [DiscardRates] {
+        var found: [DiscardRates] = []
+        let instant = context.queries.now, count = max(count, 1)
+        for columns in ["sort:ifindiscards:-\(count),null:ifoutdiscards", "null:ifindiscards,sort:ifoutdiscards:-\(count)"] {
+            var rows = try await context.queries.rows(
+                RowQuery.table(agents: .all, columns: columns, filter: RowFilter(conditions: [])), at: instant)
+            while let row = try await rows.next() {
+                guard let ifIndex = row.place.ifIndex else { continue }
+                let rates = row.cells.map { cell in if case .number(let rate)? = cell?.reading.value { rate } else { Double?.none } }
+                found.append(DiscardRates(agent: row.place.agent, ifIndex: ifIndex, input: rates[0], output: rates[1]))
+            }
+        }
+        return found
+    }
+}
+
+extension RouteRequest {
+    /// `source`, `destination` and `filter` as one filter; nil without any.
+    fileprivate func trafficFilter(_ context: APIContext) async throws -> String? {
+        // Rejects misspelled keys, which would otherwise match nothing.
+        if text("filter") != nil { _ = try await HistoryRoutes.definition(self, context) }
+        var terms = try ["source", "destination"].compactMap { name -> String? in
+            guard let text = text(name) else { return nil }
+            let parts = text.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
+            guard let address = IPAddress(String(parts[0])), parts.count == 1 || UInt8(parts[1]) != nil else {
+                throw HTTPProblem.badRequest("\(name)=\(text): expected an IP address or a prefix")
+            }
+            return "\(address.isIPv6 ? "ip6" : "ip")\(name)=\(text)"
+        }
+        if let filter = text("filter") { terms.append(terms.isEmpty ? filter : "(\(filter))") }
+        return terms.isEmpty ? nil : terms.joined(separator: "&")
+    }
+}

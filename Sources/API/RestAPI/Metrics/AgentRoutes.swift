@@ -1,0 +1,170 @@
+// Routes for agents and their data sources.
+
+internal import Bytes
+internal import HTTPRouter
+internal import JSON
+internal import Queries
+internal import QueryDistribution
+internal import SFlow
+internal import ShardEngine
+
+enum AgentRoutes {
+    static func routes(_ context: APIContext) -> [Route] { [agents(context), dataSources(context), dataSource(context)] }
+
+    private static func agents(_ context: APIContext) -> Route {
+        Route(
+            .get, "/agents/json", needs: .read, group: "Agents", summary: "List agents with their datagram and sample statistics",
+            details: "An object keyed by agent address. `firstSeen` and `lastSeen` are ages in milliseconds; `uptime` is the agent's "
+                + "uptime in milliseconds. If several devices share an agent address, `sFlowAgentSharedBy` lists their source "
+                + "addresses and `sFlowCounterSamplesLeftOut` counts the counter samples that were ignored because another of the "
+                + "devices reports the same port.",
+            queryParameters: [
+                Route.Parameter("agent", "Filter by agent address or host name; may be repeated.", example: "10.0.0.1")
+            ],
+            answer: .json(schema: #"{"type":"object","additionalProperties":{"type":"object"}}"#)
+        ) { request in
+            let names = request.values("agent")
+            let selector = names.isEmpty ? AgentSelector.all : AgentSelector(listing: names)
+            let instant = context.queries.now
+            let agents = try await context.queries.gather(AgentQuery(agents: selector), at: instant)
+            let shared = try await context.queries.gather(AgentSharingQuery(agents: selector), at: instant)
+            let sharing = Dictionary(shared.map { ($0.agent, $0) }) { first, _ in first }
+            return .json(indent: context.indent) { json in
+                json.object { json in
+                    for agent in agents {
+                        json.member(agent.address.description) { json in write(agent, sharing[agent.address], instant, &json) }
+                    }
+                }
+            }
+        }
+    }
+
+    private static func write(_ agent: AgentSummary, _ sharing: AgentSharing?, _ instant: Instant, _ json: inout JSONWriter) {
+        json.object { json in
+            json.member("sFlowDatagramSource") { json in
+                json.array { json in
+                    for source in agent.statistics.udpSources { json.element { $0.string(source.description) } }
+                }
+            }
+            if let sharing {
+                json.member("sFlowAgentSharedBy") { json in
+                    json.array { json in for device in sharing.devices { json.element { $0.string(device.description) } } }
+                }
+                json.member("sFlowCounterSamplesLeftOut", sharing.countersLeftOut)
+            }
+            json.member("sFlowDatagramsReceived", agent.statistics.datagrams)
+            json.member("sFlowDatagramsLost", agent.statistics.lost)
+            json.member("sFlowDatagramsOutOfOrder", agent.statistics.outOfOrder)
+            json.member("sFlowDatagramsDuplicates", agent.statistics.duplicates)
+            json.member("sFlowRestarts", agent.statistics.restarts)
+            json.member("sFlowFlowSamples", agent.flow.samples)
+            json.member("sFlowFlowDatasources", agent.flow.dataSources)
+            json.member("sFlowFlowDrops", agent.flow.drops)
+            writeLoss("sFlowFlow", agent.flow, &json)
+            json.member("sFlowCounterSamples", agent.counter.samples)
+            json.member("sFlowCounterDatasources", agent.counter.dataSources)
+            writeLoss("sFlowCounter", agent.counter, &json)
+            json.member("sFlowNotificationSamples", agent.notification.samples)
+            json.member("sFlowNotificationDatasources", agent.notification.dataSources)
+            json.member("sFlowNotificationDrops", agent.notification.drops)
+            writeLoss("sFlowNotification", agent.notification, &json)
+            writeFaults(agent, &json)
+            if let name = agent.hostName { json.member("hostName", name) }
+            json.member("firstSeen", instant.age(of: agent.firstArrival))
+            json.member("lastSeen", instant.age(of: agent.lastArrival))
+            json.member("uptime", agent.uptimeMilliseconds)
+        }
+    }
+
+    private static func writeLoss(_ prefix: String, _ samples: SampleTotals, _ json: inout JSONWriter) {
+        json.member("\(prefix)LostSamples", samples.lost)
+        json.member("\(prefix)DuplicateSamples", samples.duplicates)
+        json.member("\(prefix)OutOfOrderSamples", samples.outOfOrder)
+    }
+
+    /// Writes the decoding errors in the agent's datagrams, if there are any.
+    private static func writeFaults(_ agent: AgentSummary, _ json: inout JSONWriter) {
+        let faults =
+            agent.statistics.faults.map { ($0.key.rawValue, $0.value) }
+            + [
+                ("too_many_sources", agent.statistics.sourcesRefused), ("too_many_structures", agent.statistics.tablesRefused),
+                ("too_many_custom_metrics", agent.statistics.customRefused), ("too_many_hosts", agent.statistics.hostsRefused),
+                ("too_many_adapters", agent.statistics.adaptersRefused),
+            ].filter { $0.1 > 0 }
+        guard !faults.isEmpty else { return }
+        json.member("faults") { json in
+            json.object { json in
+                for (reason, count) in faults.sorted(by: { $0.0 < $1.0 }) { json.member(reason, count) }
+            }
+        }
+    }
+
+    private static func dataSources(_ context: APIContext) -> Route {
+        Route(
+            .get, "/datasources/{agents}/json", needs: .read, group: "Agents", summary: "Get the sampling statistics of data sources",
+            details: "Weir extension. `effectiveSamplingRate` is the increase of the sample pool per received sample, which "
+                + "compensates for lost samples. It equals `samplingRate` if the agent's sample pool is implausible.",
+            pathParameters: [RestAPI.agents],
+            answer: .json(schema: #"{"type":"array","items":{"type":"object"}}"#),
+            problems: [400: "invalid agents"]
+        ) { request in
+            let selector = try await context.agents(of: request)
+            let sources = try await context.queries.gather(DataSourceQuery(agents: selector), at: context.queries.now)
+            return .json(indent: context.indent) { json in
+                json.array { json in
+                    for source in sources { json.element { $0.object { write(source, &$0) } } }
+                }
+            }
+        }
+    }
+
+    private static func write(_ source: DataSourceSummary, _ json: inout JSONWriter) {
+        json.member("agent", source.agent.description)
+        json.member("dataSource", source.source.description)
+        if let name = source.interfaceName { json.member("ifname", name) }
+        json.member("samplingRate", source.samplingRate)
+        json.member("effectiveSamplingRate", source.effectiveSamplingRate)
+        json.member("flowSamples", source.samples)
+        json.member("flowLostSamples", source.lost)
+        json.member("flowDrops", source.drops)
+    }
+
+    private static func dataSource(_ context: APIContext) -> Route {
+        Route(
+            .get, "/datasource/{agent}/{source}/json", needs: .read, group: "Agents",
+            summary: "Get the sampling and polling statistics of one data source",
+            details: "Weir extension. The sampling statistics of `/datasources`, if any, and `effectivePollingInterval`: the time "
+                + "between the last two counter samples in milliseconds.",
+            pathParameters: [
+                Route.Parameter("agent", "Agent address or host name.", example: "10.0.0.1"),
+                Route.Parameter("source", "Data source of the agent.", example: "1"),
+            ],
+            answer: .json(schema: #"{"type":"object"}"#), problems: [404: "the agent has sent no samples for this data source"]
+        ) { request in
+            let selector = try await context.resolve(AgentSelector(listing: [request.parameter("agent")])),
+                name = request.parameter("source")
+            let instant = context.queries.now
+            let sampling = try await context.queries.gather(DataSourceQuery(agents: selector), at: instant)
+                .first { $0.source.description == name }
+            let polling = try await context.queries.gather(PollingQuery(agents: selector), at: instant)
+                .first { $0.source.description == name }
+            guard sampling != nil || polling != nil else {
+                throw HTTPProblem.notFound(
+                    "no samples for this data source; see /metric/\(request.parameter("agent"))/json")
+            }
+            return .json(indent: context.indent) { json in
+                json.object { json in
+                    if let sampling {
+                        write(sampling, &json)
+                    } else if let polling {
+                        json.member("agent", polling.agent.description)
+                        json.member("dataSource", polling.source.description)
+                        if let name = polling.interfaceName { json.member("ifname", name) }
+                    }
+                    json.member("counterSamples", polling?.samples ?? 0)
+                    if let interval = polling?.interval { json.member("effectivePollingInterval", interval / 1_000_000) }
+                }
+            }
+        }
+    }
+}

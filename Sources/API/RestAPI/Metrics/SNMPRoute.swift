@@ -1,0 +1,67 @@
+// The state of SNMP polling, which explains why a port has no name.
+
+internal import Bytes
+package import HTTPRouter
+internal import JSON
+internal import Membership
+internal import Queries
+internal import QueryDistribution
+internal import SNMP
+package import SNMPPolling
+internal import ShardEngine
+internal import Transport
+
+package enum SNMPRoute {
+    package static func route(_ context: APIContext, _ poller: SNMPPoller) -> Route {
+        Route(
+            .get, "/snmp/{agents}/json", needs: .read, group: "Agents", summary: "Get the state of SNMP polling",
+            details: """
+                Weir extension. An object keyed by agent. `state` is `disabled`, `unavailable`, `not_allowed`, `pending`, `ok` or `failed`, \
+                with the reason in `error`. `interfaces` counts the names that were polled, `unnamed` the interfaces that have a name \
+                from neither sFlow nor SNMP, and `unnamedIfIndexes` lists the first five. `neighbors` are the LLDP neighbors. `lastPoll` \
+                and `nextPoll` are milliseconds from now.
+                """,
+            pathParameters: [RestAPI.agents], answer: .json(schema: #"{"type":"object","additionalProperties":{"type":"object"}}"#),
+            problems: [400: "invalid agents"]
+        ) { request in
+            let agents = try await context.queries.gather(NamingQuery(agents: context.agents(of: request)), at: context.queries.now)
+            let statuses = await poller.statuses(of: agents.map(\.agent))
+            return .json(indent: context.indent) { json in
+                json.object { json in
+                    for (agent, status) in zip(agents, statuses) {
+                        json.member("\(agent.agent)") { $0.object { write(agent, status, &$0) } }
+                    }
+                }
+            }
+        }
+    }
+
+    private static func write(_ agent: NamingSummary, _ status: SNMPPoller.Status, _ json: inout JSONWriter) {
+        json.member("state", status.state.rawValue)
+        if let error = status.error { json.member("error", error) }
+        if let name = status.names?.systemName { json.member("sysName", name) }
+        json.member("interfaces", status.names?.names.count ?? 0)
+        json.member("unnamed", agent.unnamedCount)
+        json.member("unnamedIfIndexes") { $0.value(.array(agent.unnamed.map { .number(Double($0)) })) }
+        if let time = status.sinceLastPoll { json.member("lastPoll", time.milliseconds) }
+        if let time = status.untilNextPoll { json.member("nextPoll", time.milliseconds) }
+        json.member("neighbors") { json in
+            json.array { json in
+                for neighbor in status.neighbors {
+                    json.element { json in
+                        json.object { json in
+                            json.member("ifindex", "\(neighbor.ifIndex)")
+                            let members = [
+                                ("ifname", status.names?.names[neighbor.ifIndex]), ("sysName", neighbor.systemName),
+                                ("chassisId", neighbor.chassisMAC?.description),
+                                ("portId", neighbor.portName ?? neighbor.portMAC?.description),
+                                ("portDesc", neighbor.portDescription),
+                            ]
+                            for case (let name, let value?) in members { json.member(name, value) }
+                        }
+                    }
+                }
+            }
+        }
+    }
+}

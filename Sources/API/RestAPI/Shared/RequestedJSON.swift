@@ -1,0 +1,19 @@
+// The JSON that a request brings.
+
+internal import HTTPRouter
+internal import JSON
+internal import NIOCore
+internal import Transport
+
+extension RouteRequest {
+    func json(bytesMax: Int) throws -> JSONValue {
+        let text = http.body.getBytes(at: http.body.readerIndex, length: http.body.readableBytes) ?? []
+        guard !text.isEmpty else { throw HTTPProblem.badRequest("the request body is empty: expected JSON") }
+        guard text.count <= bytesMax else { throw HTTPProblem(413, "the request body exceeds \(bytesMax) bytes") }
+        do throws(JSONSyntaxError) {
+            return try RelaxedJSON.parse(text, sizeMax: bytesMax, warn: warnings.add)
+        } catch {
+            throw HTTPProblem.badRequest(error.description)
+        }
+    }
+}

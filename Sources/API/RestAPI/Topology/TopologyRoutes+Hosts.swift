@@ -1,0 +1,67 @@
+// Routes for hosts: the ports at which an address was seen, and the hosts seen at ports.
+
+internal import ActiveDefinitions
+internal import HTTPRouter
+internal import JSON
+internal import Queries
+internal import QueryDistribution
+internal import ShardEngine
+internal import Transport
+
+extension TopologyQuestions {
+    var locate: Route {
+        Route(
+            .get, "/topology/locate/json", needs: .read, group: Self.group, summary: "Locate a host",
+            details: Self.own + hostDetails,
+            queryParameters: [
+                Route.Parameter("address", "A MAC, IPv4 or IPv6 address.", example: "0001E8D95A67", isRequired: true)
+            ],
+            answer: .json(schema: #"{"type":"array","items":\#(APISchemas.hostLocation)}"#),
+            problems: [400: "the address is missing or invalid"]
+        ) { request in
+            guard let text = request.values("address").last else {
+                throw HTTPProblem.badRequest("missing parameter address: add ?address=…")
+            }
+            let address = try understanding { try HostAddress(text) }
+            return try await hosts(HostQuery(agents: .topology, address: address, hostsMax: HostQuery.hostsMaxMax))
+        }
+    }
+
+    var located: Route {
+        Route(
+            .get, "/topology/hosts/{agents}/json", needs: .read, group: Self.group, summary: "List located hosts",
+            details: Self.own + "Ordered by MAC address. " + hostDetails, pathParameters: [RestAPI.agents],
+            queryParameters: [
+                Route.Parameter("ifindex", "Filter by ifIndex.", example: "3"),
+                Route.Parameter("maxHosts", "Maximum number of hosts (default 1000).", example: "100"),
+            ],
+            answer: .json(schema: #"{"type":"array","items":\#(APISchemas.hostLocation)}"#),
+            problems: [400: "invalid parameter"]
+        ) { request in
+            let ifIndex = try request.values("ifindex").last.map { text in
+                guard let number = UInt32(text) else { throw HTTPProblem.badRequest("ifindex=\(text): expected a number") }
+                return number
+            }
+            return try await hosts(
+                HostQuery(
+                    agents: try await context.agents(of: request), ifIndex: ifIndex,
+                    hostsMax: Int(try request.number("maxHosts") ?? 1000)))
+        }
+    }
+
+    private var hostDetails: String {
+        "Hosts are learned from packets sampled on ingress at edge ports of the topology and expire five minutes after the last "
+            + "packet. `ipaddress` and `ip6address` are the most recently seen; for a router they belong to hosts behind it."
+    }
+
+    private func hosts(_ query: HostQuery) async throws -> HTTPResponse {
+        let instant = context.queries.now
+        let vendors = await definitions.vendorNames
+        let found = try await context.queries.gather(query, at: instant).latestPerPort
+        return .json(indent: context.indent) { json in
+            json.array { json in
+                for location in found { json.element { write(location, vendors, instant, &$0) } }
+            }
+        }
+    }
+}

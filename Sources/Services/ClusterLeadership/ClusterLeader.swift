@@ -1,0 +1,342 @@
+// The leading coordinator's duties: it admits members, creates shard maps and stores them before anybody sees them, distributes
+// definitions, and collects the shards' reports. There is one leader at a time, for as long as the store says so.
+
+internal import Bytes
+internal import Clocks
+internal import ClusterRPC
+internal import ClusterStore
+internal import Definitions
+internal import Logging
+internal import Membership
+internal import NIOCore
+internal import ShardEngine
+internal import Synchronization
+internal import Transport
+internal import Wire
+
+package actor ClusterLeader {
+    private var membership: Membership
+    let keptMap: OwnValue
+    /// Name of this coordinator.
+    private let name: String
+    private let terms: ClusterTerms
+    nonisolated let sequencer: EventSequencer
+    private let view: ClusterView
+    private let logger: Logger
+    /// Called when an ingest node sends the simulated network.
+    private let onDemo: @Sendable () async -> Void
+    /// Sessions by the member's name.
+    private var sessions: [String: MemberSession] = [:]
+    private var lastConnection: UInt64 = 0
+    private var definitions: (version: UInt64, document: [UInt8])?
+    private var waiting: [Waiting] = []
+    private var feeds = MemberFeeds()
+    /// For ingest nodes whose clock is off: number of consecutive heartbeats that showed it, and the time of the last one.
+    private var clocksOff: [String: (count: Int, at: Int64, ahead: Int64)] = [:]
+    /// Number of such heartbeats that prove it.
+    private static let clockProofs = 3
+    /// The last report accepted from each worker process, by its incarnation.
+    private var reportsTaken: [UInt64: UInt64] = [:]
+    private var isWriting = false
+    private var hasEnded = false
+    /// Why the map could not be stored at the last attempt. Logged once, not for every attempt.
+    private var saidWhy: String?
+    /// The missing workers that the log has named.
+    private var saidAwaited: [String] = []
+
+    private struct Waiting {
+        let version: UInt64
+        let continuation: CheckedContinuation<Void, Never>
+    }
+
+    /// The key under which the map is kept.
+    package static let mapKey = "shard-map"
+    /// Clock difference from which a warning is logged: ages and rates are wrong by that much. Unit: nanoseconds.
+    private static let clockDifferenceMax: Int64 = 1_000_000_000
+    /// Shortest time between two checks of an ingest node's clock; less than the interval of heartbeats. Unit: nanoseconds.
+    private static let clockLookNanoseconds: Int64 = 500_000_000
+    /// Interval in which members are checked. Unit: milliseconds.
+    private static let tickMilliseconds = 200
+
+    /// - Parameter kept: the stored map of earlier leaders.
+    init(
+        name: String, _ configuration: Membership.Configuration, terms: ClusterTerms, store: any ClusterStore, kept: StoredValue?,
+        sequencer: EventSequencer, view: ClusterView, logger: Logger, onDemo: @escaping @Sendable () async -> Void
+    ) throws {
+        var map: ShardMap?
+        if let found = try kept.map({ try ShardMap(wireBytes: $0.bytes) }) ?? view.newestMap {
+            // If the number of shards or replicas has changed, start a new map whose epochs continue.
+            map =
+                found.shardCount == terms.shardCount && found.replicas == terms.replicas
+                ? found : ShardMap(epoch: found.epoch, shardCount: terms.shardCount, replicas: terms.replicas)
+        }
+        membership = Membership(configuration, map: map, isKept: kept != nil || map == nil, now: monotonicNow)
+        keptMap = OwnValue(ClusterLeader.mapKey, in: store, kept: kept)
+        self.name = name
+        self.terms = terms
+        self.sequencer = sequencer
+        self.view = view
+        self.logger = logger
+        self.onDemo = onDemo
+        if let map { view.adopt(map) }
+    }
+
+    /// Monitors the members until the task is cancelled.
+    package func run() async {
+        async let sequencing: Void = sequencer.run()
+        while (try? await Task.sleep(for: .milliseconds(ClusterLeader.tickMilliseconds))) != nil { await review() }
+        await sequencing
+        hasEnded = true
+        for session in sessions.values { session.end() }
+        for waiting in waiting { waiting.continuation.resume() }
+        waiting = []
+    }
+
+    // MARK: Members
+
+    /// Serves the stream of a member from its first message to its end.
+    func serve(_ stream: MessageStream) async throws {
+        stream.accept()
+        guard case .join(let join)? = try await stream.receive(MemberReport.self) else {
+            throw PeerError(.protocolError, "the first message from a member must be a join request")
+        }
+        guard !hasEnded else { throw PeerError(.closed, "this coordinator is no longer the leader") }
+        lastConnection += 1
+        let session = MemberSession(connection: lastConnection, role: join.role, protocolVersion: stream.protocolVersion)
+        do {
+            try membership.join(join, host: stream.remoteAddress ?? "", connection: session.connection, now: monotonicNow)
+        } catch {
+            logger.warning("Rejected a member's join request", metadata: ["member": "\(join.name)", "error": "\(error.message)"])
+            return try await stream.send(MemberOrder.refused(error.message))
+        }
+        sessions[join.name]?.end()
+        sessions[join.name] = session
+        logger.notice(
+            "Member joined", metadata: ["name": "\(join.name)", "role": "\(join.role.name)", "from": "\(stream.remoteAddress ?? "?")"])
+        greet(session)
+        if join.isDemo { Task { [onDemo] in await onDemo() } }
+        defer { left(join.name, session) }
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            group.addTask { for await order in session.orders { try await stream.send(order, compress: true) } }
+            group.addTask {
+                while let report: MemberReport = try await stream.receive() {
+                    guard await self.take(report, from: join, session) else { return }
+                }
+            }
+            defer { group.cancelAll() }
+            try await group.next()
+        }
+    }
+
+    private func greet(_ session: MemberSession) {
+        session.send(.welcome(terms))
+        feeds.greet(session)
+        guard session.role == .worker else { return }
+        if let definitions { session.send(.definitions(version: definitions.version, document: definitions.document)) }
+        session.sendMap(membership.map)
+    }
+
+    private func left(_ name: String, _ session: MemberSession) {
+        membership.disconnected(name, connection: session.connection)
+        if sessions[name]?.connection == session.connection { sessions[name] = nil }
+        logger.notice("Member disconnected", metadata: ["name": "\(name)"])
+    }
+
+    /// - Returns: false when the stream must end.
+    private func take(_ report: MemberReport, from join: Join, _ session: MemberSession) async -> Bool {
+        switch report {
+        case .join: return false
+        case .admission(let admission): session.admission.withLock { $0 = admission }
+        case .forwarding(let statistics): session.forwarding.withLock { $0 = statistics }
+        case .heartbeat(let heartbeat):
+            guard membership.heard(join.name, connection: session.connection, heartbeat, now: monotonicNow) else { return false }
+            if let time = heartbeat.sourceTime, isNews(time) {
+                view.note(time)
+                // The time decides which values are visible, so confirm it only when all coordinators have it.
+                sequencer.tell(time) { session.send(.heard(number: heartbeat.number)) }
+            } else {
+                session.send(.heard(number: heartbeat.number))
+            }
+            checkClock(of: join.name, heartbeat)
+            await review()
+        case .outbox(let number, let bytes):
+            guard let outbox = counted(number, bytes, of: join) else { return false }
+            sequencer.add(outbox) { session.send(.taken(number: number)) }
+        }
+        return true
+    }
+
+    /// Logs a warning once if an ingest node's clock, which stamps the datagrams, differs from the clock of queries.
+    private func checkClock(of name: String, _ heartbeat: Heartbeat) {
+        guard let time = heartbeat.sourceTime, !time.isCapture else { return }
+        let ahead = time.watermark + Int64(heartbeat.lagMilliseconds) * 1_000_000 - StateClock(.machine).now
+        guard abs(ahead) > ClusterLeader.clockDifferenceMax else { return clocksOff[name] = nil }
+        let (count, last, _) = clocksOff[name] ?? (0, .min / 2, 0)
+        // Heartbeats that arrive together were delayed, or this coordinator was suspended: they prove nothing.
+        guard monotonicNow - last > ClusterLeader.clockLookNanoseconds else { return }
+        clocksOff[name] = (count + 1, monotonicNow, ahead)
+        guard count + 1 == ClusterLeader.clockProofs else { return }
+        logger.warning(
+            "Clock skew between an ingest node and this coordinator; data ages are temporarily wrong. Synchronize the clocks (NTP)",
+            metadata: ["name": "\(name)", "aheadSeconds": "\(Double(ahead) * 1e-9)"])
+    }
+
+    /// Whether the clock used for answers must follow this time. Captures do not count while there are live sources.
+    private func isNews(_ time: SourceTime) -> Bool {
+        time.isCapture ? !membership.hasLiveSource(now: monotonicNow) : view.clock.isCapture
+    }
+
+    /// The part of a report that counts; nil when the report is malformed.
+    private func counted(_ number: UInt64, _ bytes: [UInt8], of join: Join) -> Outbox? {
+        guard number > reportsTaken[join.incarnation] ?? 0 else { return Outbox() }
+        reportsTaken[join.incarnation] = number
+        guard let outbox = try? Outbox(wireBytes: bytes) else { return nil }
+        if membership.mayReport(join.name) { return outbox }
+        logger.info(
+            "Discarded events and flow records from a worker that owns no shards",
+            metadata: ["name": "\(join.name)", "events": "\(outbox.events.count)", "flows": "\(outbox.flows.count)"])
+        return Outbox()
+    }
+
+    // MARK: The map
+
+    /// Creates the next map if one is necessary, and informs the members that do not have it.
+    private func review() async {
+        membership.forgetGone(now: monotonicNow)
+        forgetGone()
+        await renewMap()
+        tellFreeze()
+        followMap()
+        let settled = membership.settledEpoch(now: monotonicNow)
+        for session in sessions.values where session.role == .worker { session.sendSettled(settled) }
+        for (name, member) in membership.members where membership.isReleased(member, now: monotonicNow) {
+            sessions[name]?.release()
+        }
+        resumeWaiting()
+        view.note(snapshot())
+    }
+
+    /// Drops the data kept for members that were removed.
+    private func forgetGone() {
+        guard reportsTaken.count > membership.members.count || clocksOff.count > membership.members.count else { return }
+        let known = Set(membership.members.values.map(\.join.incarnation))
+        reportsTaken = reportsTaken.filter { known.contains($0.key) }
+        clocksOff = clocksOff.filter { membership.members[$0.key] != nil }
+    }
+
+    private func tellFreeze() {
+        let awaited = membership.freeze?.awaited ?? []
+        guard awaited != saidAwaited else { return }
+        saidAwaited = awaited
+        guard !awaited.isEmpty else { return logger.notice("Shard map unfrozen") }
+        logger.warning(
+            "Shard map frozen: too many workers are unresponsive; waiting until they return or freeze.max expires",
+            metadata: [
+                "unresponsive": "\(awaited.joined(separator: " "))",
+                "timeoutSeconds": "\(membership.configuration.freezeMaximum / 1_000_000_000)",
+            ])
+    }
+
+    private func renewMap() async {
+        guard !isWriting, let next = membership.nextMap(now: monotonicNow) else { return }
+        isWriting = true
+        defer { isWriting = false }
+        do throws(StoreFault) {
+            try await keptMap.write(next.wireBytes)
+            saidWhy = nil
+        } catch {
+            if saidWhy != error.message {
+                logger.error("Failed to persist the shard map; shard ownership is unchanged", metadata: ["error": "\(error.message)"])
+            }
+            saidWhy = error.message
+            return
+        }
+        let isNews = membership.map.workers != next.workers
+        membership.adopt(next)
+        view.note(newest: next)
+        // Most maps only bring shards to where they belong.
+        logger.log(
+            level: isNews ? .notice : .debug, "Shard map updated",
+            metadata: ["epoch": "\(next.epoch)", "workers": "\(next.workers.map(\.name).joined(separator: " "))"])
+        for session in sessions.values where session.role == .worker { session.sendMap(next) }
+    }
+
+    /// Queries use a map once all workers know their shards; datagrams only once the workers also have the definitions.
+    private func followMap() {
+        let map = membership.map
+        guard !map.workers.isEmpty, areWorkersReady(for: 0) else { return }
+        view.adopt(map)
+        guard map.orphans.isEmpty, areWorkersReady(for: definitions?.version ?? 0) else { return }
+        for session in sessions.values where session.role == .ingest { session.sendMap(map) }
+    }
+
+    /// A worker that reports why it cannot use the definitions is not waited for.
+    private func areWorkersReady(for version: UInt64) -> Bool {
+        membership.alive(.worker, now: monotonicNow).map(\.heartbeat).allSatisfy { worker in
+            worker.epoch >= membership.map.epoch && (worker.definitionsVersion >= version || worker.error != nil)
+        }
+    }
+
+    // MARK: Definitions
+
+    /// Sets the initial definitions; each worker gets them when it joins.
+    func begin(version: UInt64, document: [UInt8]) { definitions = (version, document) }
+
+    /// Sends definitions to all workers; returns when they are active on all that are alive.
+    func spread(version: UInt64, document: [UInt8]) async {
+        // After the end of its term this leader would never learn that they are active. The next leader finds them in the
+        // store.
+        guard !hasEnded else { return }
+        definitions = (version, document)
+        for session in sessions.values where session.role == .worker {
+            session.send(.definitions(version: version, document: document))
+        }
+        await withCheckedContinuation { continuation in
+            waiting.append(Waiting(version: version, continuation: continuation))
+            resumeWaiting()
+        }
+    }
+
+    @discardableResult func publish(_ update: MemberFeeds.Update) -> Bool { feeds.publish(update, to: sessions.values) }
+
+    /// Sends the forwarding definitions to the ingest nodes if they have changed; returns when they are active on all that respond.
+    func spreadForwarding(version: UInt64, document: [UInt8]) async {
+        guard publish(.forwarding(version: version, document: document)) else { return }
+        let deadline = ContinuousClock.now + .seconds(3)
+        while ContinuousClock.now < deadline,
+            membership.members.contains(where: { sessions[$0]?.forwards == true && $1.heartbeat.definitionsVersion < version })
+        {
+            guard (try? await Task.sleep(for: .milliseconds(5))) != nil else { return }
+        }
+    }
+
+    private func resumeWaiting() {
+        guard !waiting.isEmpty, let known = membership.definitionsInForce(now: monotonicNow) else { return }
+        for waiting in waiting where waiting.version <= known { waiting.continuation.resume() }
+        waiting.removeAll { $0.version <= known }
+    }
+
+    // MARK: Snapshot for users
+
+    private func snapshot() -> ClusterSnapshot {
+        let now = monotonicNow
+        return ClusterSnapshot(
+            leader: name, map: membership.map, absent: membership.absentWorkers(now: now),
+            freeze: membership.freeze.map {
+                ClusterSnapshot.Freeze(awaited: $0.awaited, secondsLeft: Int(max(0, $0.end - now) / 1_000_000_000))
+            },
+            shortShards: membership.shortCopies(now: now).shards.count, copiesMended: membership.copiesMended,
+            definitionsVersion: definitions?.version ?? 0,
+            members: membership.members.values.ordered { $0.join.name < $1.join.name }.map { member in
+                ClusterSnapshot.Member(
+                    join: member.join, address: member.address, state: membership.state(of: member, now: now),
+                    silenceMilliseconds: max(0, now - member.lastSeen) / 1_000_000, heartbeat: member.heartbeat,
+                    protocolVersion: sessions[member.join.name]?.protocolVersion,
+                    admission: sessions[member.join.name]?.admission.withLock { $0 },
+                    forwarding: sessions[member.join.name]?.forwarding.withLock { $0 } ?? [],
+                    aheadMilliseconds: clocksOff[member.join.name].flatMap {
+                        $0.count >= ClusterLeader.clockProofs ? Int($0.ahead / 1_000_000) : nil
+                    })
+            })
+    }
+}

@@ -1,0 +1,188 @@
+// What every coordinator knows of the cluster, leading or not: the map that queries use, the connections to workers, and the
+// time of the sources.
+
+package import Clocks
+package import ClusterRPC
+package import History
+package import Membership
+package import Queries
+internal import Synchronization
+package import Transport
+
+/// The state of the cluster as its leader sees it, for users.
+package struct ClusterSnapshot: Sendable {
+    package struct Freeze: Sendable {
+        /// Names of the missing workers.
+        package let awaited: [String]
+        /// Time until the living workers take over.
+        package let secondsLeft: Int
+    }
+
+    package struct Member: Sendable {
+        package let join: Join
+        package let address: String
+        package let state: Membership.State
+        package let silenceMilliseconds: Int64
+        package let heartbeat: Heartbeat
+        /// Version of the nodes' protocol on the member's stream; nil while it has none.
+        package let protocolVersion: Int?
+        /// What the allow lists of an ingest node have rejected; nil until it has reported.
+        package let admission: Admission?
+        package let forwarding: [ForwardingStatistics]
+        /// How far the time of an ingest node's datagrams is ahead of this coordinator's; nil when they agree.
+        package let aheadMilliseconds: Int?
+    }
+
+    /// Name of the leading coordinator.
+    package let leader: String
+    package let map: ShardMap
+    /// The map's workers that are not there.
+    package let absent: Set<ShardMap.Worker>
+    /// Set while the map stays as it is although workers are missing.
+    package let freeze: Freeze?
+    package var isFrozen: Bool { freeze != nil }
+    /// Number of shards with an incomplete copy, and number of copies that this leader has had rebuilt for that reason.
+    package let shortShards: Int, copiesMended: Int
+    package let definitionsVersion: UInt64
+    /// Members sorted by name.
+    package let members: [Member]
+}
+
+package final class ClusterView: Sendable {
+    package let clock: StateClock
+    private let peers: PeerDialer
+    /// Counters of the streams to other nodes.
+    package var counters: PeerCounters { peers.counters }
+    private let state = Mutex(State())
+
+    /// Time until the metrics of lost shards are back: at usual intervals two counter samples arrive within it.
+    private static let warmingTime = Duration.seconds(60)
+    /// Time after which connections that the map no longer needs are closed; longer than any query waits.
+    private static let lingering = Duration.seconds(5)
+
+    private struct State {
+        var map: ShardMap?
+        /// The newest map, which queries may not use yet.
+        var newest: ShardMap?
+        var hosts = HostSet(hosts: [], shardCount: 0)
+        var clients: [String: PeerClient] = [:]
+        var snapshot: ClusterSnapshot?
+        var storeStatus: StoreStatus?
+        var lastReplay: ContinuousClock.Instant?
+        var name = ""
+        /// The time at which this coordinator received a map in which shards lost their state, by the map's epoch.
+        var losses: [UInt64: ContinuousClock.Instant] = [:]
+    }
+
+    /// - Parameter clock: set to the time of the sources: that of fast replayed captures, or else the machine's.
+    package init(clock: StateClock, peers: PeerDialer) {
+        self.clock = clock
+        self.peers = peers
+    }
+
+    /// The hosts to which a query is sent now.
+    package var hosts: HostSet {
+        state.withLock { state in
+            state.losses = state.losses.filter { $0.value.duration(to: .now) < ClusterView.warmingTime }
+            var hosts = state.hosts
+            hosts.wrongClockCount = state.snapshot?.members.count { $0.aheadMilliseconds != nil } ?? 0
+            guard !state.losses.isEmpty, let map = state.map else { return hosts }
+            hosts.warmingCount = map.owners.count { state.losses[$0.lostIn] != nil }
+            return hosts
+        }
+    }
+    /// All workers, also those without shards: history does not move.
+    package var historyHosts: [any HistoryHost] {
+        state.withLock { state in
+            (state.map?.workers ?? []).compactMap { worker in
+                state.clients[worker.address].map { RemoteHistoryHost(client: $0, name: worker.name) }
+            }
+        }
+    }
+    /// Number of shards without a live primary or replica, even while the map still lists them.
+    package var missingShardCount: Int {
+        guard let map else { return 0 }
+        let isAbsent = map.workers.map((snapshot?.absent ?? []).contains)
+        return map.owners.count { owners in [owners.primary, owners.replica].allSatisfy { $0.map { isAbsent[$0] } ?? true } }
+    }
+    package var map: ShardMap? { state.withLock { $0.map } }
+    /// The newest map that this coordinator knows, for a store that has lost it.
+    var newestMap: ShardMap? { state.withLock { [$0.map, $0.newest].compactMap(\.self).max { $0.epoch < $1.epoch } } }
+    /// nil unless this coordinator leads.
+    package var snapshot: ClusterSnapshot? { state.withLock { $0.snapshot } }
+
+    /// nil unless this coordinator leads.
+    package var storeStatus: StoreStatus? {
+        get { state.withLock { $0.storeStatus } }
+        set { state.withLock { $0.storeStatus = newValue } }
+    }
+
+    /// Name of this coordinator.
+    package var name: String {
+        get { state.withLock { $0.name } }
+        set { state.withLock { $0.name = newValue } }
+    }
+
+    func note(newest map: ShardMap) { state.withLock { $0.newest = map } }
+
+    func note(_ snapshot: ClusterSnapshot?) {
+        let isReplaying = snapshot?.members.contains { $0.join.isDemo || $0.admission?.isReplay == true } ?? false
+        state.withLock { ($0.snapshot, $0.lastReplay) = (snapshot, isReplaying ? .now : $0.lastReplay) }
+    }
+
+    /// Whether this leader has seen an ingest node with a capture or the simulator, whose agents may not have expired yet.
+    package var hasReplayedAgents: Bool { state.withLock { $0.lastReplay.map { $0.duration(to: .now) < .seconds(900) } ?? false } }
+
+    /// Sets the clock to the time of the sources.
+    func note(_ time: SourceTime) {
+        if time.isCapture { clock.follow(capture: time.watermark) } else { clock.followMachine() }
+    }
+
+    /// Uses a map for queries from now on, if it is newer.
+    func adopt(_ map: ShardMap) {
+        let unused = state.withLock { state -> [PeerClient] in
+            guard map.epoch > state.map?.epoch ?? 0 || state.map == nil else { return [] }
+            // Maps that not all workers had in time were skipped.
+            let last = state.map?.epoch ?? map.epoch - 1
+            for epoch in Set(map.owners.map(\.lostIn)) where epoch > last { state.losses[epoch] = .now }
+            state.map = map
+            var clients: [String: PeerClient] = [:]
+            for worker in map.workers {
+                clients[worker.address] = state.clients[worker.address] ?? client(to: worker.address)
+            }
+            let unused = state.clients.filter { clients[$0.key] == nil }.map(\.value)
+            state.clients = clients
+            state.hosts = HostSet(
+                hosts: map.primaries.compactMap { worker, shards in
+                    clients[worker.address].map { host(worker, shards, $0, in: map, clients) }
+                },
+                shardCount: map.shardCount, epoch: map.epoch)
+            return unused
+        }
+        Task {
+            // Wait for the queries that were started with the previous map.
+            try? await Task.sleep(for: ClusterView.lingering)
+            for client in unused { await client.close() }
+        }
+    }
+
+    private func client(to address: String) -> PeerClient? {
+        PeerAddress(address).map(peers.client)
+    }
+
+    private func host(
+        _ worker: ShardMap.Worker, _ shards: ShardSet, _ client: PeerClient, in map: ShardMap, _ clients: [String: PeerClient]
+    ) -> RemoteShardHost {
+        RemoteShardHost(
+            client: client, name: worker.name, shards: shards, epoch: map.epoch,
+            replicas: map.replicas(of: shards).compactMap { replica, shards in
+                clients[replica.address].map {
+                    RemoteShardHost(client: $0, name: replica.name, shards: shards, epoch: map.epoch, replicas: [])
+                }
+            })
+    }
+
+    package func close() async {
+        for client in state.withLock({ $0.clients.values.map(\.self) }) { await client.close() }
+    }
+}

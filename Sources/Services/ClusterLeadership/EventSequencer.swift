@@ -1,0 +1,222 @@
+// Numbers the events and flow records on the leader, one report after the other. Numbers are reserved in the store, then the
+// records are sent to all followers, then clients see them, and only then is the report confirmed to the worker. If any step
+// fails, no number is used for two records, and no record gets two numbers.
+
+internal import ClusterRPC
+internal import ClusterStore
+internal import EventLogs
+internal import Logging
+internal import Membership
+internal import ShardEngine
+internal import Transport
+internal import Wire
+
+actor EventSequencer {
+    private enum Item: Sendable {
+        case report(Outbox, taken: @Sendable () -> Void)
+        /// The time of the sources, for the followers.
+        case time(SourceTime, heard: @Sendable () -> Void)
+        case follower(EventTail)
+        /// Due at a fixed interval: checks whether the followers still answer.
+        case tick
+    }
+
+    private let events: EventLog
+    nonisolated let kept: OwnValue
+    private let follower: EventFollower
+    private let logger: Logger
+    private var numbers = EventNumbers()
+    /// The stored generation of which this coordinator certainly has all records. A leader that is cut off from the store may
+    /// count up to the same number as another one, so only a stored generation counts.
+    private var wholeGeneration: UInt64?
+    private var tails: [EventTail] = []
+    /// How often followers have stopped responding.
+    private(set) var followerLosses = 0
+    private let items: AsyncStream<Item>
+    /// Unbounded here; workers limit the number of unconfirmed reports.
+    private nonisolated let feed: AsyncStream<Item>.Continuation
+
+    private static let tickMilliseconds = 1_000
+    /// Pause between two attempts to write to the store. Unit: milliseconds.
+    private static let pauseMilliseconds = 200
+    /// Records per message when a new follower gets all stored ones.
+    private static let recordsPerMessage = 1_000
+
+    /// - Parameters:
+    ///   - follower: this coordinator's state as a follower of the previous leader.
+    ///   - kept: the value in the store under ``EventNumbers/key``.
+    init(
+        events: EventLog, follower: EventFollower, store: any ClusterStore, kept: StoredValue?, logger: Logger
+    ) throws {
+        self.events = events
+        self.follower = follower
+        self.kept = OwnValue(EventNumbers.key, in: store, kept: kept)
+        self.logger = logger
+        (items, feed) = AsyncStream.makeStream()
+        guard let kept else { return }
+        numbers = try EventNumbers(wireBytes: kept.bytes)
+        // Other leaders may have used reserved numbers for records that are missing here, so continue after all of them.
+        if follower.wholeGeneration != numbers.generation { events.goOn(event: numbers.events, flow: numbers.flows) }
+    }
+
+    /// Whether another coordinator has records that this one lacks.
+    func isBehind() -> Bool { numbers.hasFollowers && follower.wholeGeneration != numbers.generation }
+
+    /// Queues a worker's report.
+    /// - Parameter taken: called when the report cannot be lost any more.
+    nonisolated func add(_ outbox: Outbox, taken: @escaping @Sendable () -> Void) { feed.yield(.report(outbox, taken: taken)) }
+
+    /// Sends the time of the sources to the followers.
+    nonisolated func tell(_ time: SourceTime, heard: @escaping @Sendable () -> Void) { feed.yield(.time(time, heard: heard)) }
+
+    /// Serves a follower until it disconnects or fails to confirm a message.
+    nonisolated func serve(_ stream: MessageStream) async {
+        let tail = EventTail(stream)
+        guard case .enqueued = feed.yield(.follower(tail)) else { return }
+        stream.accept()
+        await tail.waitUntilClosed()
+    }
+
+    /// Processes the queue until the task is cancelled.
+    func run() async {
+        let ticking = Task { [feed] in
+            while (try? await Task.sleep(for: .milliseconds(EventSequencer.tickMilliseconds))) != nil { feed.yield(.tick) }
+        }
+        // From now on the followers of an earlier leader no longer count as complete.
+        wholeGeneration = follower.wholeGeneration
+        follower.wholeGeneration = nil
+        numbers.generation += 1
+        numbers.hasFollowers = false
+        _ = numbers.reserve(events: events.events.nextID, flows: events.flows.nextID)
+        if await keep() {
+            for await item in items {
+                // Leave remaining items to the next leader: confirming them here would lose them.
+                guard !Task.isCancelled else {
+                    if case .follower(let tail) = item { tail.close() }
+                    break
+                }
+                await handle(item)
+            }
+        }
+        // Until another coordinator leads, this one has all records.
+        follower.wholeGeneration = wholeGeneration
+        ticking.cancel()
+        feed.finish()
+        for tail in tails { tail.close() }
+        // The current task is cancelled, so another one closes the followers that still wait in the queue.
+        Task { [items] in for await case .follower(let tail) in items { tail.close() } }
+    }
+
+    private func handle(_ item: Item) async {
+        switch item {
+        case .report(let outbox, let taken): if await publish(outbox) { taken() }
+        case .time(let time, let heard):
+            _ = await deliver(.time(time))
+            heard()
+        case .follower(let tail): await attach(tail)
+        case .tick: _ = await deliver(whole)
+        }
+    }
+
+    // MARK: Records
+
+    /// - Returns: false when this coordinator stopped leading before the records were safe.
+    private func publish(_ outbox: Outbox) async -> Bool {
+        if numbers.reserve(
+            events: events.events.nextID + Int64(outbox.events.count), flows: events.flows.nextID + Int64(outbox.flows.count))
+        {
+            guard await keep() else { return false }
+        }
+        let fresh = events.fresh(outbox)
+        guard !fresh.isEmpty else { return true }
+        guard await deliver(.records(events: events.events.nextID, flows: events.flows.nextID, fresh)) else { return false }
+        events.append(fresh)
+        return true
+    }
+
+    // MARK: Followers
+
+    private var whole: EventTailMessage {
+        .whole(events: events.events.nextID, flows: events.flows.nextID, generation: numbers.generation)
+    }
+
+    private func attach(_ tail: EventTail) async {
+        var isWhole = await tail.deliver(.clear)
+        for run in events.events.kept.runs(of: EventSequencer.recordsPerMessage) where isWhole {
+            isWhole = await tail.deliver(.records(events: run[0].id, flows: 0, Outbox(events: run.map(\.record))))
+        }
+        for run in events.flows.kept.runs(of: EventSequencer.recordsPerMessage) where isWhole {
+            isWhole = await tail.deliver(.records(events: 0, flows: run[0].id, Outbox(flows: run.map(\.record))))
+        }
+        if isWhole { isWhole = await tail.deliver(whole) }
+        // The follower may have missed a change of the clock.
+        if isWhole { isWhole = await tail.deliver(.time(follower.time)) }
+        guard isWhole else { return tail.close() }
+        tails.append(tail)
+        guard !numbers.hasFollowers else { return }
+        numbers.hasFollowers = true
+        _ = await keep()
+    }
+
+    /// Sends a message to all followers. A follower that does not confirm it is dropped, and the store is updated before
+    /// anything else happens.
+    /// - Returns: false when this coordinator stopped leading before that update.
+    private func deliver(_ message: EventTailMessage) async -> Bool {
+        let asked = tails
+        let confirmed = await withTaskGroup(of: (Int, Bool).self) { group in
+            for (place, tail) in asked.enumerated() { group.addTask { (place, await tail.deliver(message)) } }
+            return await group.reduce(into: Array(repeating: false, count: asked.count)) { $0[$1.0] = $1.1 }
+        }
+        guard confirmed.contains(false) else { return true }
+        for (place, tail) in asked.enumerated() where !confirmed[place] { tail.close() }
+        tails = zip(asked, confirmed).filter(\.1).map(\.0)
+        logger.notice("A standby coordinator stopped replicating events", metadata: ["remaining": "\(tails.count)"])
+        followerLosses += 1
+        numbers.generation += 1
+        numbers.hasFollowers = !tails.isEmpty
+        guard await keep() else { return false }
+        // Tell the remaining followers the new generation, of which they have all records, this message's included.
+        return tails.isEmpty ? true : await deliver(afterwards(message))
+    }
+
+    /// The message that confirms the current generation after `message` was delivered.
+    private func afterwards(_ message: EventTailMessage) -> EventTailMessage {
+        guard case .records(let event, let flow, let outbox) = message else { return whole }
+        return .whole(
+            events: event + Int64(outbox.events.count), flows: flow + Int64(outbox.flows.count(where: \.isLogged)),
+            generation: numbers.generation)
+    }
+
+    // MARK: The store
+
+    /// Writes the numbers to the store. Retries until that succeeds or this coordinator no longer leads.
+    private func keep() async -> Bool {
+        var saidWhy = false
+        let bytes = numbers.wireBytes
+        while !Task.isCancelled {
+            do throws(StoreFault) {
+                try await kept.write(bytes)
+                wholeGeneration = numbers.generation
+                return true
+            } catch {
+                if !saidWhy { logger.error("Failed to persist event IDs; events are delayed", metadata: ["error": "\(error.message)"]) }
+                saidWhy = true
+            }
+            try? await Task.sleep(for: .milliseconds(EventSequencer.pauseMilliseconds))
+        }
+        return false
+    }
+}
+
+extension Array {
+    /// Splits into runs of consecutive numbers, each with at most `limit` records.
+    fileprivate func runs<Record>(of limit: Int) -> [[Numbered<Record>]] where Element == Numbered<Record> {
+        reduce(into: []) { runs, next in
+            if let last = runs.last, last.count < limit, let before = last.last, before.id + 1 == next.id {
+                runs[runs.count - 1].append(next)
+            } else {
+                runs.append([next])
+            }
+        }
+    }
+}

@@ -1,0 +1,39 @@
+// Pins the history around each event, attacks included, so that the minutes that explain it are not downsampled.
+
+internal import Bytes
+package import EventLogs
+internal import History
+internal import Queries
+package import QueryDistribution
+internal import ShardEngine
+
+package actor EventPins {
+    private let events: EventLog
+    private let history: HistoryCoordinator
+    private var lastID: Int64 = -1
+
+    /// Time before and after an event. Unit: nanoseconds.
+    private static let margin: Int64 = 120_000_000_000
+
+    package init(events: EventLog, queries: QueryCoordinator) { (self.events, history) = (events, queries.history) }
+
+    /// Runs until the task is cancelled.
+    package func run() async {
+        while (try? await Task.sleep(for: .milliseconds(500))) != nil { await poll() }
+    }
+
+    /// Pins the events since the last call. Every coordinator that has the events does so; pinning twice has no effect.
+    package func poll() async {
+        guard events.events.nextID != lastID + 1 else { return }
+        // The log starts again from lower IDs when a coordinator follows another leader.
+        let all = events.events.kept, after = all.contains { $0.id >= lastID } ? lastID : -1
+        lastID = all.map(\.id).max() ?? events.events.nextID - 1
+        var pins: [IPAddress: Intervals] = [:]
+        for event in all where event.id > after && event.record.agent != Place.fabric.agent && event.record.time < historyTimeMax {
+            let time = event.record.time
+            pins[event.record.agent, default: Intervals()].formUnion(
+                Intervals(from: max(0, time - EventPins.margin), to: time + EventPins.margin))
+        }
+        if !pins.isEmpty { await history.pin(pins) }
+    }
+}

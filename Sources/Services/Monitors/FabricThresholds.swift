@@ -1,0 +1,136 @@
+// Thresholds on fabric-wide flows. No shard knows their value, so coordinators poll it. Followers do so too, without generating events:
+// they serve `/triggered`, and after a failover they know which events the former leader has generated.
+
+internal import Bytes
+internal import Definitions
+package import EventLogs
+internal import FlowLanguage
+package import Queries
+package import QueryDistribution
+package import ShardEngine
+
+package actor FabricThresholds {
+    /// Returns the receiver of events; nil while another coordinator leads.
+    package typealias Feed = @Sendable () async -> (@Sendable ([ThresholdEvent]) -> Void)?
+
+    /// The triggered states of one threshold. A change of either definition resets them.
+    private struct Watch {
+        let threshold: ThresholdDefinition
+        let flow: FlowDefinition
+        /// By flow key; the only key is nil without `byFlow`.
+        var states: [String?: State] = [:]
+    }
+
+    private struct State {
+        /// The event, until it is in the log.
+        var pending: ThresholdEvent?
+        /// Since when the value is at or below the level. Unit: nanoseconds since the Unix epoch.
+        var belowSince: Int64?
+    }
+
+    private let queries: QueryCoordinator
+    private let events: EventLog
+    private let feed: Feed
+    private var watches: [String: Watch] = [:]
+    /// The definitions that `watches` were derived from.
+    private var followed = (DefinitionSet.empty.flows, DefinitionSet.empty.thresholds)
+    /// Whether the last events were this coordinator's to log. Then the log has none that it does not know.
+    private var wasLeading = false
+
+    private static let interval = Duration.milliseconds(200)
+    /// Per threshold. Beyond it, flows that are below the level re-arm before their timeout.
+    private static let statesMax = 100_000
+    /// How much earlier the leader may have seen the same crossing. Unit: nanoseconds.
+    private static let leaderAdvanceMax: Int64 = 2_000_000_000
+
+    package init(queries: QueryCoordinator, events: EventLog, feed: @escaping Feed) {
+        (self.queries, self.events, self.feed) = (queries, events, feed)
+    }
+
+    /// Evaluates the thresholds periodically until the task is cancelled.
+    package func run() async {
+        while (try? await Task.sleep(for: FabricThresholds.interval)) != nil { await evaluate(at: queries.now) }
+    }
+
+    package func evaluate(at instant: Instant) async {
+        follow(queries.definitions())
+        guard !watches.isEmpty else { return }
+        for (flow, watching) in Dictionary(grouping: watches.mapValues(\.threshold), by: \.value.metric) {
+            let query = ActiveFlowsQuery(
+                agents: .all, flow: flow, maxFlows: watching.contains { $0.value.byFlow } ? ActiveFlowsQuery.maxFlowsMax : 1,
+                minValue: watching.map(\.value.value).min() ?? 0)
+            let completeness = Completeness()
+            let found = try? await Completeness.$current.withValue(completeness) { try await queries.activeFlows(query, at: instant) }
+            guard let found else { continue }
+            for (name, _) in watching { update(name, found, isComplete: completeness.share?.isComplete ?? true, at: instant.nanoseconds) }
+        }
+        await report()
+    }
+
+    /// The states that are triggered, as `TriggeredQuery` finds them in shards.
+    package func triggered(_ query: TriggeredQuery, onlyExceeded: Bool = false) -> [TriggeredSource] {
+        if case .listed(let addresses, _) = query.agents, !addresses.contains(Place.fabric.agent) { return [] }
+        guard query.agents != .core else { return [] }
+        let set = queries.definitions()
+        return watches.filter { query.thresholds.isEmpty || query.thresholds.contains($0.key) }
+            .filter { set.thresholds[$0.key] == $0.value.threshold }
+            .flatMap { name, watch in
+                watch.states.filter { !onlyExceeded || $0.value.belowSince == nil }.keys
+                    .map { TriggeredSource(threshold: name, metric: watch.threshold.metric, place: .fabric, flowKey: $0) }
+            }
+    }
+
+    private func follow(_ set: DefinitionSet) {
+        defer { followed = (set.flows, set.thresholds) }
+        guard followed != (set.flows, set.thresholds) else { return }
+        let before = watches
+        watches = [:]
+        for (name, threshold) in set.thresholds where threshold.filter.isEmpty {
+            guard let flow = set.flows[threshold.metric], flow.isFabricWide else { continue }
+            let known = before[name].flatMap { $0.threshold == threshold && $0.flow == flow ? $0 : nil }
+            watches[name] = known ?? Watch(threshold: threshold, flow: flow)
+        }
+    }
+
+    /// - Parameter isComplete: a partial sum is a lower bound, so it can trigger a threshold but not re-arm it.
+    private func update(_ name: String, _ found: ActiveFlows, isComplete: Bool, at now: Int64) {
+        guard var watch = watches.removeValue(forKey: name) else { return }
+        defer { watches[name] = watch }
+        let threshold = watch.threshold, timeout = Int64((threshold.timeout ?? 0) * 1e9)
+        var above: Set<String?> = []
+        for flow in found.flows.prefix(threshold.byFlow ? .max : 1) where flow.value > threshold.value {
+            let text = found.keyText(flow), key = threshold.byFlow ? text : nil
+            above.insert(key)
+            let event = ThresholdEvent(
+                time: now, threshold: name, metric: threshold.metric, level: threshold.value, value: flow.value, agent: Place.fabric.agent,
+                source: Place.fabric.source, flowKey: text, values: flow.tally.best?.values ?? [])
+            watch.states[key, default: State(pending: event)].belowSince = nil
+        }
+        let isFull = watch.states.count > FabricThresholds.statesMax
+        guard isComplete || isFull else { return }
+        for (key, state) in watch.states where !above.contains(key) {
+            let since = state.belowSince ?? now
+            watch.states[key] = isFull || now - since >= timeout ? nil : State(pending: state.pending, belowSince: since)
+        }
+    }
+
+    /// The leader logs the pending events; a follower waits until it finds them in its copy of the log.
+    private func report() async {
+        guard watches.values.contains(where: { $0.states.values.contains { $0.pending != nil } }) else { return }
+        let send = await feed()
+        defer { wasLeading = send != nil }
+        let logged = wasLeading && send != nil ? [:] : Dictionary(grouping: events.events.kept.map(\.record), by: \.threshold)
+        var due: [ThresholdEvent] = []
+        for (name, watch) in watches {
+            let times = (logged[name] ?? []).filter { $0.level == watch.threshold.value }
+                .reduce(into: [String?: Int64]()) { $0[watch.threshold.byFlow ? $1.flowKey : nil] = $1.time }
+            for (key, state) in watch.states {
+                guard let event = state.pending else { continue }
+                let isLogged = times[key].map { $0 >= event.time - FabricThresholds.leaderAdvanceMax } ?? false
+                if !isLogged, send != nil { due.append(event) }
+                if isLogged || send != nil { watches[name]?.states[key]?.pending = nil }
+            }
+        }
+        send?(due.ordered { ($0.threshold, $0.flowKey ?? "") < ($1.threshold, $1.flowKey ?? "") })
+    }
+}

@@ -1,0 +1,35 @@
+// Serves a coordinator's request to this worker's history. The scan stops when the coordinator closes the stream.
+
+internal import ClusterRPC
+internal import History
+internal import Transport
+internal import Wire
+
+struct HistoryResponder {
+    let stream: MessageStream
+    let host: any HistoryHost
+
+    func answer() async throws {
+        guard let message: AnyHistoryRequest = try await stream.receive() else { return }
+        try await withThrowingTaskGroup(of: Void.self) { [stream, host] group in
+            group.addTask { try await HistoryResponder.respond(to: message.request, from: host, on: stream) }
+            group.addTask { _ = try await stream.receive() }
+            defer { group.cancelAll() }
+            try await group.next()
+        }
+    }
+
+    private static func respond<Request: HistoryRequest>(to request: Request, from host: any HistoryHost, on stream: MessageStream)
+        async throws
+    {
+        let reply: HistoryReply<Request.Response>
+        do {
+            reply = .response(try await host.respond(to: request))
+        } catch let error as HistoryError {
+            reply = .failure(error)
+        }
+        try await stream.send(reply)
+        // Cancelling the other task resets the stream, so wait until the coordinator has the response and closes it.
+        try await Task.sleep(for: .seconds(60))
+    }
+}

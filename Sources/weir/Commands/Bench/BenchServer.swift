@@ -1,0 +1,58 @@
+// Everything of a server but its sockets, with the tables of a capture.
+
+internal import Clocks
+internal import EventLogs
+internal import Glibc
+internal import HTTPRouter
+internal import History
+internal import HistoryStorage
+internal import Ingest
+internal import Logging
+internal import Prometheus
+internal import Queries
+internal import QueryDistribution
+internal import RestAPI
+internal import ShardEngine
+internal import Transport
+internal import Worker
+
+struct BenchServer: Sendable {
+    let router: Router
+    private let pool: ExecutorPool
+
+    static var cores: Int { max(1, sysconf(Int32(_SC_NPROCESSORS_ONLN))) }
+
+    /// - Parameter rounds: how often the capture is played.
+    init(_ load: BenchLoad, _ definitions: BenchDefinitions, history: HistoryService? = nil, rounds: Int = 1) async {
+        history?.store.beginHolding([0], .original)
+        let cores = BenchServer.cores
+        pool = ExecutorPool(executors: cores, shards: cores, expiry: .standard, catalogue: .standard, history: history)
+        await pool.setTopology(definitions.topology)
+        await pool.setFlows(definitions.flows)
+        let clock = StateClock(.capture)
+        let counters = IngestCounters()
+        var filler = BatchFiller(sink: pool, counters: counters)
+        for round in 0..<rounds {
+            (round == 0 ? load : load.repeated(load.datagrams.indices, round: round)).forEach { bytes, source, arrival in
+                clock.advance(to: arrival)
+                filler.add(bytes, udpSource: source, arrival: arrival)
+            }
+        }
+        filler.flush()
+        await pool.drain()
+        var context = APIContext(
+            queries: QueryCoordinator(hosts: { [pool] in pool.hosts }, clock: clock, catalogue: .standard),
+            events: EventLog(eventsMax: 1, flowsMax: 1), indent: 1, version: Weir.version, started: clock.now,
+            ingest: { counters.snapshot }, http: { .none })
+        context.history = HistoryCoordinator(hosts: { [pool] in [pool.history ?? DisabledHistory()] }, now: { clock.now })
+        var logger = Logger(label: "weir.bench")
+        // The definitions are in the shards alone, so that the router would warn of each request for one.
+        logger.logLevel = .error
+        router = Router(
+            RestAPI.routes(context) + HistoryRoutes.routes(context)
+                + PrometheusRoutes.routes(context, .init(prefix: "sflow_", showsTypes: false)),
+            access: NoAuthentication(), logger: logger)
+    }
+
+    func stop() { pool.stop() }
+}

@@ -1,0 +1,108 @@
+// Opens the source of datagrams that the settings select: a socket, a capture, or the simulated fabric. Both the single process
+// and the ingest node use it.
+
+internal import Bytes
+internal import Capture
+internal import Clocks
+internal import DatagramForwarding
+internal import Ingest
+internal import Logging
+internal import Settings
+internal import Simulator
+
+struct DatagramSources {
+    private let settings: Settings
+    private let logger: Logger
+    private let demoPastSeconds: Int
+
+    /// - Parameter hasHistory: whether this process records a history, for which the demo simulates a longer past.
+    init(_ settings: Settings, hasHistory: Bool = false, logger: Logger) {
+        demoPastSeconds = hasHistory ? 900 : 45
+        self.settings = settings
+        self.logger = logger
+    }
+
+    /// - Parameters:
+    ///   - onStep: called as a capture goes on (`ReplaySource`).
+    ///   - onReplayed: called at the end of a capture.
+    /// - Returns: the source, and the port that it listens on or `none`.
+    func open(
+        clock: StateClock, counters: IngestCounters, collectors: DatagramForwarder, onStep: (@Sendable (Int64) -> Void)? = nil,
+        onReplayed: @escaping @Sendable (ReplaySource.Report) -> Void
+    ) throws -> (any DatagramSource, String) {
+        if let path = settings.replay {
+            let replay = try ReplaySource(
+                replayConfiguration(path), clock: clock, counters: counters, logger: logger, onStep: onStep,
+                onEnd: onReplayed)
+            return (replay, "none")
+        }
+        if settings.demo {
+            var configuration = FabricConfiguration()
+            configuration.faults = SimulatedFault.demo
+            // Five seconds after the start.
+            configuration.attack = try simulatedAttack(settings, from: demoPastSeconds + 5)
+            return (try DemoSource(configuration, pastSeconds: demoPastSeconds, counters: counters), "none")
+        }
+        var configuration = UDPReceiver.Configuration(
+            address: try settings.sflowAddress.map(IPAddress.init(resolving:)), port: settings.sflowPort)
+        configuration.sockets = settings.sflowSockets
+        configuration.forwarder = collectors
+        configuration.sharesPort = settings.sflowPortShared
+        configuration.receiveBufferBytes = settings.sflowRcvbuf
+        configuration.queueBytesMax = memoryMax(settings) / 16
+        let receiver = try UDPReceiver(configuration, counters: counters)
+        if receiver.receiveBufferBytes < settings.sflowRcvbuf {
+            logger.warning(
+                "The UDP receive buffer is smaller than requested; raise net.core.rmem_max",
+                metadata: ["granted": "\(receiver.receiveBufferBytes)", "requested": "\(settings.sflowRcvbuf)"])
+        }
+        logger.notice("Listening, sFlow port \(receiver.port)")
+        return (receiver, "\(receiver.port)")
+    }
+
+    private func replayConfiguration(_ path: String) -> ReplaySource.Configuration {
+        let pace: ReplaySource.Pace =
+            switch settings.replayPace {
+            case .recorded: .recorded
+            case .fast: .fast
+            }
+        let end: ReplaySource.End =
+            switch settings.replayEnd {
+            case .loop: .loop
+            case .hold: .hold
+            case .exit: .exit
+            }
+        return ReplaySource.Configuration(path: path, pace: pace, end: end)
+    }
+}
+
+extension EndOfService {
+    /// Reports the end of a capture, with any error, and ends the service if the settings say so.
+    func replayed(_ report: ReplaySource.Report) {
+        let refused = report.frames.frames - report.sFlowDatagrams - report.frames.fragmentsHeld
+        say(
+            "replayed file=\(report.path) packets=\(report.frames.frames) datagrams=\(report.sFlowDatagrams)"
+                + " refused=\(refused) fragments=\(report.frames.fragmentsHeld) at=\(report.lastFrame / 1_000_000)\n")
+        var error: (any Error)? = report.error
+        if error == nil, let census = report.census { error = NoSFlow(path: report.path, census: census) }
+        if report.end == .exit {
+            end(EndReason(description: "end of capture", error: error))
+        } else if let error {
+            complain("\(error)")
+        }
+    }
+}
+
+/// The error for a capture that was read to its end and contains no sFlow.
+private struct NoSFlow: Error, CustomStringConvertible {
+    let path: String
+    let census: PacketCensus
+
+    var description: String {
+        guard census.frames > 0 else { return "\(path): contains no packets" }
+        return "\(path): no sFlow version 5 among \(census.frames) packets: \(census)"
+    }
+}
+
+/// Upper limit of the time from a datagram's arrival until its executor has it. Unit: nanoseconds.
+let arrivalDelayNanoseconds: Int64 = 2_000_000_000

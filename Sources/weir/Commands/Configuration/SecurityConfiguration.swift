@@ -1,0 +1,84 @@
+// Turns the security settings into the parts that enforce them. Everything here only reads files.
+
+internal import Access
+internal import Bytes
+internal import ClusterRPC
+internal import ClusterStore
+internal import DataFiles
+internal import HTTPRouter
+internal import Ingest
+internal import Logging
+internal import Secrets
+internal import Settings
+internal import Transport
+
+/// - Parameter store: where coordinators share the key of their sessions; nil in a single process.
+func accessPolicy(_ settings: Settings, store: (any ClusterStore)?, logger: Logger) throws -> AccessPolicy {
+    var configuration = AccessPolicy.Configuration()
+    configuration.usersPath = settings.usersFile
+    configuration.proxy = trustedProxy(settings)
+    configuration.allowsAnonymousRead = settings.anonymousRead
+    configuration.adminToken = try settings.adminTokenFile.map { try token(at: $0, "admin token") }
+    configuration.isLoopbackOnly = settings.httpHostname.map(PageGuard.isLoopback) ?? false
+    configuration.isReadOnly = settings.httpReadonly
+    configuration.usesTLS = settings.httpTLSCert != nil
+    return try AccessPolicy(configuration, sessionKey: SessionKey(store: store), logger: logger)
+}
+
+private func trustedProxy(_ settings: Settings) -> TrustedProxy? {
+    guard !settings.authProxy.isEmpty else { return nil }
+    let groupRoles = settings.authProxyRoles.compactMap { text -> (group: String, role: Role)? in
+        guard let equals = text.lastIndex(of: "="), let role = Role(rawValue: String(text[equals...].dropFirst())) else { return nil }
+        return (String(text[..<equals]), role)
+    }
+    return TrustedProxy(
+        addresses: settings.authProxy, userHeader: settings.authProxyUserHeader,
+        groupsHeader: settings.authProxyGroupsHeader, groupRoles: groupRoles, defaultRole: Role(rawValue: settings.authProxyDefaultRole))
+}
+
+func publicTLS(_ settings: Settings) -> PeerTLS? {
+    guard let certificate = settings.httpTLSCert, let key = settings.httpTLSKey else { return nil }
+    return PeerTLS(certificatePath: certificate, keyPath: key, trustRootsPath: nil)
+}
+
+func clusterSecret(_ settings: Settings, logger: Logger) throws -> ClusterSecret? {
+    try settings.clusterSecretFile.map { try ClusterSecret(path: $0, isOptional: settings.clusterSecretOptional, logger: logger) }
+}
+
+func allowLists(_ settings: Settings) -> AllowLists {
+    AllowLists(
+        sources: settings.sflowAllow, agents: settings.sflowAllowAgents,
+        isListening: settings.replay == nil && !settings.demo)
+}
+
+func token(at path: String, _ purpose: String) throws -> Secret {
+    do {
+        let secrets = try Secret.list(in: try Descriptor.file(path: path).readAll(sizeMax: Secret.fileBytesMax))
+        guard secrets.count == 1 else { throw CommandError("expected one line, found \(secrets.count)") }
+        return secrets[0]
+    } catch {
+        throw CommandError("cannot read the \(purpose) from \(path): \((error as? SystemError)?.text ?? "\(error)")")
+    }
+}
+
+/// Logs, once at the start, which ports are open to more than the operator may think.
+func warnAboutOpenPorts(_ settings: Settings, _ access: AccessPolicy.Configuration, logger: Logger) {
+    if !access.hasUsers, !access.isLoopbackOnly {
+        logger.warning(
+            """
+            The API listens beyond loopback without authentication. To enable it, run \
+            `weir user add NAME --role admin --users-file FILE` and start with --users-file FILE
+            """)
+    }
+    if access.usersPath != nil, !access.usesTLS, !access.isLoopbackOnly, access.proxy == nil {
+        logger.warning("Passwords and tokens are sent unencrypted. Set --http-tls-cert and --http-tls-key, or terminate TLS in a proxy")
+    }
+    let hasSecret = settings.clusterSecretFile != nil && !settings.clusterSecretOptional
+    if settings.command == .coordinator, settings.bgpStart || access.hasUsers, !hasSecret, peerTLS(settings) == nil {
+        logger.warning(
+            """
+            The cluster port is unauthenticated: anyone who reaches it can change definitions and BGP announcements. \
+            Give all nodes --cluster-secret-file FILE (without --cluster-secret-optional) or cluster TLS
+            """)
+    }
+}

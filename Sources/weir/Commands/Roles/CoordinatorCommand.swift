@@ -1,0 +1,164 @@
+// `weir coordinator`: answers queries with the data of all workers of a cluster, and assigns shards to workers while it leads.
+
+internal import ActiveDefinitions
+internal import AlertService
+internal import Applications
+internal import BGPSpeaker
+internal import Clocks
+internal import ClusterLeadership
+internal import ClusterRPC
+internal import ClusterStore
+internal import DataFiles
+internal import Definitions
+internal import EventLogs
+internal import FlowExport
+internal import Glibc
+internal import HTTPRouter
+internal import Ingest
+internal import Logging
+internal import Membership
+internal import NIOCore
+internal import NIOPosix
+internal import Prometheus
+internal import RestAPI
+internal import Settings
+internal import ShardEngine
+internal import Simulator
+internal import Synchronization
+internal import Transport
+
+struct CoordinatorCommand {
+    private let settings: Settings
+    private let logger: Logger
+
+    /// Number of shards of a cluster if the settings have none: enough to distribute the load evenly over a thousand workers.
+    private static let shardCountStandard = 1_024
+
+    init(_ settings: Settings) {
+        self.settings = settings
+        logger = makeLogger(settings)
+    }
+
+    func run() async throws {
+        if settings.exportDefinitions { return try await exportDefinitions() }
+        let define = try settings.define.map(defineFile)
+        let ends = EndOfService()
+        let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+        let peers = PeerDialer(group: group, tls: peerTLS(settings), secret: try clusterSecret(settings, logger: logger), logger: logger)
+        let store = try clusterStore(settings)
+        let access = try accessPolicy(settings, store: store, logger: logger)
+        let exports = flowExports(logger)
+        let events = EventLog(eventsMax: settings.eventsMax, flowsMax: settings.flowsMax, exports: exports)
+        let view = ClusterView(clock: StateClock(.machine), peers: peers)
+        let late = LateNode()
+        let speaker = bgpSpeaker(settings, logger)
+        let keptDefinitions = ClusterDefinitions(store: store, logger: logger)
+        let definitions = DefinitionService(
+            targets: DefinitionService.Targets(
+                setExports: { exports.set($0) }, setRouting: { await speaker?.follow($0) }, spread: { await late.node?.spread($0) }),
+            store: keptDefinitions, files: AddressFiles(addressPaths(settings)),
+            reservedMetricNames: Set(Catalogue.standard.names), catalogue: standardCatalogue(settings),
+            definitionsMax: settings.definitionsMax, report: reporter(logger))
+
+        let http = try PublicServer(
+            settings,
+            PublicServer.Sources(
+                hosts: { view.hosts }, historyHosts: { view.historyHosts }, clock: view.clock, events: events, definitions: definitions,
+                ingest: { view.snapshot?.received ?? IngestCounters(allowLists: AllowLists(isListening: false)).snapshot },
+                alertStore: .cluster(store), cluster: view, speaker: speaker,
+                eventSink: { await late.node?.eventFeed }, followerLosses: { await late.node?.followerLosses ?? 0 },
+                applications: ClusterApplications(store: SharedScriptStore(store)) {
+                    await late.node?.isLeading ?? false && view.map != nil
+                }, forwarding: { view.snapshot?.members.flatMap(\.forwarding) ?? [] },
+                tenantPortFeed: { await late.node?.tenantPortFeed }, deviceNameFeed: { await late.node?.deviceNameFeed }),
+            access: access, logger: logger,
+            forwarding: LeaderForwarding(node: { late.node }) { HTTPProblem($0, $1).response }
+        ) { _ in [ClusterRoutes.federated(view, indent: settings.httpJsonIndent), ClusterRoute.route(view)] }
+        let streams = RouteStreams(speaker, beside: ClusterStreams(node: { late.node }, respond: http.respondToForwarded))
+        let cluster = try ClusterPort(
+            settings, role: "coordinator", streams: streams, peers: peers, logger: logger
+        ) { view.map != nil }
+        let clusterPort = try await cluster.start()
+        let httpPort = try await http.start(), bgpPort = try await speaker?.start()
+
+        let name = nodeName(settings, port: clusterPort)
+        view.name = name
+        let address = PeerAddress(host: settings.clusterAddress ?? machineName(), port: clusterPort)
+        let node = CoordinatorNode(
+            configuration(name: name, address, define), store: store, definitions: definitions,
+            keptDefinitions: keptDefinitions, events: events, view: view, peers: peers, logger: logger)
+        late.node = node
+        let work = Task { await node.run() }
+        say("ready role=coordinator name=\(name) http=\(httpPort) cluster=\(clusterPort)\(bgpPort.map { " bgp=\($0)" } ?? "")\n")
+
+        let reason = await ends.wait()
+        logger.notice("Stopping", metadata: ["reason": "\(reason)"])
+        try? await Task.sleep(for: .seconds(settings.shutdownDelay))
+        work.cancel()
+        await work.value
+        events.close()
+        exports.stop()
+        await http.stop()
+        await speaker?.stop()
+        await cluster.stop()
+        await view.close()
+        await store.close()
+        try await group.shutdownGracefully()
+        logger.notice("Stopped")
+    }
+
+    private func exportDefinitions() async throws {
+        let store = try clusterStore(settings)
+        let document = try await ClusterDefinitions(store: store, logger: logger).read()
+        await store.close()
+        guard let document else { throw StoreFault(.rejected, "the cluster store has no definitions; check --store") }
+        // Unlike `say`, this fails when the backup is incomplete.
+        do throws(SystemError) {
+            try Descriptor(dup(STDOUT_FILENO)).writeAll(document + [UInt8(ascii: "\n")])
+        } catch {
+            throw StoreError(cannot: "write to standard output", error)
+        }
+    }
+
+    private func configuration(name: String, _ address: PeerAddress, _ define: DefineFile?) -> CoordinatorNode.Configuration {
+        let shards = settings.shards > 0 ? settings.shards : CoordinatorCommand.shardCountStandard
+        let expiry = expiry(settings)
+        var terms = ClusterTerms(
+            shardCount: shards, replicas: settings.replicas, expiryMinimum: expiry.minimum, expiryMaximum: expiry.maximum)
+        terms.aliases = settings.metricsAlias
+        return CoordinatorNode.Configuration(
+            candidate: Candidate(name: name, address: "\(address)"),
+            membership: Membership.Configuration(
+                shardCount: shards, replicas: settings.replicas, minWorkers: settings.minWorkers,
+                freezeMaximum: Int64(settings.freezeMax * 1e9)),
+            terms: terms, define: define,
+            demoTopology: { try Definition.topology(of: FabricSimulator(FabricConfiguration()).topology()) })
+    }
+}
+
+/// Reads the store's credentials and certificates. etcd and Kubernetes are not contacted before the first request.
+func clusterStore(_ settings: Settings) throws -> any ClusterStore {
+    let certificate = peerTLS(settings).map { ClientCertificate(certificatePath: $0.certificatePath, keyPath: $0.keyPath) }
+    return try StoreAddress(settings.store).open(cluster: "weir", environment: Weir.environment(), nodeCertificate: certificate)
+}
+
+extension ClusterSnapshot {
+    /// Sums of the counters of all ingest nodes.
+    fileprivate var received: IngestCounters.Snapshot {
+        let loads = members.filter { $0.join.role == .ingest }.map(\.heartbeat.load)
+        return IngestCounters.Snapshot(
+            datagramsReceived: loads.reduce(0) { $0 &+ $1.datagrams }, bytesReceived: loads.reduce(0) { $0 &+ $1.bytes },
+            datagramsTruncated: 0, droppedByKernel: loads.reduce(0) { $0 &+ $1.droppedByKernel }, receiveErrors: 0,
+            admission: members.compactMap(\.admission).reduce(into: Admission(isOpen: false)) { $0.add($1) })
+    }
+}
+
+/// Access to the node for closures that are created before it.
+private final class LateNode: Sendable {
+    private let state = Mutex<CoordinatorNode?>(nil)
+
+    var node: CoordinatorNode? {
+        get { state.withLock { $0 } }
+        set { state.withLock { $0 = newValue } }
+    }
+}

@@ -1,0 +1,146 @@
+// `weir ingest`: receives sFlow, or replays a capture, and forwards each datagram to the workers that own its agent's shard. It
+// keeps no state: there may be any number of ingest nodes, and each may receive any datagram.
+
+internal import Clocks
+internal import ClusterRPC
+internal import DatagramForwarding
+internal import Datagrams
+internal import Ingest
+internal import Logging
+internal import Membership
+internal import NIOCore
+internal import NIOPosix
+internal import Settings
+internal import Transport
+
+struct IngestCommand {
+    private let settings: Settings
+    private let logger: Logger
+
+    /// Time that received datagrams may take to reach the workers when the process stops. Unit: seconds.
+    private static let drainSeconds = 5.0
+    /// Time that the leader may then take to answer the node's last heartbeat. Unit: seconds.
+    private static let goodbyeSeconds = 2.0
+
+    init(_ settings: Settings) {
+        self.settings = settings
+        logger = makeLogger(settings)
+    }
+
+    func run() async throws {
+        ProcessMemory.retainFreed()
+        let ends = EndOfService()
+        let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+        let peers = PeerDialer(group: group, tls: peerTLS(settings), secret: try clusterSecret(settings, logger: logger), logger: logger)
+        let incarnation = UInt64.random(in: 1...UInt64.max)
+        let isReplay = settings.replay != nil
+        let clock = StateClock(isReplay && settings.replayPace == .fast ? .capture : .machine)
+        let collectors = DatagramForwarder(isLive: !isReplay && !settings.demo, nodeName: settings.name ?? machineName())
+        let node = IngestNode(
+            clock: clock, isCapture: isReplay && settings.replayPace == .fast, allowLists: allowLists(settings), collectors: collectors)
+        let cluster = try ClusterPort(settings, role: "ingest", streams: nil, peers: peers, logger: logger) { node.isForwarding }
+        let port = try await cluster.start()
+        let name = nodeName(settings, port: port)
+        var join = Join(role: .ingest, name: name, incarnation: incarnation, port: port, epoch: 0, version: Weir.version)
+        join.isDemo = settings.demo
+        let link = MemberLink(
+            MemberLink.Configuration(coordinators: settings.coordinator.map { PeerAddress(host: $0.host, port: $0.port) }, join: join),
+            peers: peers, logger: logger)
+        // The sockets are opened before a leader is known: their buffers hold the datagrams that agents send until then.
+        let (source, sflow) = try DatagramSources(settings, logger: logger).open(
+            clock: clock, counters: node.counters, collectors: collectors
+        ) { report in
+            Task { await finish(report, node, link, ends) }
+        }
+        tellServiceManagerReady()
+        let membership = ends.stay(link, node)
+        defer { membership.cancel() }
+
+        let ending = Task {
+            let reason = await ends.wait()
+            node.stopWaiting()
+            return reason
+        }
+        // The leader decides the number of shards, without which nothing can be forwarded.
+        guard let terms = await node.terms else {
+            let reason = await ending.value
+            logger.notice("Stopping before a coordinator was reached", metadata: ["reason": "\(reason)"])
+            membership.cancel()
+            await membership.value
+            await cluster.stop()
+            return try await group.shutdownGracefully()
+        }
+        let forwarder = ShardForwarder(
+            shardCount: terms.shardCount, name: name, incarnation: incarnation,
+            queue: settings.workerQueue.map { .bytes($0) } ?? .time(memory: availableMemory / 4),
+            waitsForRoom: isReplay || settings.demo,
+            peers: peers, logger: logger, onSettled: link.beat)
+        node.begin(forwarder)
+        link.beat()
+        say("ready role=ingest name=\(name) cluster=\(port) sflow=\(sflow)\n")
+        let buffer = isReplay || settings.demo ? nil : ForwardingBuffer(before: forwarder)
+        source.start(into: collectors.start(before: buffer ?? forwarder, listener: source.listener))
+        let ticking = Task { await tellTime(forwarder, clock) }
+
+        let reason = await ending.value
+        logger.notice("Stopping", metadata: ["reason": "\(reason)"])
+        forwarder.stopHolding()
+        source.stop()
+        collectors.stop()
+        buffer?.stop()
+        ticking.cancel()
+        if await drain(forwarder) { await sayGoodbye(node, link, membership) }
+        membership.cancel()
+        await membership.value
+        await cluster.stop()
+        try await group.shutdownGracefully()
+        logger.notice("Stopped", metadata: ["datagrams": "\(node.counters.snapshot.datagramsReceived)"])
+        if let error = reason.error { throw error }
+    }
+
+    /// Tells the workers the time while no datagrams arrive, because logged flows end by time.
+    private func tellTime(_ forwarder: ShardForwarder, _ clock: StateClock) async {
+        guard settings.replay == nil || settings.replayPace == .recorded else { return }
+        while (try? await Task.sleep(for: .seconds(1))) != nil { forwarder.advance(to: clock.now - arrivalDelayNanoseconds) }
+    }
+
+    /// - Returns: whether the workers have processed everything that was received.
+    private func drain(_ forwarder: ShardForwarder) async -> Bool {
+        await withTaskGroup(of: Bool.self) { group in
+            group.addTask {
+                await forwarder.drain()
+                return true
+            }
+            group.addTask {
+                try? await Task.sleep(for: .seconds(IngestCommand.drainSeconds))
+                return false
+            }
+            let isThrough = await group.next() ?? false
+            group.cancelAll()
+            // Closing the links ends a drain that takes too long.
+            forwarder.stop()
+            return isThrough
+        }
+    }
+
+    /// Tells the leader that this node ends, so that it need not wait for the node's heartbeats before it moves shards.
+    private func sayGoodbye(_ node: IngestNode, _ link: MemberLink, _ membership: Task<Void, Never>) async {
+        node.leave()
+        let patience = Task {
+            try await Task.sleep(for: .seconds(IngestCommand.goodbyeSeconds))
+            membership.cancel()
+        }
+        await link.beatAndWait()
+        patience.cancel()
+    }
+
+    /// Reports the end of a replay after the workers have processed all of it.
+    private func finish(_ report: ReplaySource.Report, _ node: IngestNode, _ link: MemberLink, _ ends: EndOfService) async {
+        guard let forwarder = node.forwarder else { return }
+        if report.end == .hold { forwarder.advance(to: report.time) }
+        await forwarder.drain()
+        node.hold(at: report.time)
+        await link.beatAndWait()
+        ends.replayed(report)
+    }
+}

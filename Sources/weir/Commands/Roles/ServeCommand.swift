@@ -1,0 +1,191 @@
+// `weir serve`: everything in one process. `run` follows the life of the server: it starts the parts from the inside out,
+// waits, and stops them from the outside in.
+
+internal import ActiveDefinitions
+internal import AlertService
+internal import BGPSpeaker
+internal import Bytes
+internal import Clocks
+internal import DataFiles
+internal import DatagramForwarding
+internal import Definitions
+internal import EventLogs
+internal import FlowExport
+internal import FlowLanguage
+internal import History
+internal import HistoryStorage
+internal import Ingest
+internal import Logging
+internal import NetworkTopology
+internal import RestAPI
+internal import Settings
+internal import ShardEngine
+internal import Simulator
+internal import Worker
+
+struct ServeCommand {
+    private let settings: Settings
+    private let logger: Logger
+
+    init(_ settings: Settings) {
+        self.settings = settings
+        logger = makeLogger(settings)
+    }
+
+    func run() async throws {
+        let ends = EndOfService()
+        let clock = StateClock(settings.replay != nil && settings.replayPace == .fast ? .capture : .machine)
+        let exports = flowExports(logger)
+        let events = EventLog(eventsMax: settings.eventsMax, flowsMax: settings.flowsMax, exports: exports)
+        let order = settings.replay == nil ? nil : ReplayOrder(events)
+        let history = try historyService(settings, logger: logger)
+        history?.store.beginHolding([0], .original)
+        let pool = makePool(order ?? events, history)
+        let counters = IngestCounters(allowLists: allowLists(settings))
+        let speaker = bgpSpeaker(settings, logger, deliver: { await pool.setRoutes($0) })
+        let access = try accessPolicy(settings, store: nil, logger: logger)
+        let collectors = DatagramForwarder(isLive: settings.replay == nil && !settings.demo)
+        let definitions = try await startDefinitions(pool: pool, exports: exports, speaker: speaker, collectors: collectors)
+        pool.history?.setEnvironment { await definitions.flowEnvironment }
+
+        let http = try PublicServer(
+            settings,
+            PublicServer.Sources(
+                hosts: { pool.hosts }, historyHosts: { [pool.history ?? DisabledHistory()] }, clock: clock, events: events,
+                definitions: definitions, ingest: { counters.snapshot },
+                alertStore: settings.dataDir.map(AlertStore.directory) ?? .memory,
+                speaker: speaker, eventSink: { { if !$0.isEmpty { events.accept(Outbox(events: $0), of: 0) } } },
+                playsCapture: settings.replay != nil, forwarding: { collectors.statistics }, tenantPortFeed: { { collectors.set($0) } },
+                deviceNameFeed: { settings.snmpIfname ? { @Sendable names, _ in await pool.setDeviceNames(names) } : nil }),
+            access: access, logger: logger
+        ) { context in
+            [ClusterRoutes.single(context, shards: pool.shardCount) { await definitions.current.version }]
+        }
+        let sources = DatagramSources(settings, hasHistory: history != nil, logger: logger)
+        func openSource() throws -> (source: any DatagramSource, sflow: String) {
+            try sources.open(clock: clock, counters: counters, collectors: collectors) { time in
+                http.protect(at: time) { await settle(pool, at: time, order, definitions.active) }
+                history?.maintain()
+            } onReplayed: { report in
+                Task { await finishReplay(report, pool: pool, order: order, http: http, ends: ends) }
+            }
+        }
+        // The demo's past comes first: scripts would otherwise get events for it.
+        let early = settings.demo ? try openSource() : nil
+        if let demo = early?.source as? DemoSource { await onFileThread { () throws(Never) in demo.simulatePast(into: pool) } }
+        await pool.drain()
+        let port = try await http.start(), bgpPort = try await speaker?.start()
+        let (source, sflow) = try early ?? openSource()
+        say("ready role=serve http=\(port) sflow=\(sflow)\(bgpPort.map { " bgp=\($0)" } ?? "")\n")
+        tellServiceManagerReady()
+        source.start(into: collectors.start(before: pool, listener: source.listener))
+        let ticking = Task { await tellTime(to: pool, clock: clock) }
+        let limiting = Task { await MemoryLimit(pool, bytesMax: memoryMax(settings), logger: logger).run() }
+        let naming = Task { () -> Void in await pool.history?.run() }
+
+        let reason = await ends.wait()
+        logger.notice("Stopping", metadata: ["reason": "\(reason)"])
+        // A capture may wait for work that needs this thread.
+        await onFileThread { () throws(Never) in
+            source.stop()
+            collectors.stop()
+        }
+        for task in [ticking, limiting, naming] {
+            task.cancel()
+            await task.value
+        }
+        await pool.drain()
+        order?.release(isLast: true)
+        await pool.history?.updateNames()
+        await onFileThread { () throws(Never) in history?.stop() }
+        events.close()
+        exports.stop()
+        await http.stop()
+        await speaker?.stop()
+        pool.stop()
+        logger.notice("Stopped", metadata: ["datagrams": "\(counters.snapshot.datagramsReceived)"])
+        if let error = reason.error { throw error }
+    }
+
+    /// Tells the executors the time while no datagrams arrive, because logged flows end by time.
+    private func tellTime(to pool: ExecutorPool, clock: StateClock) async {
+        guard settings.replay == nil || settings.replayPace == .recorded else { return }
+        while (try? await Task.sleep(for: .seconds(1))) != nil {
+            await pool.advance(to: clock.now - arrivalDelayNanoseconds)
+        }
+    }
+
+    private func makePool(_ events: any EventSink, _ history: HistoryService?) -> ExecutorPool {
+        let executors = executorCount(settings)
+        return ExecutorPool(
+            executors: executors, shards: settings.shards > 0 ? settings.shards : executors, expiry: expiry(settings),
+            catalogue: standardCatalogue(settings), room: AgentQuota(agentsMax: settings.agentsMax), events: events, history: history)
+    }
+
+    /// Starts the definitions, which are in force when this returns.
+    private func startDefinitions(pool: ExecutorPool, exports: FlowExports, speaker: Speaker?, collectors: DatagramForwarder) async throws
+        -> DefinitionService
+    {
+        var targets = pool.definitionTargets(catalogue: standardCatalogue(settings))
+        targets.setExports = { exports.set($0) }
+        targets.setForwarding = { collectors.set($0) }
+        targets.setRouting = { await speaker?.follow($0) }
+        let service = DefinitionService(
+            targets: targets, store: try settings.dataDir.map { try DefinitionStore(directory: $0) },
+            files: AddressFiles(addressPaths(settings)), reverseNames: reverseNames(settings),
+            reservedMetricNames: Set(Catalogue.standard.names), catalogue: standardCatalogue(settings),
+            definitionsMax: settings.definitionsMax, report: reporter(logger))
+        try await service.start(define: settings.define.map(defineFile))
+        if settings.demo, await service.current.topology.isEmpty {
+            let fabric = try FabricSimulator(FabricConfiguration()).topology()
+            try await service.apply(.put(name: "", .topology(of: fabric)))
+        }
+        return service
+    }
+
+    /// Brings all shards to a moment of the capture, and logs what they have reported until then.
+    private func settle(_ pool: ExecutorPool, at time: Int64, _ order: ReplayOrder?, _ set: DefinitionSet) async {
+        // Waiting for the shards slows a fast replay, and without these they report nothing.
+        if !set.thresholds.isEmpty || set.flows.contains(where: { $0.value.log }) {
+            await pool.drain()
+            await pool.advance(to: settings.replayPace == .fast ? time : time - arrivalDelayNanoseconds)
+        } else if settings.historyDir != nil {
+            // Otherwise the shards may process a backlog faster than the history is written, and evict it first.
+            await pool.drain()
+        }
+        order?.release()
+    }
+
+    /// Reports the end of a replay after all of it has been processed.
+    private func finishReplay(
+        _ report: ReplaySource.Report, pool: ExecutorPool, order: ReplayOrder?, http: PublicServer, ends: EndOfService
+    ) async {
+        await pool.drain()
+        // No more datagrams follow: advancing the time reports the flows that have ended by now.
+        if report.end == .hold { await pool.advance(to: report.time) }
+        order?.release(isLast: true)
+        await http.captureEnded()
+        ends.replayed(report)
+    }
+}
+
+func expiry(_ settings: Settings) -> Expiry {
+    Expiry(minimum: Int64(settings.metricsTimeoutMin * 1e9), maximum: Int64(settings.metricsTimeoutMax * 1e9))
+}
+
+/// The sender of flow records to IPFIX collectors.
+func flowExports(_ logger: Logger) -> FlowExports {
+    FlowExports(now: { StateClock(.machine).now }) { message in
+        logger.warning("Failed to export flow records", metadata: ["error": "\(message)"])
+    }
+}
+
+/// The file that `--define` names, checked against the names of the existing metrics.
+func defineFile(_ path: String) throws -> DefineFile {
+    try DefineFile(path: path, reservedMetricNames: Set(Catalogue.standard.names))
+}
+
+/// Logs what cannot be used in the configuration.
+func reporter(_ logger: Logger) -> @Sendable (String) -> Void {
+    { logger.warning("Configuration warning", metadata: ["detail": "\($0)"]) }
+}
