@@ -85,6 +85,7 @@ let package = Package(
         module("Support/Datagrams", ["Bytes", "CSocket"], common + fuzzed),
         module("Support/JSON", ["Bytes"], pure),
         module("Support/Secrets", ["Bytes"], common + requests),
+        module("Support/Supervision", ["Clocks", logging], common + requests),
         module("Support/Timestamps", [], pure + requests),
         module("Support/YAML", ["CYAML", "JSON"], common + requests),
         module("Support/Wire", ["Bytes"], pure + busy),
@@ -137,7 +138,7 @@ let package = Package(
             "Services/ActiveDefinitions",
             [
                 "AddressDatabases", "BGP", "Bytes", "Clocks", "DataFiles", "Datagrams", "Definitions", "FlowExport", "FlowLanguage", "JSON",
-                "NetworkTopology", "ShardEngine",
+                "NetworkTopology", "ShardEngine", "Supervision",
             ], pure + requests),
         module(
             "Services/BGPSpeaker", ["BGP", "Bytes", "CSocket", "DataFiles", "Transport", nioCore, nioPosix, logging], common + requests),
@@ -155,7 +156,7 @@ let package = Package(
             "Services/Worker",
             [
                 "BGP", "Bytes", "Clocks", "ClusterRPC", "Datagrams", "ExactStatistics", "FlowLanguage", "History", "HistoryStorage",
-                "Membership", "NetworkTopology", "Queries", "ShardEngine", "Transport", "Wire", nioCore, logging,
+                "Membership", "NetworkTopology", "Queries", "ShardEngine", "Supervision", "Transport", "Wire", nioCore, logging,
             ], common),
         module("Services/EventLogs", ["Bytes", "FlowExport", "ShardEngine"], common + requests),
         module(
@@ -164,33 +165,39 @@ let package = Package(
         module(
             "Services/Monitors",
             [
-                "ActiveDefinitions", "Bytes", "Definitions", "EventLogs", "FabricHealth", "FlowLanguage", "History", "NetworkTopology",
-                "Queries", "QueryDistribution", "ShardEngine", logging,
+                "ActiveDefinitions", "Bytes", "Clocks", "Definitions", "EventLogs", "FabricHealth", "FlowLanguage", "History",
+                "NetworkTopology", "Queries", "QueryDistribution", "ShardEngine", "Supervision", logging,
             ], common + requests),
         module(
             "Services/ClusterLeadership",
             [
                 "ActiveDefinitions", "BGP", "BGPSpeaker", "Bytes", "Clocks", "ClusterRPC", "ClusterStore", "DataFiles", "Datagrams",
-                "Definitions", "EventLogs", "ExactStatistics", "History", "JSON", "Membership", "Monitors", "NetworkTopology", "Queries",
-                "ShardEngine", "Transport", "Wire", nioCore, logging,
+                "Definitions", "EventLogs", "ExactStatistics", "History", "JSON", "Membership", "NetworkTopology", "Queries", "ShardEngine",
+                "Transport", "Wire", nioCore, logging,
             ], common + requests),
         module(
             "Services/AlertService",
             [
                 "Alerts", "Bytes", "Clocks", "ClusterStore", "DataFiles", "Definitions", "EventLogs", "FabricHealth", "FlowLanguage",
-                "History", "Monitors", "OutboundHTTP", "Queries", "QueryDistribution", "ShardEngine", "Timestamps", "Transport", nioCore,
-                logging,
+                "History", "Monitors", "Notifications", "Queries", "QueryDistribution", "ShardEngine", "Supervision", logging,
             ], common + requests),
         module(
             "Services/ProtectionService",
             [
-                "ActiveDefinitions", "Alerts", "AlertService", "BGP", "BGPSpeaker", "Bytes", "Clocks", "Definitions", "EventLogs",
-                "FloodSampling", "FlowLanguage", "History", "JSON", "NetworkTopology", "Packets", "Protection", "Queries",
-                "QueryDistribution", "SFlow", "ShardEngine", "Timestamps", logging,
+                "ActiveDefinitions", "Alerts", "BGP", "BGPSpeaker", "Bytes", "Clocks", "Definitions", "EventLogs", "FloodSampling",
+                "FlowLanguage", "History", "JSON", "NetworkTopology", "Notifications", "Packets", "Protection", "Queries",
+                "QueryDistribution", "SFlow", "ShardEngine", "Supervision", "Timestamps", logging,
             ], common + requests),
+        module(
+            "Services/Notifications", ["Alerts", "Clocks", "Definitions", "OutboundHTTP", "Timestamps", "Transport", nioCore, logging],
+            common + requests),
         module("Services/TopologyImport", ["Bytes", "JSON", "NetworkTopology", "YAML"], pure + requests),
         module(
-            "Services/SNMPPolling", ["Bytes", "Datagrams", "FabricHealth", "Queries", "QueryDistribution", "ShardEngine", "SNMP", logging],
+            "Services/SNMPPolling",
+            [
+                "Bytes", "Clocks", "Datagrams", "FabricHealth", "Queries", "QueryDistribution", "ShardEngine", "SNMP", "Supervision",
+                logging,
+            ],
             common + requests),
         module("Services/CJavaScript"),
         module(
@@ -203,23 +210,23 @@ let package = Package(
             [
                 "ActiveDefinitions", "Alerts", "AlertService", "BGP", "BGPSpeaker", "Bytes", "Capture", "ClusterLeadership", "Daemon",
                 "DataFiles", "Definitions", "EventLogs", "ExactStatistics", "FabricHealth", "FlowExport", "FlowLanguage", "History",
-                "HTTPRouter", "Ingest", "JSON", "Membership", "Monitors", "NetworkTopology", "Packets", "Protection", "ProtectionService",
-                "Queries", "QueryDistribution", "SFlow", "ShardEngine", "SNMP", "SNMPPolling", "Timestamps", "TopologyImport", "Transport",
-                nioCore,
+                "HTTPRouter", "Ingest", "JSON", "Membership", "Monitors", "NetworkTopology", "Notifications", "Packets", "Protection",
+                "ProtectionService", "Queries", "QueryDistribution", "SFlow", "ShardEngine", "SNMP", "SNMPPolling", "Supervision",
+                "Timestamps", "TopologyImport", "Transport", nioCore, logging,
             ], common + requests),
         module(
             "API/Prometheus",
             [
                 "ActiveDefinitions", "Alerts", "AlertService", "BGP", "BGPSpeaker", "Bytes", "ClusterLeadership", "ClusterStore", "Daemon",
-                "Definitions", "FabricHealth", "FlowLanguage", "HTTPRouter", "Ingest", "JSON", "Membership", "Monitors", "Packets",
-                "Protection", "ProtectionService", "Queries", "QueryDistribution", "RestAPI", "ShardEngine", "Transport", nioCore,
+                "Definitions", "FabricHealth", "FlowLanguage", "HTTPRouter", "Ingest", "JSON", "Membership", "Monitors", "Notifications",
+                "Packets", "Protection", "ProtectionService", "Queries", "QueryDistribution", "RestAPI", "ShardEngine", "Transport",
+                nioCore,
             ], common + requests),
         module(
             "API/Applications",
             [
-                "ActiveDefinitions", "Bytes", "CJavaScript", "ClusterStore", "YAML", "DataFiles", "HTTPRouter", "JSON", "ScriptRuntime",
-                "Transport", nioCore,
-                nioPosix, logging,
+                "ActiveDefinitions", "Bytes", "CJavaScript", "Clocks", "ClusterStore", "DataFiles", "HTTPRouter", "JSON", "ScriptRuntime",
+                "Supervision", "Transport", "YAML", nioCore, nioPosix, logging,
             ], common + requests),
         module(
             "API/Access",
@@ -240,9 +247,9 @@ let package = Package(
                 "Access", "ActiveDefinitions", "AlertService", "Applications", "BGP", "BGPSpeaker", "Bytes", "Capture", "Clocks",
                 "ClusterLeadership", "ClusterRPC", "ClusterStore", "CSocket", "DataFiles", "DatagramForwarding", "Datagrams", "Definitions",
                 "Diagnosis", "EventLogs", "FlowExport", "FlowLanguage", "History", "HistoryStorage", "HTTPRouter", "Ingest", "JSON",
-                "Membership", "Monitors", "NetworkTopology", "Packets", "Prometheus", "ProtectionService", "Queries", "QueryDistribution",
-                "RestAPI", "ScriptRuntime", "Secrets", "Settings", "SFlow", "ShardEngine", "Simulator", "SNMP", "SNMPPolling", "Timestamps",
-                "Transport", "WebUI", "Worker", nioCore, nioPosix, logging,
+                "Membership", "Monitors", "NetworkTopology", "Notifications", "Packets", "Prometheus", "ProtectionService", "Queries",
+                "QueryDistribution", "RestAPI", "ScriptRuntime", "Secrets", "Settings", "SFlow", "ShardEngine", "Simulator", "SNMP",
+                "SNMPPolling", "Supervision", "Timestamps", "Transport", "WebUI", "Worker", nioCore, nioPosix, logging,
             ]),
 
         .testTarget(
@@ -257,6 +264,16 @@ let package = Package(
             dependencies: ["Access", "Bytes", "HTTPRouter", "JSON", "Secrets", "SeededRandom", "Transport", nioCore, logging, memoryLog],
             swiftSettings: common),
         .testTarget(name: "AlertsTests", dependencies: ["Alerts", "Definitions", "JSON", "SeededRandom"], swiftSettings: common),
+        .testTarget(
+            name: "AlertServiceTests",
+            dependencies: [
+                "ActiveDefinitions", "Alerts", "AlertService", "Bytes", "Clocks", "DatagramBuilding", "Definitions", "EventLogs",
+                "FairWaiting", "Ingest", "JSON", "Monitors", "Notifications", "QueryDistribution", "SFlow", "ShardEngine", "SimulatedTime",
+                "Supervision", "Worker", logging,
+            ], swiftSettings: common),
+        .testTarget(
+            name: "SupervisionTests", dependencies: ["Clocks", "FairWaiting", "SimulatedTime", "Supervision", logging, memoryLog],
+            swiftSettings: common),
         .testTarget(name: "BGPTests", dependencies: ["BGP", "Bytes", "SeededRandom"], swiftSettings: common),
         .testTarget(
             name: "ProtectionTests",
@@ -298,7 +315,7 @@ let package = Package(
             dependencies: [
                 "ActiveDefinitions", "Bytes", "Capture", "Clocks", "DatagramBuilding", "Definitions", "EventLogs", "FairWaiting",
                 "FlowLanguage", "HTTPRouter", "Ingest", "JSON", "Prometheus", "Queries", "QueryDistribution", "RestAPI", "SeededRandom",
-                "SFlow", "ShardEngine", "Transport", "WebUI", "Worker", nioCore, logging, memoryLog,
+                "SFlow", "ShardEngine", "SimulatedTime", "Transport", "WebUI", "Worker", nioCore, logging, memoryLog,
             ],
             swiftSettings: common),
         .testTarget(
@@ -312,6 +329,7 @@ let package = Package(
         // Code shared by several test targets: waiting, reproducible random numbers, packets and datagrams built field by
         // field, and the location of the captures.
         .target(name: "FairWaiting", path: "Tests/FairWaiting", swiftSettings: common),
+        .target(name: "SimulatedTime", dependencies: ["Clocks"], path: "Tests/SimulatedTime", swiftSettings: common),
         .target(name: "SeededRandom", path: "Tests/SeededRandom", swiftSettings: common + busy),
         .target(
             name: "MitigationBench", dependencies: ["Bytes", "FloodSampling", "Packets", "Protection", "SeededRandom", "SFlow"],

@@ -285,10 +285,7 @@ import Testing
             #expect(try await plant.put("/flow/a/json", #"{"keys":"oui:macsource:name","value":"frames"}"#) == 204)
             #expect(plant.record.reports.count == 1)
             try write("00-00-0C   (hex)\t\tCisco Systems, Inc\n", to: path)
-            let looks = Atomic<Int>(0)
-            await plant.service.watchFiles {
-                if looks.add(1, ordering: .relaxed).newValue > 2 { throw CancellationError() }
-            }
+            for _ in 0..<2 { try await plant.service.reopenFiles() }
             #expect(plant.record.texts.suffix(2) == ["flows a", "flows a"])
             let vendors = try #require(plant.record.flows.first).compiled.environment.vendors
             #expect(vendors.name(ofVendor: 0x00000C) == "Cisco Systems, Inc")

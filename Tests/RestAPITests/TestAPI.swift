@@ -14,7 +14,7 @@ import Prometheus
 import QueryDistribution
 import RestAPI
 import ShardEngine
-import Synchronization
+import SimulatedTime
 import Transport
 import WebUI
 import Worker
@@ -28,7 +28,7 @@ struct TestAPI: Sendable {
     let definitions: DefinitionService
     let scraped: TemporaryFlows
     /// The time that determines when unused definitions of scrapes are removed.
-    let wallTime: WallTime
+    let wallTime: SimulatedTime
     /// Sends more datagrams, and advances the time to their arrival.
     let send: @Sendable ([Datagram], _ arrival: Int64) async -> Void
 
@@ -47,14 +47,6 @@ struct TestAPI: Sendable {
         /// Fills the shards, and returns the time of the last datagram.
         var feed: @Sendable (inout BatchFiller) throws -> Int64 = feedFabric
     }
-}
-
-/// A clock that only the tests advance.
-final class WallTime: Sendable {
-    private let time = Mutex(ContinuousClock.now)
-
-    var now: ContinuousClock.Instant { time.withLock { $0 } }
-    func advance(seconds: Double) { time.withLock { $0 += .seconds(seconds) } }
 }
 
 /// Sets up the API, runs the body, and shuts down.
@@ -87,8 +79,8 @@ func withAPI<Result>(
         reservedMetricNames: Set(Catalogue.standard.names)
     ) { _ in }
     context.definitions = { definitions.active }
-    let wallTime = WallTime()
-    let scraped = TemporaryFlows(definitions, namePrefix: "prometheus_", countMax: DefinitionLimits.scrapedFlows) { wallTime.now }
+    let wallTime = SimulatedTime()
+    let scraped = TemporaryFlows(definitions, namePrefix: "prometheus_", countMax: DefinitionLimits.scrapedFlows, clock: wallTime.clock)
     var routes = RestAPI.routes(context) + PrometheusRoutes.routes(context, configuration.prometheus)
     routes += ExportRoutes.routes(context, configuration.prometheus, scraped) + TopologyRoutes.routes(context, definitions)
     routes.append(ClusterRoutes.single(context, shards: pool.shardCount) { 7 })

@@ -43,9 +43,10 @@ private struct NoText: TextSource {
 @Suite struct OlderMapTests {
     /// Two hosts, the second of which has a newer map, according to which the first one now owns its shards.
     @Test func theCoordinatorAsksAgainByTheNewMap() async throws {
-        let questions = Atomic<Int>(0)
-        let coordinator = QueryCoordinator(
+        let questions = Atomic<Int>(0), changes = ChangeSignal()
+        var coordinator = QueryCoordinator(
             hosts: {
+                defer { changes.notify() }
                 // The map arrives while the coordinator waits for it.
                 let count = questions.add(1, ordering: .relaxed).newValue
                 guard count > 3 else {
@@ -57,6 +58,7 @@ private struct NoText: TextSource {
                 }
                 return HostSet(hosts: [Host(shardCount: 2, isAskedBy: 5, ownEpoch: 5, name: "a")], shardCount: 2, epoch: 5)
             }, clock: StateClock(.machine), catalogue: .standard, mapWait: .seconds(60))
+        coordinator.hostChanges = changes
         let completeness = Completeness()
         let answer = try await Completeness.$current.withValue(completeness) {
             try await coordinator.gather(KeyArrivalQuery(), at: Instant(nanoseconds: 0)).byName

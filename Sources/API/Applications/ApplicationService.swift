@@ -1,10 +1,12 @@
 // The applications of a folder: their scripts run as long as their files are there, and run anew when those change.
 
 package import ActiveDefinitions
+internal import Clocks
 internal import Glibc
 package import HTTPRouter
 package import Logging
 internal import NIOCore
+package import Supervision
 internal import Synchronization
 internal import Transport
 
@@ -48,7 +50,9 @@ package final class ApplicationService: Sendable {
     private let scriptAPI: ScriptAPI
     private let definitions: DefinitionService
     private let logger: Logger
-    private let isActive: @Sendable () async -> Bool
+    private let leader: LeaderStatus
+    /// Notified when scripts start, finish loading or end.
+    private let changes = ChangeSignal()
 
     private struct Running {
         var folder: ApplicationFolder
@@ -58,15 +62,12 @@ package final class ApplicationService: Sendable {
     private let running = Mutex<[String: Running]>([:])
     private let bgpUsers = Mutex<Set<String>>([])
 
-    /// Time between two looks for changed files. Unit: seconds.
-    private static let rescanSeconds = 2
-
-    /// - Parameter isActive: whether scripts run here at the moment; of several coordinators only one has them.
+    /// - Parameter leader: of several coordinators, only the leader runs scripts.
     package init(
         _ configuration: Configuration, store: any ScriptStore, definitions: DefinitionService, logger: Logger,
-        isActive: @escaping @Sendable () async -> Bool = { true }
+        leader: LeaderStatus = .standalone
     ) {
-        self.isActive = isActive
+        self.leader = leader
         self.configuration = configuration
         self.definitions = definitions
         self.logger = logger
@@ -78,18 +79,18 @@ package final class ApplicationService: Sendable {
         }
     }
 
-    /// Runs all scripts until the task is cancelled.
+    /// Starts and stops scripts as their files change.
     /// - Parameter api: serves the requests of scripts.
-    package func run(api: Router) async {
-        while !Task.isCancelled {
-            let wanted =
-                ApplicationFolder.all(in: configuration.directory) + configuration.scriptFiles.compactMap(ApplicationFolder.init(script:))
-            let isActive = await isActive()
-            await update(to: isActive ? wanted : [], api: api)
-            if isActive { await definitions.releaseDefinitions(notWantedBy: runningScripts) }
-            try? await Task.sleep(for: .seconds(ApplicationService.rescanSeconds))
+    package func job(api: Router) -> Job {
+        var job = Job("applications", every: .seconds(2), .leaderOnly) { [self] _ in
+            // A new leader has no shard map at first.
+            guard await leader.isLeader else { return await update(to: [], api: api) }
+            await update(to: folders + configuration.scriptFiles.compactMap(ApplicationFolder.init(script:)), api: api)
+            await definitions.releaseDefinitions(notWantedBy: runningScripts)
         }
-        await update(to: [], api: api)
+        job.onStandby = { await self.update(to: [], api: api) }
+        job.onStop = job.onStandby
+        return job
     }
 
     /// A script that has ended because it has no handlers still wants its definitions.
@@ -116,6 +117,7 @@ package final class ApplicationService: Sendable {
                 "Starting application", metadata: ["name": "\(folder.name)", "scripts": "\(folder.scripts.joined(separator: " "))"])
             start(folder, api: api)
         }
+        changes.notify()
     }
 
     private func start(_ folder: ApplicationFolder, api: Router) {
@@ -124,7 +126,7 @@ package final class ApplicationService: Sendable {
             answer: { [self] script, request, isRestricted in
                 if let response = await scriptAPI.answer(request, of: script, in: folder.name) { return response }
                 return await respond(to: request, of: script, isRestricted: isRestricted, api: api)
-            }, willStart: { [definitions] in await definitions.scriptWillStart($0) }, logger: logger)
+            }, willStart: { [definitions] in await definitions.scriptWillStart($0) }, phaseChanges: changes, logger: logger)
         let hosts = folder.scripts.map { script in
             ScriptHost(
                 name: folder.scriptPrefix.isEmpty ? script : "\(folder.name)~\(script)", folder: folder, script: script, dependencies)
@@ -165,15 +167,11 @@ package final class ApplicationService: Sendable {
 
     /// Waits while the script is loading, or is installed and about to be started. After a minute, returns it as it is.
     func loadedHost(_ name: String) async throws -> ScriptHost? {
-        let deadline = ContinuousClock.now + .seconds(60)
-        while ContinuousClock.now < deadline {
-            if let host = host(name) {
-                if host.state.phase != .starting { return host }
-            } else {
-                guard isInstalled(name), await isActive() else { return nil }
-            }
-            try await Task.sleep(for: .milliseconds(50))
+        await changes.wait(atMost: .seconds(60)) {
+            if let host = host(name) { return host.state.phase != .starting }
+            return isInstalled(name) ? await !leader.isLeader : true
         }
+        try Task.checkCancellation()
         return host(name)
     }
 

@@ -1,5 +1,6 @@
 // One script: its process, which is started again when it dies, what it asks, and what is asked of it.
 
+internal import Clocks
 internal import Glibc
 internal import HTTPRouter
 internal import Logging
@@ -16,6 +17,7 @@ final class ScriptHost: Sendable {
         var isRestricted: Bool
         var answer: @Sendable (_ script: String, HTTPRequest, _ isRestricted: Bool) async -> HTTPResponse
         var willStart: @Sendable (_ script: String) async -> Void
+        let phaseChanges: ChangeSignal
         var logger: Logger
     }
 
@@ -110,6 +112,7 @@ final class ScriptHost: Sendable {
     }
 
     private func finish(_ phase: ScriptState.Phase, error: String?) {
+        defer { dependencies.phaseChanges.notify() }
         let waiting = mutable.withLock { mutable in
             mutable.state.phase = phase
             mutable.state.process = nil
@@ -152,6 +155,7 @@ final class ScriptHost: Sendable {
                 mutable.state.phase = .running
                 mutable.state.error = nil
             }
+            dependencies.phaseChanges.notify()
         case ("failed", _):
             mutable.withLock { $0.state.error = text }
             log("error", text)

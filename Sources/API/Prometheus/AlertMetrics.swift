@@ -2,6 +2,7 @@
 
 internal import AlertService
 internal import Alerts
+internal import Notifications
 internal import Queries
 
 extension AlertService {

@@ -11,7 +11,8 @@ package enum LeaderTime {
 
     /// Reads the leader's clock again and again until the task is cancelled.
     package static func follow(_ leader: PeerClient) async {
-        repeat { await read(leader) } while (try? await Task.sleep(for: pause)) != nil
+        await read(leader)
+        await JobClock.machine.every(pause) { await read(leader) }
     }
 
     /// Reads the leader's clock once. Leaders of earlier versions do not tell it.

@@ -1,6 +1,7 @@
 // Connects a member to the cluster: finds the leading coordinator, joins, and carries out its orders. After any failure it
 // joins again; the member's own work continues meanwhile.
 
+internal import Clocks
 package import Logging
 package import Membership
 internal import Synchronization
@@ -44,6 +45,7 @@ package final class MemberLink: Sendable {
     private let peers: PeerDialer
     private let logger: Logger
     private let state = Mutex(State())
+    private let confirmations = ChangeSignal()
 
     private struct State {
         /// Whether this member has left the cluster for good.
@@ -93,8 +95,10 @@ package final class MemberLink: Sendable {
         beat()
     }
 
-    /// Whether the leader has confirmed all reports.
-    package var hasReported: Bool { state.withLock { $0.reports.isEmpty } }
+    /// Returns when the leader has confirmed all reports, or the limit has passed.
+    package func waitUntilReported(atMost limit: Duration) async {
+        await confirmations.wait(atMost: limit) { state.withLock { $0.reports.isEmpty } }
+    }
 
     package var reportsLost: UInt64 { state.withLock { $0.reports.lost } }
 
@@ -199,7 +203,7 @@ package final class MemberLink: Sendable {
                 }
             }
             group.addTask {
-                while (try? await Task.sleep(for: .milliseconds(self.configuration.heartbeatMilliseconds))) != nil { wake.yield() }
+                await JobClock.machine.every(.milliseconds(self.configuration.heartbeatMilliseconds)) { wake.yield() }
                 return nil
             }
             let first = await group.next() ?? nil
@@ -214,7 +218,9 @@ package final class MemberLink: Sendable {
         do throws(PeerError) {
             while let order: MemberOrder = try await stream.receive() {
                 switch order {
-                case .taken(let number): state.withLock { $0.reports.taken(upTo: number) }
+                case .taken(let number):
+                    state.withLock { $0.reports.taken(upTo: number) }
+                    confirmations.notify()
                 case .heard(let number):
                     for waiting in state.withLock({ $0.takeWaiting(heard: number) }) { waiting.resume() }
                 case .welcome, .map, .definitions, .settled, .released, .refused, .tenantPorts, .deviceNames:

@@ -7,12 +7,13 @@
 
 package import BGP
 package import Bytes
-internal import Clocks
+package import Clocks
 internal import DataFiles
 package import Definitions
 package import FlowLanguage
 package import NetworkTopology
 package import ShardEngine
+package import Supervision
 internal import Synchronization
 
 package actor DefinitionService {
@@ -49,7 +50,13 @@ package actor DefinitionService {
     }
 
     /// The active definitions.
-    package private(set) var current = DefinitionSet.empty { didSet { latest.withLock { $0 = current } } }
+    package private(set) var current = DefinitionSet.empty {
+        didSet {
+            latest.withLock { $0 = current }
+            changes.notify()
+        }
+    }
+    package nonisolated let changes = ChangeSignal()
     private let latest = Mutex(DefinitionSet.empty)
     /// The active definitions for queries, which do not wait for the actor during a change.
     package nonisolated var active: DefinitionSet { latest.withLock { $0 } }
@@ -153,24 +160,22 @@ package actor DefinitionService {
     /// The groups, maps and databases, for definitions that are evaluated over the history.
     package var flowEnvironment: FlowEnvironment { programs.environment }
 
-    /// Checks repeatedly whether the address databases were replaced, until the task is cancelled.
-    /// - Parameter pause: returns when the next check is due; throws when the task is cancelled.
-    package func watchFiles(pause: @Sendable () async throws -> Void) async {
-        while (try? await pause()) != nil {
-            try? await inTurn { await $0.followFiles() }
-        }
+    /// Reopens the address databases if they were replaced.
+    package nonisolated var addressDatabaseJob: Job {
+        Job("address-databases", every: .seconds(60)) { _ in try await self.reopenFiles() }
     }
 
-    /// Removes routes and rules that have had their time, every time that `pause` returns, until the task is cancelled.
+    package func reopenFiles() async throws { try await inTurn { await $0.followFiles() } }
+
+    /// Removes routes and rules that have expired.
     /// - Parameter connected: names of the BGP neighbours with a session.
-    package func watchExpiry(pause: @Sendable () async throws -> Void, connected: @escaping @Sendable () async -> Set<String>) async {
-        while (try? await pause()) != nil {
-            guard !isFollower, await !current.removals(at: DefinitionService.now, connected: connected()).isEmpty else { continue }
-            // One that cannot be stored is tried again the next time; a coordinator that does not lead leaves it to the leader.
-            try? await inTurn { service in
-                // Asked again: what was put meanwhile may be for a session that was not there before.
+    package nonisolated func expiryJob(connected: @escaping @Sendable () async -> Set<String>) -> Job {
+        Job("route-expiry", every: .seconds(1), .leaderOnly) { clock in
+            guard await !self.active.removals(at: Double(clock.now()) / 1e9, connected: connected()).isEmpty else { return }
+            try await self.inTurn { service in
+                // Checked again: a route that was added meanwhile may be for a session that did not exist before.
                 let connected = await connected()
-                try await service.remove(service.current.removals(at: DefinitionService.now, connected: connected))
+                try await service.remove(service.current.removals(at: Double(clock.now()) / 1e9, connected: connected))
             }
         }
     }

@@ -3,8 +3,10 @@
 // same service and are visible to everybody. If a user removes one, the next use creates it again.
 
 internal import Bytes
+package import Clocks
 internal import Definitions
 package import FlowLanguage
+package import Supervision
 
 package actor TemporaryFlows {
     /// Time for which a definition is kept after the last scrape.
@@ -16,24 +18,27 @@ package actor TemporaryFlows {
 
     private struct Entry {
         let name: String
-        var lastUse: ContinuousClock.Instant
+        var lastUse: Duration
     }
 
     private let namePrefix: String
     private let countMax: Int
     private let service: DefinitionService
-    private let now: @Sendable () -> ContinuousClock.Instant
+    private let now: @Sendable () -> Duration
     private var entries: [FlowDefinition: Entry] = [:]
     /// Names of unused definitions that must still be removed.
     private var unused: Set<String> = []
     private var nextNumber = 0
 
-    package init(
-        _ service: DefinitionService, namePrefix: String, countMax: Int, now: @escaping @Sendable () -> ContinuousClock.Instant = { .now }
-    ) {
+    package init(_ service: DefinitionService, namePrefix: String, countMax: Int, clock: JobClock) {
         self.service = service
-        (self.namePrefix, self.countMax) = (namePrefix, countMax)
-        self.now = now
+        self.namePrefix = namePrefix
+        self.countMax = countMax
+        now = clock.elapsed
+    }
+
+    package static func expiryJob(of all: [TemporaryFlows]) -> Job {
+        Job("temporary-flows", every: .seconds(10)) { _ in for flows in all { await flows.removeUnused() } }
     }
 
     /// The name of an equal active definition, or of a new one. Throws the errors of `DefinitionService.apply`.

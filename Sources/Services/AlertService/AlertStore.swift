@@ -8,6 +8,11 @@ package struct AlertStore: Sendable {
     let load: @Sendable () async throws -> [UInt8]?
     let save: @Sendable ([UInt8]) async throws -> Void
 
+    package init(load: @escaping @Sendable () async throws -> [UInt8]?, save: @escaping @Sendable ([UInt8]) async throws -> Void) {
+        self.load = load
+        self.save = save
+    }
+
     package static let memory = AlertStore(load: { nil }, save: { _ in })
 
     package static func directory(_ path: String) -> AlertStore {

@@ -31,6 +31,7 @@ package actor ClusterLeader {
     private var definitions: (version: UInt64, document: [UInt8])?
     private var waiting: [Waiting] = []
     private var feeds = MemberFeeds()
+    private let reviews = ChangeSignal()
     /// For ingest nodes whose clock is off: number of consecutive heartbeats that showed it, and the time of the last one.
     private var clocksOff: [String: (count: Int, at: Int64, ahead: Int64)] = [:]
     /// Number of such heartbeats that prove it.
@@ -84,7 +85,7 @@ package actor ClusterLeader {
     /// Monitors the members until the task is cancelled.
     package func run() async {
         async let sequencing: Void = sequencer.run()
-        while (try? await Task.sleep(for: .milliseconds(ClusterLeader.tickMilliseconds))) != nil { await review() }
+        await JobClock.machine.every(.milliseconds(ClusterLeader.tickMilliseconds)) { await review() }
         await sequencing
         hasEnded = true
         for session in sessions.values { session.end() }
@@ -213,6 +214,7 @@ package actor ClusterLeader {
             sessions[name]?.release()
         }
         resumeWaiting()
+        reviews.notify()
         view.note(snapshot())
     }
 
@@ -302,11 +304,8 @@ package actor ClusterLeader {
     /// Sends the forwarding definitions to the ingest nodes if they have changed; returns when they are active on all that respond.
     func spreadForwarding(version: UInt64, document: [UInt8]) async {
         guard publish(.forwarding(version: version, document: document)) else { return }
-        let deadline = ContinuousClock.now + .seconds(3)
-        while ContinuousClock.now < deadline,
-            membership.members.contains(where: { sessions[$0]?.forwards == true && $1.heartbeat.definitionsVersion < version })
-        {
-            guard (try? await Task.sleep(for: .milliseconds(5))) != nil else { return }
+        await reviews.wait(atMost: .seconds(3)) {
+            !membership.members.contains { sessions[$0]?.forwards == true && $1.heartbeat.definitionsVersion < version }
         }
     }
 

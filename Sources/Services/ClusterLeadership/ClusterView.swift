@@ -50,6 +50,8 @@ package struct ClusterSnapshot: Sendable {
 
 package final class ClusterView: Sendable {
     package let clock: StateClock
+    /// Notified when `hosts` has a newer map.
+    package let mapChanges = ChangeSignal()
     private let peers: PeerDialer
     /// Counters of the streams to other nodes.
     package var counters: PeerCounters { peers.counters }
@@ -159,6 +161,8 @@ package final class ClusterView: Sendable {
                 shardCount: map.shardCount, epoch: map.epoch)
             return unused
         }
+        mapChanges.notify()
+        guard !unused.isEmpty else { return }
         Task {
             // Wait for the queries that were started with the previous map.
             try? await Task.sleep(for: ClusterView.lingering)

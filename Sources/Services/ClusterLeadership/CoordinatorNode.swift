@@ -9,9 +9,8 @@ package import Definitions
 package import EventLogs
 package import Logging
 package import Membership
-package import Monitors
 internal import NetworkTopology
-internal import Queries
+package import Queries
 package import ShardEngine
 internal import Transport
 internal import Wire
@@ -48,6 +47,7 @@ package actor CoordinatorNode {
     private let peers: PeerDialer
     private let logger: Logger
     private var role = Role.none
+    private var termCount = 0
     private let lease = LeaderLease()
     /// The leader object while its definitions are being loaded.
     private var starting: ClusterLeader?
@@ -92,22 +92,18 @@ package actor CoordinatorNode {
     /// The leader object, if this coordinator leads.
     var leader: ClusterLeader? { if case .leading(let leader) = role, !lease.isOver { leader } else { nil } }
 
-    /// Takes events of this coordinator's own; nil when it does not lead.
-    package var eventFeed: (@Sendable ([ThresholdEvent]) -> Void)? {
-        guard let sequencer = leader?.sequencer else { return nil }
-        return { events in if !events.isEmpty { sequencer.add(Outbox(events: events), taken: {}) } }
-    }
+    /// Changes whenever this coordinator becomes the leader; nil while it is not.
+    package var leaderTerm: Int? { leader == nil ? nil : termCount }
 
-    /// Sends the ports of tenants to the ingest nodes; nil when this coordinator does not lead.
-    package var tenantPortFeed: TenantPortResolver.Publisher? {
-        guard let leader else { return nil }
-        return { ports in await leader.publish(.tenantPorts(ports.wireBytes)) }
-    }
+    /// Logs events of this coordinator's own, if it leads.
+    package func log(_ events: [ThresholdEvent]) { if !events.isEmpty { leader?.sequencer.add(Outbox(events: events), taken: {}) } }
 
-    /// Sends names that were polled by SNMP to the workers; nil when this coordinator does not lead.
-    package var deviceNameFeed: (@Sendable (DeviceDirectory, _ isComplete: Bool) async -> Void)? {
-        guard let leader else { return nil }
-        return { names, isComplete in await leader.publish(.deviceNames(names, isComplete: isComplete)) }
+    /// Sends the ports of tenants to the ingest nodes, if this coordinator leads.
+    package func publish(_ ports: [TenantPort]) async { await leader?.publish(.tenantPorts(ports.wireBytes)) }
+
+    /// Sends names that were polled by SNMP to the workers, if this coordinator leads.
+    package func publish(_ names: DeviceDirectory, isComplete: Bool) async {
+        await leader?.publish(.deviceNames(names, isComplete: isComplete))
     }
 
     /// How often followers have stopped responding since this coordinator became the leader.
@@ -156,10 +152,7 @@ package actor CoordinatorNode {
 
     /// Waits for a moment until this version of the definitions has arrived, so that clients see their own changes.
     func catchUp(with version: UInt64) async {
-        let deadline = ContinuousClock.now + CoordinatorNode.catchUpTime
-        while await definitionsVersion < version, ContinuousClock.now < deadline, !Task.isCancelled {
-            try? await Task.sleep(for: .milliseconds(5))
-        }
+        await definitions.changes.wait(atMost: CoordinatorNode.catchUpTime) { definitions.active.version >= version }
     }
 
     /// If this coordinator leads, sends definitions to all workers and returns when they are active there.
@@ -194,6 +187,7 @@ package actor CoordinatorNode {
             defer { starting = nil }
             try await definitions.start(define: configuration.define)
             role = .leading(leader)
+            termCount += 1
             SteadyClock.lead()
             (isInformed, hasYielded) = (true, false)
             work = Task { [keptDefinitions, view] in

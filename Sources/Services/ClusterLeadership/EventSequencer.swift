@@ -2,6 +2,7 @@
 // records are sent to all followers, then clients see them, and only then is the report confirmed to the worker. If any step
 // fails, no number is used for two records, and no record gets two numbers.
 
+internal import Clocks
 internal import ClusterRPC
 internal import ClusterStore
 internal import EventLogs
@@ -80,7 +81,7 @@ actor EventSequencer {
     /// Processes the queue until the task is cancelled.
     func run() async {
         let ticking = Task { [feed] in
-            while (try? await Task.sleep(for: .milliseconds(EventSequencer.tickMilliseconds))) != nil { feed.yield(.tick) }
+            await JobClock.machine.every(.milliseconds(EventSequencer.tickMilliseconds)) { feed.yield(.tick) }
         }
         // From now on the followers of an earlier leader no longer count as complete.
         wholeGeneration = follower.wholeGeneration

@@ -6,6 +6,7 @@ internal import History
 internal import Queries
 package import QueryDistribution
 internal import ShardEngine
+package import Supervision
 
 package actor EventPins {
     private let events: EventLog
@@ -17,13 +18,10 @@ package actor EventPins {
 
     package init(events: EventLog, queries: QueryCoordinator) { (self.events, history) = (events, queries.history) }
 
-    /// Runs until the task is cancelled.
-    package func run() async {
-        while (try? await Task.sleep(for: .milliseconds(500))) != nil { await poll() }
-    }
+    package nonisolated var job: Job { Job("history-pins", every: .milliseconds(500), .followsData) { _ in await self.poll() } }
 
     /// Pins the events since the last call. Every coordinator that has the events does so; pinning twice has no effect.
-    package func poll() async {
+    private func poll() async {
         guard events.events.nextID != lastID + 1 else { return }
         // The log starts again from lower IDs when a coordinator follows another leader.
         let all = events.events.kept, after = all.contains { $0.id >= lastID } ? lastID : -1

@@ -3,60 +3,60 @@
 // Faulty ports are cheap to poll. A survey of all ports is not, so it is repeated less often in a larger fabric, which bounds its
 // share of the CPU.
 
+internal import Clocks
 internal import Definitions
 package import FabricHealth
 internal import NetworkTopology
 internal import Queries
 package import QueryDistribution
-package import ShardEngine
+internal import ShardEngine
+package import Supervision
 
 package actor FabricMonitor {
+    private struct Evaluation: Equatable {
+        let surveys: Bool
+        /// nil for the time at which the evaluation begins.
+        var instant: Instant?
+    }
+
     private let queries: QueryCoordinator
+    private let reportedNeighbors: @Sendable () async -> [ReportedNeighbor]
+    private let evaluations = SharedComputation<Evaluation>()
     private var tracker = FabricTracker()
-    private var reportedNeighbors: @Sendable () async -> [ReportedNeighbor] = { [] }
     /// The shards that contributed to the last evaluation.
     private var share: Completeness.Share?
-    /// Evaluations run one after the other.
-    private var lastEvaluation: Task<Void, Never>?
+    private var secondsSinceSurvey = Int.max / 2
 
-    private static let intervalSeconds = 2
-    /// Up to this number of ports, each request gets a new survey.
+    static let intervalSeconds = 2
+    /// Up to this number of ports, requests get a new survey.
     private static let smallFabric = 2_000
     /// Number of ports in one response.
     private static let pageSize = 10_000
     /// Unit: nanoseconds.
     private static let second: Int64 = 1_000_000_000
 
-    package init(queries: QueryCoordinator) { self.queries = queries }
+    /// - Parameter reportedNeighbors: LLDP neighbors from outside sFlow. It is called for each survey, and must not wait for the network.
+    package init(queries: QueryCoordinator, reportedNeighbors: @escaping @Sendable () async -> [ReportedNeighbor] = { [] }) {
+        self.queries = queries
+        self.reportedNeighbors = reportedNeighbors
+    }
 
     /// The last evaluation.
     package var report: FabricReport { tracker.report }
 
-    /// Adds LLDP neighbors from outside sFlow to discovery. `source` is called for each survey, and must not wait for the network.
-    package func setReportedNeighbors(_ source: @escaping @Sendable () async -> [ReportedNeighbor]) { reportedNeighbors = source }
-
     /// One second per thousand ports.
     private var surveySeconds: Int { min(max(report.survey.portCount / 1_000, FabricMonitor.intervalSeconds), 300) }
 
-    /// Evaluates periodically until the task is cancelled.
-    /// - Parameter surveyed: called after each survey.
-    package func run(surveyed: @Sendable (FabricSurvey) async -> Void) async {
-        var secondsSinceSurvey = Int.max / 2
-        while (try? await Task.sleep(for: .seconds(FabricMonitor.intervalSeconds))) != nil {
-            secondsSinceSurvey += FabricMonitor.intervalSeconds
-            let instant = queries.now, surveys = secondsSinceSurvey >= surveySeconds || isSurveyOutdated(at: instant)
-            await evaluate(at: instant, surveys: surveys)
-            guard surveys else { continue }
-            secondsSinceSurvey = 0
-            await surveyed(report.survey)
-        }
+    package nonisolated var job: Job {
+        Job("fabric-health", every: .seconds(FabricMonitor.intervalSeconds), .followsData) { try await self.refresh(on: $0) }
     }
 
-    /// Evaluates on the clock of a capture, often enough to see every agent before it expires.
-    package func replay(at instant: Instant) async {
-        guard instant.nanoseconds - report.time >= 10 * FabricMonitor.second else { return }
-        let age = instant.nanoseconds - report.survey.time
-        await evaluate(at: instant, surveys: age >= Int64(max(surveySeconds, report.survey.portCount > 0 ? 0 : 30)) * FabricMonitor.second)
+    private func refresh(on clock: JobClock) async throws {
+        let instant = Instant(nanoseconds: clock.dataTime())
+        secondsSinceSurvey += FabricMonitor.intervalSeconds
+        let surveys = secondsSinceSurvey >= surveySeconds || isSurveyOutdated(at: instant)
+        if surveys { secondsSinceSurvey = 0 }
+        try await evaluate(Evaluation(surveys: surveys, instant: clock.isStepped ? instant : nil))
     }
 
     /// The report for a request, whose completeness is recorded.
@@ -66,7 +66,8 @@ package actor FabricMonitor {
         let surveys = needsSurvey || report.survey.portCount <= FabricMonitor.smallFabric || isSurveyOutdated(at: instant)
         // A storm of problems takes longer to evaluate than a request should wait.
         let isRecent = report.isComplete && abs(instant.nanoseconds - report.time) < 3 * FabricMonitor.second
-        if surveys || !isRecent || report.problems.count < 1_000 { await evaluate(at: instant, surveys: surveys) }
+        // After a failure the report says that it is partial.
+        if surveys || !isRecent || report.problems.count < 1_000 { try? await evaluate(Evaluation(surveys: surveys)) }
         if let share {
             Completeness.current?.note(answered: share.answered, of: share.all, warming: share.warming, wrongClocks: share.wrongClocks)
         }
@@ -79,19 +80,20 @@ package actor FabricMonitor {
             || survey.topology.version != queries.definitions().topology.version || !survey.isComplete && share?.isComplete == true
     }
 
-    private func evaluate(at instant: Instant, surveys: Bool) async {
-        let before = lastEvaluation
-        let evaluation = Task {
-            await before?.value
-            await poll(at: instant, surveys: surveys)
-        }
-        lastEvaluation = evaluation
-        await evaluation.value
+    private func evaluate(_ evaluation: Evaluation) async throws {
+        try await evaluations.run(evaluation) { try await self.poll(at: evaluation.instant ?? self.queries.now, surveys: evaluation.surveys) }
     }
 
-    private func poll(at instant: Instant, surveys: Bool) async {
+    private func poll(at instant: Instant, surveys: Bool) async throws {
         let completeness = Completeness(), topology = queries.definitions().topology
-        let found = try? await Completeness.$current.withValue(completeness) { try await gather(at: instant, allPorts: surveys) }
+        var found: FabricQuery.Answer?, failure: (any Error)?
+        do {
+            found = try await Completeness.$current.withValue(completeness) { try await gather(at: instant, allPorts: surveys) }
+        } catch {
+            failure = error
+        }
+        // A cancelled query lacks shards that are well, and must not be recorded as a gap in the data.
+        try Task.checkCancellation()
         share = completeness.share
         share?.answered = found?.shardCount ?? 0
         let devices = found?.devices ?? [], isComplete = share.map { $0.isComplete && $0.all > 0 } ?? false
@@ -99,9 +101,8 @@ package actor FabricMonitor {
             let reported = await reportedNeighbors()
             tracker.survey(devices, isComplete: isComplete, topology: topology, reported: reported, at: instant.nanoseconds)
         }
-        tracker.update(
-            devices, isComplete: isComplete, isWarming: share?.warming ?? 0 > 0,
-            at: instant.nanoseconds)
+        tracker.update(devices, isComplete: isComplete, isWarming: share?.warming ?? 0 > 0, at: instant.nanoseconds)
+        if let failure { throw failure }
     }
 
     private func gather(at instant: Instant, allPorts: Bool) async throws -> FabricQuery.Answer {
@@ -110,6 +111,7 @@ package actor FabricMonitor {
         let pageCount = UInt32(min(faults.sourceCount / FabricMonitor.pageSize + 1, 1_000))
         var pages: [FabricQuery.Answer] = []
         for page in 0..<pageCount {
+            try Task.checkCancellation()
             let response = try await queries.gather(FabricQuery(allPorts: true, page: page, pageCount: pageCount), at: instant)
             tracker.replacePorts(of: response.devices, at: instant.nanoseconds)
             pages.append(response)

@@ -2,19 +2,18 @@
 // they serve `/triggered`, and after a failover they know which events the former leader has generated.
 
 internal import Bytes
+internal import Clocks
 internal import Definitions
 package import EventLogs
 internal import FlowLanguage
 package import Queries
 package import QueryDistribution
 package import ShardEngine
+package import Supervision
 
 package actor FabricThresholds {
-    /// Returns the receiver of events; nil while another coordinator leads.
-    package typealias Feed = @Sendable () async -> (@Sendable ([ThresholdEvent]) -> Void)?
-
     /// The triggered states of one threshold. A change of either definition resets them.
-    private struct Watch {
+    private struct ThresholdState {
         let threshold: ThresholdDefinition
         let flow: FlowDefinition
         /// By flow key; the only key is nil without `byFlow`.
@@ -30,29 +29,33 @@ package actor FabricThresholds {
 
     private let queries: QueryCoordinator
     private let events: EventLog
-    private let feed: Feed
-    private var watches: [String: Watch] = [:]
+    private let leader: LeaderStatus
+    private let logEvents: @Sendable ([ThresholdEvent]) async -> Void
+    private var watches: [String: ThresholdState] = [:]
     /// The definitions that `watches` were derived from.
     private var followed = (DefinitionSet.empty.flows, DefinitionSet.empty.thresholds)
     /// Whether the last events were this coordinator's to log. Then the log has none that it does not know.
     private var wasLeading = false
 
-    private static let interval = Duration.milliseconds(200)
     /// Per threshold. Beyond it, flows that are below the level re-arm before their timeout.
     private static let statesMax = 100_000
     /// How much earlier the leader may have seen the same crossing. Unit: nanoseconds.
     private static let leaderAdvanceMax: Int64 = 2_000_000_000
 
-    package init(queries: QueryCoordinator, events: EventLog, feed: @escaping Feed) {
-        (self.queries, self.events, self.feed) = (queries, events, feed)
+    package init(
+        queries: QueryCoordinator, events: EventLog, leader: LeaderStatus, logEvents: @escaping @Sendable ([ThresholdEvent]) async -> Void
+    ) {
+        self.queries = queries
+        self.events = events
+        self.leader = leader
+        self.logEvents = logEvents
     }
 
-    /// Evaluates the thresholds periodically until the task is cancelled.
-    package func run() async {
-        while (try? await Task.sleep(for: FabricThresholds.interval)) != nil { await evaluate(at: queries.now) }
+    package nonisolated var job: Job {
+        Job("fabric-thresholds", every: .milliseconds(200), .followsData) { await self.evaluate(at: Instant(nanoseconds: $0.dataTime())) }
     }
 
-    package func evaluate(at instant: Instant) async {
+    private func evaluate(at instant: Instant) async {
         follow(queries.definitions())
         guard !watches.isEmpty else { return }
         for (flow, watching) in Dictionary(grouping: watches.mapValues(\.threshold), by: \.value.metric) {
@@ -88,7 +91,7 @@ package actor FabricThresholds {
         for (name, threshold) in set.thresholds where threshold.filter.isEmpty {
             guard let flow = set.flows[threshold.metric], flow.isFabricWide else { continue }
             let known = before[name].flatMap { $0.threshold == threshold && $0.flow == flow ? $0 : nil }
-            watches[name] = known ?? Watch(threshold: threshold, flow: flow)
+            watches[name] = known ?? ThresholdState(threshold: threshold, flow: flow)
         }
     }
 
@@ -117,9 +120,9 @@ package actor FabricThresholds {
     /// The leader logs the pending events; a follower waits until it finds them in its copy of the log.
     private func report() async {
         guard watches.values.contains(where: { $0.states.values.contains { $0.pending != nil } }) else { return }
-        let send = await feed()
-        defer { wasLeading = send != nil }
-        let logged = wasLeading && send != nil ? [:] : Dictionary(grouping: events.events.kept.map(\.record), by: \.threshold)
+        let isLeader = await leader.isLeader
+        defer { wasLeading = isLeader }
+        let logged = wasLeading && isLeader ? [:] : Dictionary(grouping: events.events.kept.map(\.record), by: \.threshold)
         var due: [ThresholdEvent] = []
         for (name, watch) in watches {
             let times = (logged[name] ?? []).filter { $0.level == watch.threshold.value }
@@ -127,10 +130,10 @@ package actor FabricThresholds {
             for (key, state) in watch.states {
                 guard let event = state.pending else { continue }
                 let isLogged = times[key].map { $0 >= event.time - FabricThresholds.leaderAdvanceMax } ?? false
-                if !isLogged, send != nil { due.append(event) }
-                if isLogged || send != nil { watches[name]?.states[key]?.pending = nil }
+                if !isLogged, isLeader { due.append(event) }
+                if isLogged || isLeader { watches[name]?.states[key]?.pending = nil }
             }
         }
-        send?(due.ordered { ($0.threshold, $0.flowKey ?? "") < ($1.threshold, $1.flowKey ?? "") })
+        await logEvents(due.ordered { ($0.threshold, $0.flowKey ?? "") < ($1.threshold, $1.flowKey ?? "") })
     }
 }

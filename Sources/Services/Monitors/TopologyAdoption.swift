@@ -2,32 +2,34 @@
 
 package import ActiveDefinitions
 internal import Definitions
-package import FabricHealth
+internal import FabricHealth
 package import Logging
 internal import NetworkTopology
+package import Supervision
 
 package actor TopologyAdoption {
+    private let monitor: FabricMonitor
     private let definitions: DefinitionService
-    private let isLeader: @Sendable () async -> Bool
     private let logger: Logger
-    private var lastError: String?
+    /// The time of the last survey that left nothing to adopt.
+    private var lastSurvey: Int64?
 
-    package init(_ definitions: DefinitionService, isLeader: @escaping @Sendable () async -> Bool, logger: Logger) {
-        (self.definitions, self.isLeader, self.logger) = (definitions, isLeader, logger)
+    package init(_ monitor: FabricMonitor, _ definitions: DefinitionService, logger: Logger) {
+        self.monitor = monitor
+        self.definitions = definitions
+        self.logger = logger
     }
 
-    package func adopt(_ survey: FabricSurvey) async {
+    package nonisolated var job: Job {
+        Job("topology-adoption", every: .seconds(FabricMonitor.intervalSeconds), [.leaderOnly, .followsData]) { _ in try await self.adopt() }
+    }
+
+    private func adopt() async throws {
+        let survey = await monitor.report.survey
         // A missing shard may hide the evidence that makes a link ambiguous.
-        guard survey.isComplete, await isLeader(), let document = survey.adoptedTopology,
-            definitions.active.topology.version == survey.topology.version
-        else { return }
-        do {
-            try await definitions.apply(.put(name: "", Definition(.topology, json: document)))
-            logger.notice("Adopted discovered links", metadata: ["links": "\(definitions.active.topology.links.count)"])
-            lastError = nil
-        } catch {
-            if lastError != "\(error)" { logger.warning("Failed to adopt discovered links", metadata: ["error": "\(error)"]) }
-            lastError = "\(error)"
-        }
+        guard survey.isComplete, survey.time != lastSurvey, definitions.active.topology.version == survey.topology.version else { return }
+        guard let document = survey.adoptedTopology else { return lastSurvey = survey.time }
+        try await definitions.apply(.put(name: "", Definition(.topology, json: document)))
+        logger.notice("Adopted discovered links", metadata: ["links": "\(definitions.active.topology.links.count)"])
     }
 }

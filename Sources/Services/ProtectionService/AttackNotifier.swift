@@ -1,41 +1,36 @@
 // Passes attacks on to the alert service, and sends every event of an attack to the receivers that follow its course: those of
 // `--notify`, and destinations with the format `ddos-protect`.
 
-package import AlertService
-internal import Alerts
+package import Alerts
 internal import Bytes
 internal import Definitions
-internal import Logging
+package import Notifications
 internal import Packets
 internal import Protection
 internal import Queries
 internal import Synchronization
 
 package final class AttackNotifier: Sendable {
-    /// A value of `--notify`.
-    package struct Receiver: Sendable {
-        let address: NotificationAddress
-        /// Scheme, host and port. The rest of a webhook's URL is a secret.
-        let origin: String
-
-        package init(_ url: String, transport: NotificationTransport) throws {
-            (address, origin) = (try NotificationAddress(url), NotificationTransport.origin(of: url))
-            try transport.check(address)
-        }
-    }
-
     /// What has become of the latest request to mitigate an attack.
     enum HookDelivery { case noHook, pending, delivered, failed }
 
-    private let receivers: [Receiver]
+    private let notifier: Notifier
+    private let receivers: [Notifier.Destination]
     private let template: String
-    private let alerts: AlertService
     private let outcomes = Mutex<[String: HookDelivery]>([:])
+    private let reported = Mutex<(conditions: [AlertCondition], isComplete: Bool)>(([], false))
 
-    /// - Parameter template: the body for webhooks; nil for the default.
-    package init(_ receivers: [Receiver], template: String?, alerts: AlertService) {
-        (self.receivers, self.template, self.alerts) = (receivers, template ?? AttackMessage.defaultTemplate, alerts)
+    /// - Parameters:
+    ///   - receivers: those of `--notify`.
+    ///   - template: the body for their webhooks; nil for the default.
+    package init(_ notifier: Notifier, receivers: [Notifier.Destination], template: String?) {
+        self.notifier = notifier
+        self.receivers = receivers
+        self.template = template ?? AttackMessage.defaultTemplate
     }
+
+    /// The current attacks, for alerts.
+    package var conditions: (conditions: [AlertCondition], isComplete: Bool) { reported.withLock { $0 } }
 
     /// - Parameter port: the destination port that most of the attack has.
     func send(_ event: Detector.Event, port: UInt16?, destinations: [String: NotificationDefinition]) {
@@ -43,29 +38,24 @@ package final class AttackNotifier: Sendable {
         if message.hookRequest != nil || event.attack.action != .hook {
             outcomes.withLock { $0[event.attack.key.name] = message.hookRequest == nil ? nil : .pending }
         }
-        for (index, receiver) in receivers.enumerated() {
-            let isHook = receiver.address.isHTTP, name = "--notify[\(index)]"
-            var job = Notifier.Job(
-                isHook ? AlertMessage(text: message.filled(template)) : message.syslog, to: receiver.address, destination: name)
-            job.failure = ("Failed to send attack notification", ["address": "\(receiver.origin)"])
-            if isHook, let attack = message.hookRequest {
-                job.completion = { [self] isDelivered in
+        for receiver in receivers {
+            let isHook = receiver.address.isHTTP, body = isHook ? AlertMessage(text: message.filled(template)) : message.syslog
+            notifier.enqueue(
+                body, to: receiver,
+                completion: { [self] isDelivered in
+                    guard isHook, let attack = message.hookRequest else { return }
                     outcomes.withLock { if $0[attack] != nil, $0[attack] != .delivered { $0[attack] = isDelivered ? .delivered : .failed } }
-                }
-            }
-            alerts.notifier.enqueue(job, in: name)
+                })
         }
         for (name, destination) in destinations where destination.format == .ddosProtect && destination.attacks {
             guard let message = AlertMessage(ddosProtect: event, port: port) else { continue }
-            alerts.notifier.enqueue(Notifier.Job(message, to: destination.address, destination: name), in: name)
+            notifier.enqueue(message, to: Notifier.Destination(name, destination.address))
         }
     }
 
-    /// - Parameters:
-    ///   - attacks: nil while another coordinator is the leader.
-    ///   - entry: returns where most of an attack arrives.
-    func report(_ attacks: [Attack]?, isComplete: Bool, entry: (AttackKey) -> Place?) {
-        let conditions = attacks?.filter(\.isReported).map { attack in
+    /// - Parameter entry: returns where most of an attack arrives.
+    func report(_ attacks: [Attack], isComplete: Bool, entry: (AttackKey) -> Place?) {
+        let conditions = attacks.filter(\.isReported).map { attack in
             let key = attack.key, place = entry(key)
             var labels = ["target": "\(key.target)", "kind": key.kind.name, "group": attack.group]
             (labels["agent"], labels["dataSource"]) = (place.map { "\($0.agent)" }, place.map { "\($0.source)" })
@@ -77,7 +67,7 @@ package final class AttackNotifier: Sendable {
             (condition.since, condition.value) = (Int64(attack.began * 1e9), attack.peak.packets)
             return condition
         }
-        alerts.setAttacks(conditions, isComplete: isComplete)
+        reported.withLock { $0 = (conditions, isComplete) }
     }
 
     func hookDelivery(of attack: String) -> HookDelivery {

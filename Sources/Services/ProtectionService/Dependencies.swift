@@ -7,14 +7,11 @@ package import QueryDistribution
 package import ShardEngine
 
 extension Protector {
-    package typealias EventSink = @Sendable ([ThresholdEvent]) -> Void
-
     package struct Dependencies: Sendable {
         let queries: QueryCoordinator
         let definitions: DefinitionService
         let events: EventLog
-        /// Returns nil while another coordinator is the leader.
-        let eventSink: @Sendable () async -> EventSink?
+        let logEvents: @Sendable ([ThresholdEvent]) async -> Void
         /// Number of datagrams received so far.
         let datagrams: @Sendable () -> UInt64
         /// Those of `--protect`.
@@ -24,17 +21,21 @@ extension Protector {
         let speaker: Speaker?
         /// How often other coordinators have stopped responding to this one as their leader.
         let followerLosses: @Sendable () async -> Int
-        /// Whether a replayed capture triggers the polls, so that its own clock applies at any pace.
-        let playsCapture: Bool
 
         package init(
             queries: QueryCoordinator, definitions: DefinitionService, events: EventLog,
-            eventSink: @escaping @Sendable () async -> EventSink?, datagrams: @escaping @Sendable () -> UInt64, prefixes: [String],
-            notifier: AttackNotifier, speaker: Speaker?, followerLosses: @escaping @Sendable () async -> Int, playsCapture: Bool
+            logEvents: @escaping @Sendable ([ThresholdEvent]) async -> Void, datagrams: @escaping @Sendable () -> UInt64, prefixes: [String],
+            notifier: AttackNotifier, speaker: Speaker?, followerLosses: @escaping @Sendable () async -> Int
         ) {
-            (self.queries, self.definitions, self.events, self.eventSink) = (queries, definitions, events, eventSink)
-            (self.datagrams, self.prefixes, self.notifier, self.speaker) = (datagrams, prefixes, notifier, speaker)
-            (self.followerLosses, self.playsCapture) = (followerLosses, playsCapture)
+            self.queries = queries
+            self.definitions = definitions
+            self.events = events
+            self.logEvents = logEvents
+            self.datagrams = datagrams
+            self.prefixes = prefixes
+            self.notifier = notifier
+            self.speaker = speaker
+            self.followerLosses = followerLosses
         }
     }
 }

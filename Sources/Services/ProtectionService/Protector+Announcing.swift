@@ -14,7 +14,7 @@ internal import Timestamps
 extension Protector {
     /// Makes the changes after which exactly these mitigations are defined.
     func announce(_ mitigations: [Mitigation]) async {
-        let set = dependencies.definitions.active, now = Protector.machineTime, names = Set(mitigations.map(\.name))
+        let set = dependencies.definitions.active, now = machineTime, names = Set(mitigations.map(\.name))
         wanted = mitigations.reduce(into: [:]) { all, one in
             all[one] = wanted[one] ?? Result { () throws(DefinitionError) in try ProtectionDefinition.definition(of: one) }
         }
@@ -55,7 +55,7 @@ extension Protector {
         }
         unmitigated = problems
         let connected = await dependencies.speaker?.connected ?? [], set = dependencies.definitions.active
-        for stale in staleRoutes.update(deliveries, connected: connected, set, at: Protector.machineTime) {
+        for stale in staleRoutes.update(deliveries, connected: connected, set, at: machineTime) {
             let until = Timestamp.text(Int64(stale.until * 1e9))
             logger.warning(
                 "Routers may retain a withdrawn mitigation",

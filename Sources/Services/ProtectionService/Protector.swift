@@ -5,7 +5,7 @@
 internal import ActiveDefinitions
 internal import Alerts
 internal import Bytes
-internal import Clocks
+package import Clocks
 internal import Definitions
 internal import EventLogs
 internal import FloodSampling
@@ -16,10 +16,12 @@ internal import Queries
 internal import QueryDistribution
 internal import SFlow
 internal import ShardEngine
+package import Supervision
 internal import Timestamps
 
 package actor Protector {
     let dependencies: Dependencies
+    private let clock: JobClock
     let logger: Logger
     /// nil while nothing is protected, or another coordinator is the leader.
     private(set) var detector: Detector?
@@ -41,44 +43,45 @@ package actor Protector {
     private var datagrams: UInt64 = 0
     private var followerLosses = 0
     private var lastHousekeeping = 0.0
-    private var busy: Set<Lane> = []
+    /// The changes in progress.
+    private var busy: [Lane: Task<Void, Never>] = [:]
     private var links = Links()
-    private var baselineKeeper = BaselinePersistence()
-    private var playsCapture: Bool
+    private var baselinePersistence = BaselinePersistence()
+    /// Whether a replay waits for the polls.
+    private var playsCapture = false
 
     /// Changes in different lanes do not wait for one another.
     enum Lane { case mitigations, state }
 
-    private static let pollMilliseconds = 200
-
-    package init(_ dependencies: Dependencies, logger: Logger) {
+    package init(_ dependencies: Dependencies, clock: JobClock, logger: Logger) {
         self.dependencies = dependencies
+        self.clock = clock
         self.logger = logger
-        playsCapture = dependencies.playsCapture
     }
 
     // MARK: Polling
 
-    /// Runs until the task is cancelled.
-    package func run() async {
-        while (try? await Task.sleep(for: .milliseconds(Protector.pollMilliseconds))) != nil {
-            if !playsCapture { await poll(at: dependencies.queries.now) }
-        }
+    package nonisolated var job: Job {
+        var job = Job("ddos-detection", every: .milliseconds(200), [.leaderOnly, .followsData]) { await self.poll(on: $0) }
+        job.onStandby = { await self.standBy() }
+        job.onStop = { for change in await self.busy.values { await change.value } }
+        return job
     }
 
-    /// Polls at a moment of a capture. All resulting changes are active when this returns, so a capture gives the same results at any pace.
-    package func poll(at nanoseconds: Int64) async { await poll(at: Instant(nanoseconds: nanoseconds)) }
+    private func standBy() {
+        detector = nil
+        hasTakenOver = false
+        hasFollowed = true
+        dependencies.notifier.report([], isComplete: false, entry: entry)
+    }
 
-    package func captureEnded() { playsCapture = false }
-
-    private func poll(at instant: Instant) async {
-        guard let eventSink = await dependencies.eventSink() else {
-            (detector, hasTakenOver, hasFollowed) = (nil, false, true)
-            return dependencies.notifier.report(nil, isComplete: false, entry: entry)
-        }
+    /// In a replay, all resulting changes are active when this returns, so a capture gives the same results at any pace.
+    private func poll(on clock: JobClock) async {
+        playsCapture = clock.isStepped
+        let instant = Instant(nanoseconds: clock.dataTime())
         if !hasTakenOver { await takeOver() }
         let losses = await dependencies.followerLosses()
-        if losses > followerLosses { staleRoutes.coordinatorLost(dependencies.definitions.active, at: Protector.machineTime) }
+        if losses > followerLosses { staleRoutes.coordinatorLost(dependencies.definitions.active, at: machineTime) }
         followerLosses = losses
         let now = Double(instant.nanoseconds) / 1e9
         guard let detector = currentDetector(at: now) else {
@@ -86,11 +89,13 @@ package actor Protector {
             return await announce([])
         }
         let (samples, isComplete) = await collectSamples(detector.protected, at: instant), received = dependencies.datagrams()
+        // A cancelled query lacks samples, from which nothing may be concluded.
+        guard !Task.isCancelled else { return }
         // The policy may have changed while the shards were answering.
         _ = currentDetector(at: now)
         let events = detector.observe(samples, at: now, isComplete: isComplete, hasDatagrams: received != datagrams)
         datagrams = received
-        eventSink(events.map { ThresholdEvent($0, at: instant.nanoseconds, entry: entry(of: $0.attack.key)) })
+        await dependencies.logEvents(events.map { ThresholdEvent($0, at: instant.nanoseconds, entry: entry(of: $0.attack.key)) })
         for event in events {
             log(event)
             let port = detector.profile(of: event.attack.key)?.ports.first.flatMap { $0.share > 0.5 ? $0.port : nil }
@@ -103,9 +108,9 @@ package actor Protector {
         lastHousekeeping = now
         await readLinks(at: instant)
         let set = dependencies.definitions.active, current = Set(detector.attacks.map(\.key.name))
-        let baseline = baselineKeeper.synchronize(detector, stored: set.baseline, at: now)
+        let baseline = baselinePersistence.synchronize(detector, stored: set.baseline, at: now)
         let ended = set.protectionState.ignoredAttacks.subtracting(current).map { DefinitionChange.ignoreAttack(name: $0, false) }
-        let unused = Protector.machineTime > trafficFlowsUntil ? TrafficFlows.changes(isWanted: false, in: set) : []
+        let unused = machineTime > trafficFlowsUntil ? TrafficFlows.changes(isWanted: false, in: set) : []
         await apply([ended + unused + [baseline].compactMap(\.self)], in: .state)
     }
 
@@ -124,7 +129,7 @@ package actor Protector {
             } else {
                 nil
             }
-        if let problem, problem != blindSpot { logger.warning("DDoS detection is partial", metadata: ["reason": "\(problem)"]) }
+        if let problem, problem != blindSpot, !Task.isCancelled { logger.warning("DDoS detection is partial", metadata: ["reason": "\(problem)"]) }
         blindSpot = problem
         return (answer?.batch.samples ?? [], problem == nil)
     }
@@ -135,7 +140,7 @@ package actor Protector {
         hasTakenOver = true
         let set = dependencies.definitions.active
         followerLosses = 0
-        if hasFollowed { staleRoutes.coordinatorLost(set, at: Protector.machineTime) }
+        if hasFollowed { staleRoutes.coordinatorLost(set, at: machineTime) }
         guard !dependencies.prefixes.isEmpty,
             let extended = try? set.protection.protecting(dependencies.prefixes, as: ProtectionDefinition.commandLineGroup),
             extended != set.protection
@@ -183,12 +188,12 @@ package actor Protector {
     // MARK: Helpers
 
     /// Definitions expire by the machine's clock, also during a replay. Unit: seconds since the Unix epoch.
-    static var machineTime: Double { Double(SteadyClock.now) / 1e9 }
+    var machineTime: Double { Double(clock.now()) / 1e9 }
 
     /// Applies batches of changes one after the other, and stops at a batch that fails. If the lane is busy, the next poll finds what is still
     /// missing. Only replays wait for the result.
     func apply(_ batches: [[DefinitionChange]], in lane: Lane) async {
-        guard !batches.allSatisfy(\.isEmpty), busy.insert(lane).inserted else { return }
+        guard !batches.allSatisfy(\.isEmpty), busy[lane] == nil else { return }
         let work = Task { [definitions = dependencies.definitions] in
             await withTaskGroup(of: (DefinitionChange, String?).self) { group in
                 for batch in batches {
@@ -210,8 +215,9 @@ package actor Protector {
                     if hasFailed { break }
                 }
             }
-            busy.remove(lane)
+            busy[lane] = nil
         }
+        busy[lane] = work
         if playsCapture { await work.value }
     }
 

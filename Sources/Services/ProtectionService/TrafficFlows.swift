@@ -43,7 +43,7 @@ package enum TrafficFlows {
 extension Protector {
     /// Returns when the ``TrafficFlows`` are defined, or cannot be: only the leader of a cluster changes definitions.
     package func provideTrafficFlows() async {
-        trafficFlowsUntil = Protector.machineTime + TrafficFlows.lifetime
+        trafficFlowsUntil = machineTime + TrafficFlows.lifetime
         for change in TrafficFlows.changes(isWanted: true, in: dependencies.definitions.active) {
             try? await dependencies.definitions.apply(change)
         }

@@ -1,5 +1,6 @@
 // Sends a question to all hosts and handles hosts that do not answer: the part of a query that does not depend on the question.
 
+internal import Clocks
 internal import Queries
 
 extension QueryCoordinator {
@@ -70,12 +71,7 @@ extension QueryCoordinator {
 
     /// The hosts of a map that workers already use; nil if it does not arrive in time.
     private func newerHosts(_ epoch: UInt64) async -> HostSet? {
-        let deadline = ContinuousClock.now + mapWait
-        while true {
-            let hosts = self.hosts()
-            if hosts.epoch >= epoch { return hosts }
-            guard ContinuousClock.now < deadline, (try? await Task.sleep(for: .milliseconds(5))) != nil else { return nil }
-        }
+        await hostChanges.wait(atMost: mapWait) { hosts().epoch >= epoch } ? hosts() : nil
     }
 
     /// Asks concurrently; the answers have the order of `asked`.

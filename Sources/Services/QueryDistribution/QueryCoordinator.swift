@@ -15,6 +15,8 @@ package struct QueryCoordinator: Sendable {
     let mapWait: Duration
     /// The active definitions, which say how the rates of a flow are combined.
     package var definitions: @Sendable () -> DefinitionSet = { .empty }
+    /// Notified when `hosts` has a newer map.
+    package var hostChanges = ChangeSignal()
     package var history = HistoryCoordinator(hosts: { [DisabledHistory()] }, now: { 0 })
 
     /// - Parameters:

@@ -4,16 +4,16 @@
 internal import Queries
 
 struct PollSchedule {
-    private(set) var due: ContinuousClock.Instant
+    private(set) var due: Duration
     /// The end of the last poll.
-    private(set) var lastPoll: ContinuousClock.Instant?
+    private(set) var lastPoll: Duration?
     private(set) var failureCount = 0
     /// The agent when the last poll began, and now.
     private var polled: NamingSummary?, latest: NamingSummary
     /// Polls for restarts and new interfaces since the last periodic one.
     private var triggerCount = 0, isTriggered = false
 
-    init(_ agent: NamingSummary, now: ContinuousClock.Instant) { (latest, due) = (agent, now) }
+    init(_ agent: NamingSummary, now: Duration) { (latest, due) = (agent, now) }
 
     mutating func observe(_ agent: NamingSummary) {
         latest = agent
@@ -30,7 +30,7 @@ struct PollSchedule {
         polled = latest
     }
 
-    mutating func end(hasSucceeded: Bool, refresh: Duration, now: ContinuousClock.Instant) {
+    mutating func end(hasSucceeded: Bool, refresh: Duration, now: Duration) {
         (lastPoll, isTriggered) = (now, false)
         // The jitter spreads agents that appeared together.
         due = now + (hasSucceeded ? refresh : min(refresh, PollSchedule.doubling(.seconds(10), failureCount))) * Double.random(in: 0.9...1)

@@ -2,6 +2,7 @@
 // waits for it. Each poll blocks a thread of its own.
 
 package import Bytes
+package import Clocks
 internal import Datagrams
 package import FabricHealth
 package import Logging
@@ -9,6 +10,7 @@ internal import Queries
 package import QueryDistribution
 package import SNMP
 package import ShardEngine
+package import Supervision
 
 package actor SNMPPoller {
     /// - Parameter isComplete: false while the workers may know names that this poller does not.
@@ -44,7 +46,7 @@ package actor SNMPPoller {
 
     private struct Agent {
         var schedule: PollSchedule
-        var lastSeen: ContinuousClock.Instant
+        var lastSeen: Duration
         var error: String?
         var neighbors: [RemoteSystem] = []
         /// When they were read. Unit: nanoseconds since the Unix epoch.
@@ -53,7 +55,8 @@ package actor SNMPPoller {
 
     private let configuration: Configuration
     private let queries: QueryCoordinator
-    private let publisher: @Sendable () async -> Publisher?
+    private let publish: Publisher
+    private let clock: JobClock
     private let logger: Logger
     private var agents: [IPAddress: Agent] = [:]
     private var directory: DeviceDirectory = [:], nameCount = 0
@@ -63,6 +66,7 @@ package actor SNMPPoller {
     private var queue: [IPAddress] = [], running: Set<IPAddress> = []
     /// Polls that may still begin in this second.
     private var budget = 0
+    private var nextQuery = Duration.zero
 
     private static let concurrentMax = 64, pollsPerSecond = 200, agentsMax = 100_000, namesMax = 2_000_000
     /// Longer than a device takes to reboot.
@@ -70,40 +74,45 @@ package actor SNMPPoller {
     private static let loopback = ["127.0.0.0/8", "::1"].compactMap { AddressPrefix($0) }
     private static let privateRanges = ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "fc00::/7"].compactMap { AddressPrefix($0) }
 
-    /// - Parameter publisher: nil while another coordinator is the leader.
-    package init(
-        _ configuration: Configuration, queries: QueryCoordinator, logger: Logger, publisher: @escaping @Sendable () async -> Publisher?
-    ) {
-        (self.configuration, self.queries, self.logger, self.publisher) = (configuration, queries, logger, publisher)
+    package init(_ configuration: Configuration, queries: QueryCoordinator, clock: JobClock, logger: Logger, publish: @escaping Publisher) {
+        self.configuration = configuration
+        self.queries = queries
+        self.clock = clock
+        self.logger = logger
+        self.publish = publish
+        if case .failure(let error)? = configuration.client { logger.error("SNMP polling is unavailable", metadata: ["error": "\(error)"]) }
     }
 
-    package func run() async {
-        if case .failure(let error)? = configuration.client { logger.error("SNMP polling is unavailable", metadata: ["error": "\(error)"]) }
-        var nextQuery = ContinuousClock.now
-        repeat {
-            guard let publish = await publisher() else {
-                (agents, directory, nameCount, queue, hasAdopted) = ([:], [:], 0, [], false)
-                continue
-            }
-            guard case .success? = configuration.client else {
-                // Removes what workers have from a leader that did poll.
-                await publish([:], true)
-                continue
-            }
-            if nextQuery <= .now {
-                let start = ContinuousClock.now
-                await observeAgents()
-                // In a large network the query may take at most 2 % of the time.
-                nextQuery = start + min(start.duration(to: .now) * 50, .seconds(10))
-            }
-            planPolls()
-            await publish(directory, hasAdopted)
-        } while (try? await Task.sleep(for: .seconds(1))) != nil
+    package nonisolated var job: Job {
+        var job = Job("snmp-polling", every: .seconds(1), .leaderOnly) { _ in await self.poll() }
+        job.onStandby = { await self.reset() }
+        job.onStop = job.onStandby
+        return job
+    }
+
+    private func poll() async {
+        // Removes what workers have from a leader that did poll.
+        guard case .success? = configuration.client else { return await publish([:], true) }
+        let start = clock.elapsed()
+        if nextQuery <= start {
+            await observeAgents()
+            // In a large network the query may take at most 2 % of the time.
+            nextQuery = start + min((clock.elapsed() - start) * 50, .seconds(10))
+        }
+        planPolls()
+        await publish(directory, hasAdopted)
+    }
+
+    private func reset() {
+        agents = [:]
+        directory = [:]
+        nameCount = 0
         queue = []
+        hasAdopted = false
     }
 
     package func statuses(of addresses: [IPAddress]) -> [Status] {
-        let allowed = allowed, now = ContinuousClock.now
+        let allowed = allowed, now = clock.elapsed()
         return addresses.map { address in
             guard let client = configuration.client else { return Status(state: .disabled) }
             if case .failure(let error) = client { return Status(state: .unavailable, error: error.description) }
@@ -113,7 +122,7 @@ package actor SNMPPoller {
             }
             return Status(
                 state: agent.error == nil ? .ok : .failed, error: agent.error, names: directory[address], neighbors: agent.neighbors,
-                sinceLastPoll: last.duration(to: now), untilNextPoll: max(.zero, now.duration(to: agent.schedule.due)))
+                sinceLastPoll: now - last, untilNextPoll: max(.zero, agent.schedule.due - now))
         }
     }
 
@@ -137,7 +146,7 @@ package actor SNMPPoller {
     private func observeAgents() async {
         guard let (found, isComplete) = await queries.gatherReportingCompleteness(NamingQuery(agents: .all, includesNames: !hasAdopted))
         else { return }
-        let allowed = allowed, now = ContinuousClock.now
+        let allowed = allowed, now = clock.elapsed()
         for summary in found where agents[summary.agent] != nil || agents.count < SNMPPoller.agentsMax && allowed.contains(summary.agent) {
             var agent = agents[summary.agent] ?? Agent(schedule: PollSchedule(summary, now: now), lastSeen: now)
             agent.lastSeen = now
@@ -146,7 +155,7 @@ package actor SNMPPoller {
             if let names = summary.names, directory[summary.agent] == nil { set(names, of: summary.agent) }
         }
         hasAdopted = hasAdopted || isComplete
-        for (address, agent) in agents where isComplete && agent.lastSeen.duration(to: now) > SNMPPoller.absenceMax {
+        for (address, agent) in agents where isComplete && now - agent.lastSeen > SNMPPoller.absenceMax {
             agents[address] = nil
             set(nil, of: address)
         }
@@ -154,7 +163,7 @@ package actor SNMPPoller {
 
     /// Agents that have never failed come first, so that silent ones cannot delay them.
     private func planPolls() {
-        let allowed = allowed, now = ContinuousClock.now
+        let allowed = allowed, now = clock.elapsed()
         let due = agents.filter { $1.schedule.due <= now && !running.contains($0) && allowed.contains($0) }
         queue = due.ordered {
             ($0.value.schedule.failureCount, $0.value.schedule.due) > ($1.value.schedule.failureCount, $1.value.schedule.due)
@@ -196,7 +205,7 @@ package actor SNMPPoller {
         if let error = agent.error {
             logger.debug("SNMP poll failed", metadata: ["agent": "\(address)", "error": "\(error)"])
         }
-        agent.schedule.end(hasSucceeded: agent.error == nil, refresh: configuration.refresh, now: .now)
+        agent.schedule.end(hasSucceeded: agent.error == nil, refresh: configuration.refresh, now: clock.elapsed())
         agents[address] = agent
     }
 

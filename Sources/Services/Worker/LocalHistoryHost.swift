@@ -9,6 +9,7 @@ package import HistoryStorage
 package import NetworkTopology
 internal import Queries
 internal import ShardEngine
+internal import Supervision
 internal import Synchronization
 
 package final class LocalHistoryHost: HistoryHost {
@@ -45,14 +46,12 @@ package final class LocalHistoryHost: HistoryHost {
         }
     }
 
-    /// Updates the names before agents can expire, until the task is cancelled.
-    package func run() async {
-        var pause = 2
-        while (try? await Task.sleep(for: .seconds(pause))) != nil {
-            // The names of forged agents, which send one datagram each, would outlast their eviction at the memory limit.
-            await updateNames(of: .all, datagramsMin: 2)
-            pause = min(30, pause * 2)
-        }
+    /// Updates the names before agents can expire: soon after the start, and then every 30 seconds.
+    var namingJob: Job {
+        // The names of forged agents, which send one datagram each, would outlast their eviction at the memory limit.
+        var job = Job("history-names", every: .seconds(30)) { _ in await self.updateNames(of: .all, datagramsMin: 2) }
+        job.pause = { .seconds($0.runs < 5 ? 1 << $0.runs : 30) }
+        return job
     }
 
     package func updateNames() async { await updateNames(of: .all) }

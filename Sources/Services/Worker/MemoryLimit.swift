@@ -6,39 +6,41 @@ internal import History
 internal import HistoryStorage
 package import Logging
 package import ShardEngine
+package import Supervision
 internal import Synchronization
 
-package struct MemoryLimit: Sendable {
+actor MemoryLimit {
     private let pool: ExecutorPool
     /// Unit: bytes.
     private let bytesMax: Int
     private let logger: Logger
+    private var hasWarned = false
 
     /// Between two checks of the memory.
     private static let pause = Duration.milliseconds(200)
 
-    package init(_ pool: ExecutorPool, bytesMax: Int, logger: Logger) {
+    init(_ pool: ExecutorPool, bytesMax: Int, logger: Logger) {
         self.pool = pool
         self.bytesMax = bytesMax
         self.logger = logger
     }
 
-    /// Checks the memory until the task is cancelled.
-    package func run() async {
-        var pause = MemoryLimit.pause, isTold = false
-        while (try? await Task.sleep(for: pause)) != nil {
-            let begin = ContinuousClock.now
-            let dropped = await makeRoom()
-            if dropped.isEmpty {
-                isTold = isTold && pool.recentlyDropped != nil
-            } else if !isTold {
-                isTold = true
-                logger.warning(
-                    "Memory limit reached (memory.max); evicting the least useful agents and flows",
-                    metadata: ["limitBytes": "\(bytesMax)", "agents": "\(dropped.agents)", "flows": "\(dropped.flows)"])
-            }
-            // At most a fifth of one thread's time.
-            pause = max(MemoryLimit.pause, begin.duration(to: .now) * 4)
+    nonisolated var job: Job {
+        var job = Job("memory-limit", every: MemoryLimit.pause) { _ in await self.check() }
+        // At most a fifth of one thread's time.
+        job.pause = { max(MemoryLimit.pause, ($0.lastDuration ?? .zero) * 4) }
+        return job
+    }
+
+    private func check() async {
+        let dropped = await makeRoom()
+        if dropped.isEmpty {
+            hasWarned = hasWarned && pool.recentlyDropped != nil
+        } else if !hasWarned {
+            hasWarned = true
+            logger.warning(
+                "Memory limit reached (memory.max); evicting the least useful agents and flows",
+                metadata: ["limitBytes": "\(bytesMax)", "agents": "\(dropped.agents)", "flows": "\(dropped.flows)"])
         }
     }
 
@@ -108,5 +110,13 @@ final class RecentDrops: Sendable {
             sum.add(dropped)
             state = (sum, .now + .nanoseconds(expiry.maximum))
         }
+    }
+}
+
+extension ExecutorPool {
+    /// The jobs that run beside the executors.
+    /// - Parameter memoryMax: the limit of the process in bytes.
+    package func jobs(memoryMax: Int, logger: Logger) -> [Job] {
+        [MemoryLimit(self, bytesMax: memoryMax, logger: logger).job, history?.namingJob].compactMap(\.self)
     }
 }

@@ -5,6 +5,7 @@ internal import Alerts
 internal import Definitions
 package import HTTPRouter
 internal import JSON
+internal import Notifications
 internal import Transport
 
 package enum AlertRoutes {

@@ -2,7 +2,6 @@
 // the topology, of which there is only one, has its own.
 
 package import ActiveDefinitions
-package import AlertService
 internal import BGP
 package import BGPSpeaker
 internal import DataFiles
@@ -12,6 +11,7 @@ package import HTTPRouter
 internal import JSON
 package import Membership
 internal import NIOCore
+package import Notifications
 package import ShardEngine
 internal import Transport
 

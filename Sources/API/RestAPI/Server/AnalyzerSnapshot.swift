@@ -1,5 +1,6 @@
 // The server's own counters at one moment, under the names that dashboards know, and the statistics of each stage.
 
+internal import Alerts
 package import Daemon
 package import EventLogs
 package import FlowExport
@@ -10,6 +11,7 @@ internal import Membership
 package import Queries
 internal import SFlow
 package import ShardEngine
+internal import Supervision
 package import Transport
 
 package struct AnalyzerSnapshot: Sendable {
@@ -198,7 +200,7 @@ package struct AnalyzerSnapshot: Sendable {
     }
 
     /// - Parameter nodes: the members of the cluster; nil in a single process.
-    func write(_ json: inout JSONWriter, nodes: [ClusterStatus.Member]?, forwarding: [ForwardingStatistics]) {
+    func write(_ json: inout JSONWriter, nodes: [ClusterStatus.Member]?, forwarding: [ForwardingStatistics], jobs: [JobStatus]) {
         json.object { json in
             for figure in figures { json.member(figure.name, figure.value) }
             json.member("version", version)
@@ -221,6 +223,7 @@ package struct AnalyzerSnapshot: Sendable {
             if let nodes {
                 json.member("nodes") { $0.object { json in for node in nodes { json.member(node.name, node.write) } } }
             }
+            json.member("jobs") { $0.object { json in for job in jobs { json.member(job.name) { $0.value(job.json) } } } }
             json.member("stages") { json in
                 json.object { json in
                     for (stage, entries) in stages {
@@ -233,5 +236,16 @@ package struct AnalyzerSnapshot: Sendable {
                 }
             }
         }
+    }
+}
+
+extension JobStatus {
+    fileprivate var json: JSONValue {
+        .object(
+            JSONObject([
+                "state": .string(state.rawValue), "leaderOnly": .bool(isLeaderOnly), "runs": .number(Double(runs)),
+                "failures": .number(Double(failures)), "lastRun": lastRun.map { .number(Double($0 / 1_000_000)) },
+                "durationMs": lastDuration.map { .number(($0 / .microseconds(1)).rounded() / 1000) }, "error": error.map { .string($0) },
+            ]))
     }
 }

@@ -4,7 +4,10 @@ internal import Definitions
 package import HTTPRouter
 internal import Ingest
 internal import JSON
+package import Logging
 internal import Membership
+package import Supervision
+internal import Synchronization
 internal import Transport
 
 package enum SecurityWarnings {
@@ -22,6 +25,18 @@ package enum SecurityWarnings {
             answer: .json(schema: #"{"type":"array","items":{"type":"string"}}"#)
         ) { _ in
             .json(indent: context.indent) { json in json.array { json in for text in current(context) { json.element { $0.string(text) } } }
+            }
+        }
+    }
+
+    /// Logs each warning when it begins to apply.
+    package static func loggingJob(_ context: APIContext, logger: Logger) -> Job {
+        let logged = Mutex<[String]>([])
+        return Job("security-warnings", every: .seconds(1)) { _ in
+            logged.withLock { logged in
+                let warnings = current(context)
+                for warning in warnings where !logged.contains(warning) { logger.warning("\(warning)") }
+                logged = warnings
             }
         }
     }

@@ -61,7 +61,7 @@ enum ServerRoutes {
                 In addition to the flat members of sFlow-RT, `stages` holds the counters of each pipeline stage: received = forwarded + \
                 rejected (by reason) + queued. In a cluster the values are totals, except those that describe the responding process \
                 (HTTP, memory, CPU time); `nodes` lists the members by name, as in `/cluster/json`. `forwarding` has the `state` of \
-                each forwarding definition and tenant.
+                each forwarding definition and tenant. `jobs` has the last run, duration and error of each background job.
                 """,
             answer: .json(schema: #"{"type":"object","additionalProperties":true}"#)
         ) { _ in
@@ -71,7 +71,7 @@ enum ServerRoutes {
                 books: books, dropped: dropped, events: context.events, ingest: context.ingest(), http: context.http(),
                 process: process.sample(), version: context.version)
             let nodes = context.cluster.map { ClusterStatus($0).members }
-            return .json(indent: context.indent) { snapshot.write(&$0, nodes: nodes, forwarding: context.forwarding) }
+            return .json(indent: context.indent) { snapshot.write(&$0, nodes: nodes, forwarding: context.forwarding, jobs: context.jobs()) }
         }
     }
 }

@@ -12,6 +12,7 @@ package import Monitors
 internal import Queries
 package import QueryDistribution
 package import ShardEngine
+package import Supervision
 package import Transport
 
 package struct APIContext: Sendable {
@@ -36,6 +37,7 @@ package struct APIContext: Sendable {
     }
     /// The reports of all processes that forward datagrams.
     package var forwardingReports: @Sendable () -> [ForwardingStatistics] = { [] }
+    package var jobs: @Sendable () -> [JobStatus] = { [] }
     package var fabricThresholds: FabricThresholds?
     package var alerts: AlertService?
     package var history: HistoryCoordinator {

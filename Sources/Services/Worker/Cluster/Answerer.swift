@@ -1,6 +1,7 @@
 // Answers a coordinator's question from this worker's shards. The stream stays open as long as the question has further rounds,
 // and the measured data is kept until then.
 
+internal import Clocks
 internal import ClusterRPC
 internal import ExactStatistics
 internal import Logging
@@ -41,8 +42,7 @@ struct Answerer {
     }
 
     private func waitForMap(_ epoch: UInt64) async {
-        let deadline = ContinuousClock.now + .milliseconds(Answerer.mapWaitMilliseconds)
-        while running.epoch < epoch, ContinuousClock.now < deadline, (try? await Task.sleep(for: .milliseconds(5))) != nil {}
+        await running.mapChanges.wait(atMost: .milliseconds(Answerer.mapWaitMilliseconds)) { running.epoch >= epoch }
     }
 
     private func answer(_ ask: Ask, from host: LocalShardHost) async throws {

@@ -2,6 +2,7 @@
 // datagrams, answers queries and reports events.
 
 internal import Bytes
+internal import Clocks
 internal import Datagrams
 internal import History
 internal import HistoryStorage
@@ -55,6 +56,8 @@ final class RunningShards: Sendable {
             batches: RunningShards.batchesMax, capacityBytes: 0, envelopesPerBatch: 256)
     }
 
+    /// Notified when `epoch` has changed.
+    let mapChanges = ChangeSignal()
     var epoch: UInt64 { state.withLock { $0.ownership.epoch } }
     /// Number of datagrams accepted.
     var datagramCount: UInt64 { state.withLock { $0.datagrams } }
@@ -92,6 +95,7 @@ final class RunningShards: Sendable {
             state.ownership.adopt(map, change)
             return state.replicaReports.take(by: map, change)
         }
+        mapChanges.notify()
         await pool.stopExpecting(change.ended)
         await pool.drop(change.dropped)
         if !change.given.isEmpty { Task { await forgetLater(change.given) } }

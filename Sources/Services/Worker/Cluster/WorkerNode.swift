@@ -9,6 +9,7 @@ package import Logging
 package import Membership
 internal import Queries
 package import ShardEngine
+package import Supervision
 internal import Synchronization
 internal import Transport
 internal import Wire
@@ -43,16 +44,16 @@ package final class WorkerNode: Sendable {
     }
 
     private let parts: Parts
+    private let supervisor: Supervisor
     let logger: Logger
     private let state = Mutex(State())
+    private let release = ChangeSignal()
 
     private struct State {
         var deviceNames: DeviceDirectory = [:]
         var terms: ClusterTerms?
         var running: RunningShards?
         var fetch: ShardFetch?
-        /// What runs beside the executors.
-        var tasks: [Task<Void, Never>] = []
         var definitionsVersion: UInt64 = 0
         var error: String?
         var isDraining = false
@@ -69,8 +70,10 @@ package final class WorkerNode: Sendable {
         var isCounting = false
     }
 
-    package init(_ parts: Parts, logger: Logger) {
+    /// - Parameter supervisor: gets the jobs that run beside the executors, when the worker has joined.
+    package init(_ parts: Parts, supervisor: Supervisor, logger: Logger) {
         self.parts = parts
+        self.supervisor = supervisor
         self.logger = logger
     }
 
@@ -90,11 +93,7 @@ package final class WorkerNode: Sendable {
     package var isReleased: Bool { state.withLock { $0.isReleased } }
 
     /// Ends the executors' threads. Blocks until they are done.
-    package func stop() {
-        let (running, tasks) = state.withLock { ($0.running, $0.tasks) }
-        for task in tasks { task.cancel() }
-        running?.pool.stop()
-    }
+    package func stop() { running?.pool.stop() }
 
     /// nil until the worker has joined.
     var running: RunningShards? { state.withLock { $0.running } }
@@ -121,7 +120,9 @@ extension WorkerNode: MemberDuties {
                 return state.deviceNames
             }
             await running?.pool.setDeviceNames(names)
-        case .released: state.withLock { $0.isReleased = true }
+        case .released:
+            state.withLock { $0.isReleased = true }
+            release.notify()
         case .taken, .heard, .refused, .tenantPorts: break
         }
     }
@@ -145,11 +146,8 @@ extension WorkerNode: MemberDuties {
             let fetch = ShardFetch(running, peers: parts.peers, logger: logger) { [self] in self.state.withLock { $0.link }?.beat() }
             state.running = running
             state.fetch = fetch
-            state.tasks = [
-                Task { await fetch.run() },
-                Task { await pool.history?.run() },
-                Task { [parts, logger] in await MemoryLimit(pool, bytesMax: parts.memoryMax, logger: logger).run() },
-            ]
+            let transfers = Job(continuous: "shard-transfers") { _ in await fetch.run() }
+            supervisor.start(pool.jobs(memoryMax: parts.memoryMax, logger: logger) + [transfers])
         }
     }
 
@@ -238,10 +236,8 @@ extension WorkerNode {
         // A worker that never joined has no shards to move.
         guard running != nil else { return }
         drain()
-        let link = state.withLock { $0.link }
         let deadline = ContinuousClock.now + limit
-        while !(isReleased && link?.hasReported ?? true), ContinuousClock.now < deadline,
-            (try? await Task.sleep(for: .milliseconds(20))) != nil
-        {}
+        await release.wait(atMost: limit) { isReleased }
+        await state.withLock { $0.link }?.waitUntilReported(atMost: deadline - .now)
     }
 }

@@ -9,6 +9,7 @@ internal import JSON
 internal import Logging
 internal import NIOCore
 internal import ShardEngine
+internal import Supervision
 internal import Transport
 
 struct ScriptBench {
@@ -40,17 +41,20 @@ struct ScriptBench {
         let service = ApplicationService(
             .init(directory: directory, secondsMax: 3600, bytesMax: 1 << 30, properties: [:], applicationProperties: [], pageHosts: []),
             store: MemoryScriptStore(), definitions: DefinitionService(targets: .init(), reservedMetricNames: []) { _ in }, logger: logger)
-        let running = Task { await service.run(api: server.router) }
+        let supervisor = Supervisor(logger: logger)
+        supervisor.start([service.job(api: server.router)])
         let router = Router(ApplicationRoutes.routes(service, indent: 0), access: NoAuthentication(), logger: logger)
-        // The first calls wait until the script runs.
-        while try await ask(router, "/app/bench/scripts/bench.js/10/json") == nil { try await Task.sleep(for: .milliseconds(50)) }
+        // The first request waits until the script has loaded.
+        guard try await ask(router, "/app/bench/scripts/bench.js/10/json") != nil else {
+            await supervisor.stop()
+            throw CommandError("the benchmark's script failed to start")
+        }
 
         let start = (cpu: BenchResult.cpuSeconds(), wall: BenchResult.wallSeconds(), script: try await scriptSeconds(router))
         let flows = try await ask(router, "/app/bench/scripts/bench.js/\(ScriptBench.calls)/json") ?? .null
         let wall = BenchResult.wallSeconds() - start.wall, cpu = BenchResult.cpuSeconds() - start.cpu
         let script = try await scriptSeconds(router) - start.script
-        running.cancel()
-        await running.value
+        await supervisor.stop()
         let perCall = { (seconds: Double) in decimals(seconds * 1_000 / Double(ScriptBench.calls), 3) }
         return "calls=\(ScriptBench.calls) flows=\(flows.text(indent: 0)) per_second=\(decimals(Double(ScriptBench.calls) / wall, 1))"
             + " server_cpu_ms=\(perCall(cpu)) script_cpu_ms=\(perCall(script))\n"

@@ -5,30 +5,22 @@ internal import Applications
 internal import Glibc
 internal import Logging
 internal import Settings
+internal import Supervision
 
 /// The service that runs applications.
-/// - Parameter cluster: where scripts keep what they store, and whether they run at this coordinator; nil in a single process.
+/// - Parameter clusterStore: where scripts persist their data; nil in a single process.
 func applicationService(
-    _ settings: Settings, hasUsers: Bool, definitions: DefinitionService, cluster: ClusterApplications?, logger: Logger
+    _ settings: Settings, hasUsers: Bool, definitions: DefinitionService, clusterStore: (any ScriptStore)?, leader: LeaderStatus,
+    logger: Logger
 ) -> ApplicationService {
     var configuration = ApplicationService.Configuration(
         directory: applicationsDirectory(settings), secondsMax: settings.appsSecondsMax, bytesMax: settings.appsMemoryMax,
         properties: settings.properties, applicationProperties: settings.applicationProperties, pageHosts: settings.appsHosts)
     (configuration.scriptFiles, configuration.graceSeconds) = (settings.scriptFile, settings.appsGraceSeconds)
     (configuration.allowsBGP, configuration.hasUsers) = (settings.appsBgp, hasUsers)
-    if let cluster {
-        return ApplicationService(configuration, store: cluster.store, definitions: definitions, logger: logger, isActive: cluster.isActive)
-    }
     let storeDirectory = settings.scriptStore ?? settings.dataDir.map { $0 + "/store" }
-    let store: any ScriptStore = storeDirectory.map(FileScriptStore.init) ?? MemoryScriptStore()
-    return ApplicationService(configuration, store: store, definitions: definitions, logger: logger)
-}
-
-/// How applications run at the coordinators of a cluster.
-struct ClusterApplications: Sendable {
-    var store: any ScriptStore
-    /// Only beside the leading coordinator.
-    var isActive: @Sendable () async -> Bool
+    let store: any ScriptStore = clusterStore ?? storeDirectory.map(FileScriptStore.init) ?? MemoryScriptStore()
+    return ApplicationService(configuration, store: store, definitions: definitions, logger: logger, leader: leader)
 }
 
 /// The folder of applications: the one that is set, that of the data directory, or that of this user. `weir app` and `weir serve`

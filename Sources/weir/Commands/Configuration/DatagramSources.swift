@@ -9,6 +9,7 @@ internal import Ingest
 internal import Logging
 internal import Settings
 internal import Simulator
+internal import Supervision
 
 struct DatagramSources {
     private let settings: Settings
@@ -58,6 +59,12 @@ struct DatagramSources {
         }
         logger.notice("Listening, sFlow port \(receiver.port)")
         return (receiver, "\(receiver.port)")
+    }
+
+    /// Advances the time of the shards while no datagrams arrive, because logged flows end by time. A fast replay needs no job for that.
+    func idleTimeJobs(advance: @escaping @Sendable (Int64) async -> Void) -> [Job] {
+        guard settings.replay == nil || settings.replayPace == .recorded else { return [] }
+        return [Job("flow-timeouts", every: .seconds(1)) { await advance($0.now() - arrivalDelayNanoseconds) }]
     }
 
     private func replayConfiguration(_ path: String) -> ReplaySource.Configuration {

@@ -1,15 +1,16 @@
 // What the settings say about notifications. Creating it reads all their files, so that a start fails on one that is unusable.
 
-internal import AlertService
 internal import Bytes
 internal import DataFiles
-internal import ProtectionService
+internal import Definitions
+internal import Logging
+internal import Notifications
 internal import Settings
 internal import Transport
 
 struct NotificationSettings {
     let transport: NotificationTransport
-    let receivers: [AttackNotifier.Receiver]
+    let receivers: [Notifier.Destination]
     let template: String?
 
     init(_ settings: Settings) throws {
@@ -31,7 +32,14 @@ struct NotificationSettings {
         let certificate = settings.notifyCert.map { ClientCertificate(certificatePath: $0, keyPath: settings.notifyKey ?? $0) }
         do {
             let transport = try NotificationTransport(authoritiesFile: settings.notifyCA, certificate: certificate, hostName: machineName())
-            (self.transport, receivers) = (transport, try settings.notify.map { try AttackNotifier.Receiver($0, transport: transport) })
+            self.transport = transport
+            receivers = try settings.notify.enumerated().map { index, url in
+                var receiver = Notifier.Destination("--notify[\(index)]", try NotificationAddress(url))
+                try transport.check(receiver.address)
+                // The rest of a webhook's URL is a secret.
+                receiver.failure = ("Failed to send attack notification", ["address": "\(NotificationTransport.origin(of: url))"])
+                return receiver
+            }
         } catch {
             throw CommandError("--notify: \(error)")
         }

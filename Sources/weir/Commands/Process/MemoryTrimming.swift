@@ -2,20 +2,20 @@
 // times what the process needs.
 
 internal import Datagrams
+internal import Supervision
+internal import Synchronization
 internal import Transport
 
 /// Amount of released memory after which trimming is worthwhile. Unit: bytes.
 private let worthwhileBytes = 16 << 20
 
-/// Trims the allocator's memory after large requests and responses, until the task is cancelled.
-func trimMemory(after server: HTTPServer) -> Task<Void, Never> {
-    Task {
-        var trimmedBytes = 0
-        while (try? await Task.sleep(for: .seconds(5))) != nil {
-            let releasedBytes = server.counters.releasedBytes
-            guard releasedBytes - trimmedBytes >= worthwhileBytes else { continue }
-            trimmedBytes = releasedBytes
-            ProcessMemory.release()
-        }
+/// Trims the allocator's memory after large requests and responses.
+func memoryTrimmingJob(after server: HTTPServer) -> Job {
+    let trimmedBytes = Atomic(0)
+    return Job("memory-trimming", every: .seconds(5)) { _ in
+        let releasedBytes = server.counters.releasedBytes
+        guard releasedBytes - trimmedBytes.load(ordering: .relaxed) >= worthwhileBytes else { return }
+        trimmedBytes.store(releasedBytes, ordering: .relaxed)
+        ProcessMemory.release()
     }
 }

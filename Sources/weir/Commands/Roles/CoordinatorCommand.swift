@@ -24,6 +24,7 @@ internal import RestAPI
 internal import Settings
 internal import ShardEngine
 internal import Simulator
+internal import Supervision
 internal import Synchronization
 internal import Transport
 
@@ -60,19 +61,21 @@ struct CoordinatorCommand {
             reservedMetricNames: Set(Catalogue.standard.names), catalogue: standardCatalogue(settings),
             definitionsMax: settings.definitionsMax, report: reporter(logger))
 
-        let http = try PublicServer(
+        let supervisor = Supervisor(
+            clock: .machine.following(view.clock), leader: LeaderStatus { await late.node?.leaderTerm }, logger: logger)
+        let control = try ControlPlane(
             settings,
-            PublicServer.Sources(
+            ControlPlane.Node(
                 hosts: { view.hosts }, historyHosts: { view.historyHosts }, clock: view.clock, events: events, definitions: definitions,
                 ingest: { view.snapshot?.received ?? IngestCounters(allowLists: AllowLists(isListening: false)).snapshot },
-                alertStore: .cluster(store), cluster: view, speaker: speaker,
-                eventSink: { await late.node?.eventFeed }, followerLosses: { await late.node?.followerLosses ?? 0 },
-                applications: ClusterApplications(store: SharedScriptStore(store)) {
-                    await late.node?.isLeading ?? false && view.map != nil
-                }, forwarding: { view.snapshot?.members.flatMap(\.forwarding) ?? [] },
-                tenantPortFeed: { await late.node?.tenantPortFeed }, deviceNameFeed: { await late.node?.deviceNameFeed }),
-            access: access, logger: logger,
-            forwarding: LeaderForwarding(node: { late.node }) { HTTPProblem($0, $1).response }
+                forwarding: { view.snapshot?.members.flatMap(\.forwarding) ?? [] }, alertStore: .cluster(store), cluster: view,
+                speaker: speaker, logEvents: { await late.node?.log($0) }, publishTenantPorts: { await late.node?.publish($0) },
+                publishDeviceNames: { await late.node?.publish($0, isComplete: $1) },
+                followerLosses: { await late.node?.followerLosses ?? 0 }),
+            supervisor: supervisor, logger: logger)
+        let http = try PublicServer(
+            settings, control, access: access, logger: logger,
+            forwarding: LeaderForwarding(node: { late.node }) { HTTPProblem($0, $1).response }, scriptStore: SharedScriptStore(store)
         ) { _ in [ClusterRoutes.federated(view, indent: settings.httpJsonIndent), ClusterRoute.route(view)] }
         let streams = RouteStreams(speaker, beside: ClusterStreams(node: { late.node }, respond: http.respondToForwarded))
         let cluster = try ClusterPort(
@@ -88,14 +91,14 @@ struct CoordinatorCommand {
             configuration(name: name, address, define), store: store, definitions: definitions,
             keptDefinitions: keptDefinitions, events: events, view: view, peers: peers, logger: logger)
         late.node = node
-        let work = Task { await node.run() }
+        // The election stops first, so that another coordinator can take over at once.
+        supervisor.start(control.jobs + http.jobs + [Job(continuous: "leader-election") { _ in await node.run() }])
         say("ready role=coordinator name=\(name) http=\(httpPort) cluster=\(clusterPort)\(bgpPort.map { " bgp=\($0)" } ?? "")\n")
 
         let reason = await ends.wait()
         logger.notice("Stopping", metadata: ["reason": "\(reason)"])
         try? await Task.sleep(for: .seconds(settings.shutdownDelay))
-        work.cancel()
-        await work.value
+        await supervisor.stop()
         events.close()
         exports.stop()
         await http.stop()

@@ -11,6 +11,7 @@ internal import Membership
 internal import NIOCore
 internal import NIOPosix
 internal import Settings
+internal import Supervision
 internal import Transport
 
 struct IngestCommand {
@@ -47,7 +48,8 @@ struct IngestCommand {
             MemberLink.Configuration(coordinators: settings.coordinator.map { PeerAddress(host: $0.host, port: $0.port) }, join: join),
             peers: peers, logger: logger)
         // The sockets are opened before a leader is known: their buffers hold the datagrams that agents send until then.
-        let (source, sflow) = try DatagramSources(settings, logger: logger).open(
+        let sources = DatagramSources(settings, logger: logger)
+        let (source, sflow) = try sources.open(
             clock: clock, counters: node.counters, collectors: collectors
         ) { report in
             Task { await finish(report, node, link, ends) }
@@ -80,7 +82,8 @@ struct IngestCommand {
         say("ready role=ingest name=\(name) cluster=\(port) sflow=\(sflow)\n")
         let buffer = isReplay || settings.demo ? nil : ForwardingBuffer(before: forwarder)
         source.start(into: collectors.start(before: buffer ?? forwarder, listener: source.listener))
-        let ticking = Task { await tellTime(forwarder, clock) }
+        let supervisor = Supervisor(logger: logger)
+        supervisor.start(sources.idleTimeJobs { forwarder.advance(to: $0) })
 
         let reason = await ending.value
         logger.notice("Stopping", metadata: ["reason": "\(reason)"])
@@ -88,7 +91,7 @@ struct IngestCommand {
         source.stop()
         collectors.stop()
         buffer?.stop()
-        ticking.cancel()
+        await supervisor.stop()
         if await drain(forwarder) { await sayGoodbye(node, link, membership) }
         membership.cancel()
         await membership.value
@@ -96,12 +99,6 @@ struct IngestCommand {
         try await group.shutdownGracefully()
         logger.notice("Stopped", metadata: ["datagrams": "\(node.counters.snapshot.datagramsReceived)"])
         if let error = reason.error { throw error }
-    }
-
-    /// Tells the workers the time while no datagrams arrive, because logged flows end by time.
-    private func tellTime(_ forwarder: ShardForwarder, _ clock: StateClock) async {
-        guard settings.replay == nil || settings.replayPace == .recorded else { return }
-        while (try? await Task.sleep(for: .seconds(1))) != nil { forwarder.advance(to: clock.now - arrivalDelayNanoseconds) }
     }
 
     /// - Returns: whether the workers have processed everything that was received.

@@ -8,6 +8,7 @@ internal import Bytes
 internal import Clocks
 internal import DataFiles
 internal import DatagramForwarding
+internal import Datagrams
 internal import Definitions
 internal import EventLogs
 internal import FlowExport
@@ -21,6 +22,7 @@ internal import RestAPI
 internal import Settings
 internal import ShardEngine
 internal import Simulator
+internal import Supervision
 internal import Worker
 
 struct ServeCommand {
@@ -48,26 +50,31 @@ struct ServeCommand {
         let definitions = try await startDefinitions(pool: pool, exports: exports, speaker: speaker, collectors: collectors)
         pool.history?.setEnvironment { await definitions.flowEnvironment }
 
-        let http = try PublicServer(
-            settings,
-            PublicServer.Sources(
-                hosts: { pool.hosts }, historyHosts: { [pool.history ?? DisabledHistory()] }, clock: clock, events: events,
-                definitions: definitions, ingest: { counters.snapshot },
-                alertStore: settings.dataDir.map(AlertStore.directory) ?? .memory,
-                speaker: speaker, eventSink: { { if !$0.isEmpty { events.accept(Outbox(events: $0), of: 0) } } },
-                playsCapture: settings.replay != nil, forwarding: { collectors.statistics }, tenantPortFeed: { { collectors.set($0) } },
-                deviceNameFeed: { settings.snmpIfname ? { @Sendable names, _ in await pool.setDeviceNames(names) } : nil }),
-            access: access, logger: logger
-        ) { context in
+        let supervisor = Supervisor(clock: .machine.following(clock), isStepping: settings.replay != nil, logger: logger)
+        let node = ControlPlane.Node(
+            hosts: { pool.hosts }, historyHosts: { [pool.history ?? DisabledHistory()] }, clock: clock, events: events,
+            definitions: definitions, ingest: { counters.snapshot }, forwarding: { collectors.statistics },
+            alertStore: settings.dataDir.map(AlertStore.directory) ?? .memory, speaker: speaker,
+            logEvents: { if !$0.isEmpty { events.accept(Outbox(events: $0), of: 0) } }, publishTenantPorts: { collectors.set($0) },
+            publishDeviceNames: { names, _ in if settings.snmpIfname { await pool.setDeviceNames(names) } })
+        let control = try ControlPlane(settings, node, supervisor: supervisor, logger: logger)
+        let http = try PublicServer(settings, control, access: access, logger: logger) { context in
             [ClusterRoutes.single(context, shards: pool.shardCount) { await definitions.current.version }]
         }
         let sources = DatagramSources(settings, hasHistory: history != nil, logger: logger)
         func openSource() throws -> (source: any DatagramSource, sflow: String) {
             try sources.open(clock: clock, counters: counters, collectors: collectors) { time in
-                http.protect(at: time) { await settle(pool, at: time, order, definitions.active) }
+                // The replay has its own thread, and continues when the jobs have run.
+                let hasStepped = Semaphore()
+                Task {
+                    await settle(pool, at: time, order, definitions.active)
+                    await supervisor.step(to: time)
+                    hasStepped.signal()
+                }
+                hasStepped.wait()
                 history?.maintain()
             } onReplayed: { report in
-                Task { await finishReplay(report, pool: pool, order: order, http: http, ends: ends) }
+                Task { await finishReplay(report, pool: pool, order: order, supervisor: supervisor, ends: ends) }
             }
         }
         // The demo's past comes first: scripts would otherwise get events for it.
@@ -75,13 +82,12 @@ struct ServeCommand {
         if let demo = early?.source as? DemoSource { await onFileThread { () throws(Never) in demo.simulatePast(into: pool) } }
         await pool.drain()
         let port = try await http.start(), bgpPort = try await speaker?.start()
+        supervisor.start(pool.jobs(memoryMax: memoryMax(settings), logger: logger) + control.jobs + http.jobs)
         let (source, sflow) = try early ?? openSource()
         say("ready role=serve http=\(port) sflow=\(sflow)\(bgpPort.map { " bgp=\($0)" } ?? "")\n")
         tellServiceManagerReady()
         source.start(into: collectors.start(before: pool, listener: source.listener))
-        let ticking = Task { await tellTime(to: pool, clock: clock) }
-        let limiting = Task { await MemoryLimit(pool, bytesMax: memoryMax(settings), logger: logger).run() }
-        let naming = Task { () -> Void in await pool.history?.run() }
+        supervisor.start(sources.idleTimeJobs { await pool.advance(to: $0) })
 
         let reason = await ends.wait()
         logger.notice("Stopping", metadata: ["reason": "\(reason)"])
@@ -90,12 +96,9 @@ struct ServeCommand {
             source.stop()
             collectors.stop()
         }
-        for task in [ticking, limiting, naming] {
-            task.cancel()
-            await task.value
-        }
         await pool.drain()
         order?.release(isLast: true)
+        await supervisor.stop()
         await pool.history?.updateNames()
         await onFileThread { () throws(Never) in history?.stop() }
         events.close()
@@ -105,14 +108,6 @@ struct ServeCommand {
         pool.stop()
         logger.notice("Stopped", metadata: ["datagrams": "\(counters.snapshot.datagramsReceived)"])
         if let error = reason.error { throw error }
-    }
-
-    /// Tells the executors the time while no datagrams arrive, because logged flows end by time.
-    private func tellTime(to pool: ExecutorPool, clock: StateClock) async {
-        guard settings.replay == nil || settings.replayPace == .recorded else { return }
-        while (try? await Task.sleep(for: .seconds(1))) != nil {
-            await pool.advance(to: clock.now - arrivalDelayNanoseconds)
-        }
     }
 
     private func makePool(_ events: any EventSink, _ history: HistoryService?) -> ExecutorPool {
@@ -158,13 +153,13 @@ struct ServeCommand {
 
     /// Reports the end of a replay after all of it has been processed.
     private func finishReplay(
-        _ report: ReplaySource.Report, pool: ExecutorPool, order: ReplayOrder?, http: PublicServer, ends: EndOfService
+        _ report: ReplaySource.Report, pool: ExecutorPool, order: ReplayOrder?, supervisor: Supervisor, ends: EndOfService
     ) async {
         await pool.drain()
         // No more datagrams follow: advancing the time reports the flows that have ended by now.
         if report.end == .hold { await pool.advance(to: report.time) }
         order?.release(isLast: true)
-        await http.captureEnded()
+        supervisor.endStepping()
         ends.replayed(report)
     }
 }

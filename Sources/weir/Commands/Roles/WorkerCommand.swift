@@ -13,6 +13,7 @@ internal import NIOCore
 internal import NIOPosix
 internal import Settings
 internal import ShardEngine
+internal import Supervision
 internal import Synchronization
 internal import Transport
 internal import Worker
@@ -38,12 +39,13 @@ struct WorkerCommand {
         let incarnation = UInt64.random(in: 1...UInt64.max)
         // Routes are only asked for while there are sources of them.
         let (routesWanted, wish) = AsyncStream.makeStream(of: Bool.self, bufferingPolicy: .bufferingNewest(1))
-        let definitions = WorkerDefinitions(settings, logger: logger) { wish.yield($0) }
+        let supervisor = Supervisor(logger: logger)
+        let definitions = WorkerDefinitions(settings, supervisor: supervisor, logger: logger) { wish.yield($0) }
         var parts = WorkerNode.Parts(
             incarnation: incarnation, executors: executorCount(settings), agentsMax: settings.agentsMax,
             memoryMax: memoryMax(settings), catalogue: .standard, peers: peers, adoptDefinitions: definitions.adopt)
         parts.history = try historyService(settings, logger: logger)
-        let node = WorkerNode(parts, logger: logger)
+        let node = WorkerNode(parts, supervisor: supervisor, logger: logger)
         let cluster = try ClusterPort(settings, role: "worker", streams: node, peers: peers, logger: logger) { node.isServing }
         let port = try await cluster.start()
 
@@ -56,7 +58,7 @@ struct WorkerCommand {
         node.report(over: link)
         let membership = ends.stay(link, node)
         let routes = RouteFollower(node, coordinators: link.coordinators, peers: peers, logger: logger)
-        let following = Task { await routes.run(while: routesWanted) }
+        supervisor.start([Job(continuous: "bgp-routes") { _ in await routes.run(while: routesWanted) }])
         say("ready role=worker name=\(join.name) cluster=\(port)\n")
 
         let reason = await ends.wait()
@@ -66,12 +68,10 @@ struct WorkerCommand {
             // Answers queries from nodes that have not yet heard of the new owners.
             try? await Task.sleep(for: .seconds(WorkerCommand.lingerSeconds))
         }
-        following.cancel()
-        await following.value
         membership.cancel()
         await membership.value
         await cluster.stop()
-        await definitions.stop()
+        await supervisor.stop()
         node.stop()
         parts.history?.stop()
         try await group.shutdownGracefully()
@@ -84,42 +84,34 @@ struct WorkerCommand {
 /// The definitions of a worker: one service for its only executor pool.
 private final class WorkerDefinitions: Sendable {
     private let settings: Settings
+    private let supervisor: Supervisor
     private let logger: Logger
     private let wantRoutes: @Sendable (Bool) -> Void
-    private let state = Mutex<(service: DefinitionService, watching: Task<Void, Never>)?>(nil)
+    private let state = Mutex<DefinitionService?>(nil)
 
     /// - Parameter wantRoutes: told whether samples need what BGP neighbours know.
-    init(_ settings: Settings, logger: Logger, wantRoutes: @escaping @Sendable (Bool) -> Void) {
+    init(_ settings: Settings, supervisor: Supervisor, logger: Logger, wantRoutes: @escaping @Sendable (Bool) -> Void) {
         self.settings = settings
+        self.supervisor = supervisor
         self.logger = logger
         self.wantRoutes = wantRoutes
     }
 
     func adopt(_ document: [UInt8], _ pool: ExecutorPool, _ catalogue: Catalogue) async throws {
         let service = state.withLock { state in
-            if let state { return state.service }
+            if let state { return state }
             var targets = pool.definitionTargets(catalogue: catalogue)
             targets.setRouting = { [wantRoutes] in wantRoutes(!$0.sources.isEmpty) }
             let service = DefinitionService(
                 targets: targets, files: AddressFiles(addressPaths(settings)),
                 reverseNames: reverseNames(settings), reservedMetricNames: Set(Catalogue.standard.names), report: reporter(logger))
             pool.history?.setEnvironment { await service.flowEnvironment }
-            state = (service, watchFiles(of: service))
+            supervisor.start([service.addressDatabaseJob])
+            state = service
             return service
         }
         try await service.adopt(document)
     }
-
-    func stop() async {
-        let watching = state.withLock { $0?.watching }
-        watching?.cancel()
-        await watching?.value
-    }
-}
-
-/// Checks once a minute whether the address databases have been replaced, until the task is cancelled.
-func watchFiles(of definitions: DefinitionService) -> Task<Void, Never> {
-    Task { await definitions.watchFiles { try await Task.sleep(for: .seconds(60)) } }
 }
 
 /// Number of threads that own shards.

@@ -1,6 +1,6 @@
 // Sends one message to a webhook or a syslog server.
 
-internal import Alerts
+package import Alerts
 internal import Clocks
 package import Definitions
 internal import NIOCore
@@ -12,7 +12,12 @@ package import Transport
 /// Its text has no part of the URL: even a host name can be a secret.
 package struct DeliveryError: Error, CustomStringConvertible {
     package let description: String
-    var retryAfterSeconds = 0
+    let retryAfterSeconds: Int
+
+    package init(description: String, retryAfterSeconds: Int = 0) {
+        self.description = description
+        self.retryAfterSeconds = retryAfterSeconds
+    }
 }
 
 package final class NotificationTransport: Sendable {
@@ -46,7 +51,7 @@ package final class NotificationTransport: Sendable {
     /// Scheme, host and port.
     package static func origin(of url: String) -> String { OutboundRequest.origin(of: url) }
 
-    func send(_ message: AlertMessage, to address: NotificationAddress) async -> DeliveryError? {
+    @Sendable package func send(_ message: AlertMessage, to address: NotificationAddress) async -> DeliveryError? {
         switch address {
         case .http(let url):
             do {

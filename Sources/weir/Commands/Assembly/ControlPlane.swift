@@ -1,0 +1,101 @@
+// Builds the services that watch the fabric and act on it, and lists their jobs. A single server and a coordinator have the same ones.
+
+internal import ActiveDefinitions
+internal import AlertService
+internal import BGPSpeaker
+internal import Clocks
+internal import ClusterLeadership
+internal import Definitions
+internal import EventLogs
+internal import History
+internal import Ingest
+internal import Logging
+internal import Membership
+internal import Monitors
+internal import Notifications
+internal import ProtectionService
+internal import Queries
+internal import QueryDistribution
+internal import SNMPPolling
+internal import Settings
+internal import ShardEngine
+internal import Supervision
+
+struct ControlPlane: Sendable {
+    /// What differs between a single server and a coordinator.
+    struct Node: Sendable {
+        var hosts: @Sendable () -> HostSet
+        var historyHosts: @Sendable () -> [any HistoryHost]
+        var clock: StateClock
+        var events: EventLog
+        var definitions: DefinitionService
+        var ingest: @Sendable () -> IngestCounters.Snapshot
+        var forwarding: @Sendable () -> [ForwardingStatistics]
+        var alertStore: AlertStore
+        /// nil in a single server.
+        var cluster: ClusterView?
+        /// nil when BGP is disabled.
+        var speaker: Speaker?
+        /// The outputs of the leader's jobs. They do nothing while another coordinator leads.
+        var logEvents: @Sendable ([ThresholdEvent]) async -> Void
+        var publishTenantPorts: @Sendable ([TenantPort]) async -> Void
+        var publishDeviceNames: SNMPPoller.Publisher
+        /// How often other coordinators have stopped responding to this one as their leader.
+        var followerLosses: @Sendable () async -> Int = { 0 }
+    }
+
+    let node: Node
+    let supervisor: Supervisor
+    let queries: QueryCoordinator
+    let scrapedFlows: TemporaryFlows, consoleFlows: TemporaryFlows
+    let poller: SNMPPoller
+    let fabricMonitor: FabricMonitor
+    let fabricThresholds: FabricThresholds
+    let protector: Protector
+    let alerts: AlertService
+    /// Each comes after the jobs whose results it reads, so that one step of a replay takes a cause to its notification.
+    let jobs: [Job]
+
+    init(_ settings: Settings, _ node: Node, supervisor: Supervisor, logger: Logger) throws {
+        self.node = node
+        self.supervisor = supervisor
+        let clock = supervisor.clock, leader = supervisor.leader, definitions = node.definitions
+        var queries = QueryCoordinator(hosts: node.hosts, clock: node.clock, catalogue: standardCatalogue(settings))
+        queries.history = HistoryCoordinator(hosts: node.historyHosts) { node.clock.now }
+        queries.definitions = { definitions.active }
+        if let cluster = node.cluster { queries.hostChanges = cluster.mapChanges }
+        self.queries = queries
+
+        scrapedFlows = TemporaryFlows(definitions, namePrefix: "prometheus_", countMax: DefinitionLimits.scrapedFlows, clock: clock)
+        consoleFlows = TemporaryFlows(definitions, namePrefix: "web-", countMax: DefinitionLimits.consoleFlows, clock: clock)
+        let snmp = snmpConfiguration(settings) { node.cluster?.hasReplayedAgents ?? (settings.replay != nil || settings.demo) }
+        poller = SNMPPoller(snmp, queries: queries, clock: clock, logger: logger, publish: node.publishDeviceNames)
+        fabricMonitor = FabricMonitor(queries: queries) { [poller] in await poller.reportedNeighbors }
+        fabricThresholds = FabricThresholds(queries: queries, events: node.events, leader: leader, logEvents: node.logEvents)
+
+        let notifications = try NotificationSettings(settings)
+        let notifier = Notifier(notifications.transport.send, clock: clock, logger: logger)
+        let attacks = AttackNotifier(notifier, receivers: notifications.receivers, template: notifications.template)
+        protector = Protector(
+            Protector.Dependencies(
+                queries: queries, definitions: definitions, events: node.events, logEvents: node.logEvents,
+                datagrams: { node.ingest().datagramsReceived }, prefixes: settings.protect, notifier: attacks, speaker: node.speaker,
+                followerLosses: node.followerLosses),
+            clock: clock, logger: logger)
+        let sources = AlertSources(
+            queries: queries, events: node.events, fabricThresholds: fabricThresholds, fabricMonitor: fabricMonitor
+        ) { attacks.conditions }
+        alerts = AlertService(sources, store: node.alertStore, notifier: notifier, leader: leader, clock: clock, logger: logger)
+
+        let adoption = settings.topologyAdopt ? TopologyAdoption(fabricMonitor, definitions, logger: logger) : nil
+        jobs = [
+            definitions.addressDatabaseJob, definitions.expiryJob { await node.speaker?.connected ?? [] },
+            TemporaryFlows.expiryJob(of: [scrapedFlows, consoleFlows]),
+            TenantPortResolver(queries: queries, publish: node.publishTenantPorts).job, poller.job, fabricMonitor.job, adoption?.job,
+            fabricThresholds.job, protector.job, alerts.job, EventPins(events: node.events, queries: queries).job,
+        ].compactMap(\.self)
+    }
+}
+
+/// The names of metrics that queries may use.
+func standardCatalogue(_ settings: Settings) -> Catalogue { Catalogue.standard.adding(aliases: settings.metricsAlias) }

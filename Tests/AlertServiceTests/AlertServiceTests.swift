@@ -1,0 +1,103 @@
+// Alerts from their cause to the receiver, while time, leadership, the store and the receiver change.
+
+import AlertService
+import Alerts
+import Definitions
+import Notifications
+import SimulatedTime
+import Supervision
+import Testing
+
+@Suite struct AlertServiceTests {
+    private let environment = Environment()
+
+    private func load(_ percent: UInt64) { environment.with { $0.utilization = percent } }
+
+    @Test func aDayWithThreeFaultsNotifiesOfEachOnce() async throws {
+        try await SimulatedServer.run(in: environment) { server in
+            for hour in 0..<24 {
+                load(hour == 3 || hour == 15 ? 95 : 10)
+                try await server.pass(seconds: 3600, step: 20, isAgentUp: hour != 9)
+            }
+        }
+        let expected = ["busy", "switch_silent", "busy"].flatMap { ["firing \($0)", "resolved \($0)"] }
+        #expect(environment.received == expected)
+        // Each change is stored before and after its delivery, and nothing in between.
+        #expect(environment.with { $0.writes } == 2 * expected.count)
+    }
+
+    @Test func aRestartNeitherRepeatsNorResolvesAnAlert() async throws {
+        load(95)
+        try await SimulatedServer.run(in: environment) { try await $0.pass(seconds: 60) }
+        #expect(environment.received == ["firing busy"])
+        try await SimulatedServer.run(in: environment) { server in
+            try await server.pass(seconds: 200)
+            #expect(environment.received == ["firing busy"])
+            load(10)
+            try await server.pass(seconds: 40)
+        }
+        #expect(environment.received == ["firing busy", "resolved busy"])
+        #expect(environment.with { Set($0.received.map(\.id)).count } == 1)
+    }
+
+    @Test func onlyTheLeaderNotifiesAndItsSuccessorSendsWhatIsLeft() async throws {
+        load(95)
+        environment.with { $0.receiverError = DeliveryError(description: "HTTP status 429", retryAfterSeconds: 60) }
+        try await SimulatedServer.run(in: environment) { server in
+            try await server.pass(seconds: 60)
+            #expect(server.alerts.notifier.statistics["noc"]?.retries == 1)
+            environment.with { state in
+                state.term = nil
+                state.receiverError = nil
+            }
+            try await server.pass(seconds: 120)
+            #expect(environment.received.isEmpty && server.alertJob.state == .standby)
+            environment.with { $0.term = 2 }
+            try await server.pass(seconds: 120)
+        }
+        #expect(environment.received == ["firing busy"])
+    }
+
+    @Test func aFailedDeliveryIsRetriedWithBackoff() async throws {
+        environment.with { state in
+            state.receiverError = DeliveryError(description: "connection refused")
+            state.attacks = ([AlertCondition(id: "flood", scope: "192.0.2.1", severity: .critical, labels: [:])], true)
+        }
+        try await SimulatedServer.run(in: environment) { server in
+            try await server.pass(seconds: 6)
+            #expect(server.alerts.notifier.statistics["noc"]?.retries == 3)
+            environment.with { $0.receiverError = nil }
+            try await server.pass(seconds: 1)
+            #expect(environment.received.isEmpty)
+            try await server.pass(seconds: 1)
+            #expect(environment.received == ["firing ddos_attack"])
+        }
+    }
+
+    @Test func aFailingStoreIsReportedAndHoldsNothingBack() async throws {
+        try await SimulatedServer.run(in: environment) { server in
+            try await server.pass(seconds: 40)
+            environment.with { $0.isStoreDown = true }
+            load(95)
+            try await server.pass(seconds: 40)
+            #expect(environment.received == ["firing busy"])
+            #expect(server.alertJob.error?.hasSuffix("no route to host") == true)
+            environment.with { $0.isStoreDown = false }
+            try await server.pass(seconds: 1)
+            #expect(server.alertJob.error == nil && environment.with { $0.document.flatMap(Alert.restore)?.count } == 1)
+        }
+    }
+
+    /// In 2023, in 2210, and at the end of the range of nanoseconds.
+    @Test(arguments: [1_700_000_000_000_000_000, 7_600_000_000_000_000_000, Int64.max - 1_000_000_000])
+    func alertsContinueAfterTheEndOfACapture(at end: Int64) async throws {
+        try await SimulatedServer.run(in: environment) { server in
+            server.dataClock.advance(to: end)
+            try await server.pass(seconds: 5, isAgentUp: false, dataTimeMoves: false)
+            environment.with { $0.attacks = ([AlertCondition(id: "flood", scope: "192.0.2.1", severity: .critical, labels: [:])], true) }
+            try await server.pass(seconds: 5, isAgentUp: false, dataTimeMoves: false)
+            #expect(await server.alerts.firing.map(\.start) == [end + min(5_000_000_000, .max - end)])
+        }
+        #expect(environment.received == ["firing ddos_attack"])
+    }
+}
