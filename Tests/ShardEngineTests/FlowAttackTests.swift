@@ -88,11 +88,10 @@ import Testing
     }
 
     private static func slot(_ key: [UInt8], _ flow: CompiledFlow) -> Int {
-        let head = FlowKeyHead(key.span.bytes, hash: flow.keyHash(key))
-        return FlowKeyIndex.slot(FlowKeyIndex.mark(FlowTable.tag(head.hash), head.start, head.next), of: 4_096)
+        Int(FlowTable.tag(flow.keyHash(key))) % 4_096
     }
 
-    /// Keys that all start at the same of 4096 slots if the seed is known. Packed keys have the type of an address before its
+    /// Keys whose tags all have the same low twelve bits if the seed is known. Packed keys have the type of an address before its
     /// four bytes.
     private static let chosen: [[UInt8]] = {
         guard let known = try? flow(seed: 0) else { return [] }

@@ -36,13 +36,8 @@ extension LocalShardHost {
 
     /// The number of data sources of each flow, in the order of the keys.
     private func count(_ query: ActiveFlowsQuery, _ keys: [[UInt8]], at instant: Instant) async -> [Int] {
-        await gather { shards in
-            var counts = Array(repeating: 0, count: keys.count)
-            guard let shard = shards.first, let flow = shard.flow(named: query.flow), !keys.isEmpty else { return counts }
-            var search = FlowSearch(keys, of: shard.flows[flow])
-            shards.count(query, &search, at: instant, into: &counts)
-            return counts
-        }.reduce(into: Array(repeating: 0, count: keys.count)) { sums, counts in
+        await gather { $0.countSources(of: keys, for: query, at: instant) }.reduce(into: Array(repeating: 0, count: keys.count)) {
+            sums, counts in
             for (place, count) in counts.enumerated() { sums[place] += count }
         }
     }

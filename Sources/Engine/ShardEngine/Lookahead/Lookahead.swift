@@ -24,7 +24,7 @@
 // | 4 | or references to flow tables, the tables with the first rows of the directory, headers and tags | each the one before | `AgentParts` |
 //
 // From there on a query prefetches a few steps ahead where it iterates: rows of counters in `AgentView`, data sources in
-// `GatheredFlows` and `LargestFlows`, chunks in `FlowSearch`.
+// `FlowTableReader`, and chunks when it filters.
 
 // Number of bytes that are fetched from the beginning of each object: properties that are needed first are declared first.
 // Swift does not reveal the offset of a property, so these are counted by hand; a test compares them with the actual layout.

@@ -28,13 +28,6 @@ extension FlowTable {
     @inline(__always)
     static func tag(_ hash: UInt64) -> UInt16 { UInt16(truncatingIfNeeded: hash) | 1 << 15 }
 
-    /// The value by which `FlowKeyIndex` finds the flow's key.
-    @inline(__always)
-    func mark(of place: Int, _ lines: FlowChunkLines) -> UInt32 {
-        let entry = lines[entry: place]
-        return FlowKeyIndex.mark(lines[tag: place], entry.keyStart, restWord(0, of: entry))
-    }
-
     /// - Parameter bytes: the key, which ends there or is followed by eight zeros; may be empty for a key that fits into its entry.
     @inline(always)
     func isKey(_ key: FlowKeyHead, _ bytes: RawSpan, in entry: Entry) -> Bool {

@@ -35,6 +35,8 @@ extension FlowTable {
         }
     }
 
+    func hasFlows(_ source: Int) -> Bool { self[source] != nil }
+
     /// Data sources that have flows.
     var sources: [Int] {
         possibleSources.filter { hasFlows($0) }
@@ -58,6 +60,18 @@ extension FlowTable {
     /// A flow's rate. Unit: that of the value, per second.
     func rate(_ place: Int, at instant: Int64) -> Double {
         chunks[entry: place].weight * scale(of: source(of: place), at: instant)
+    }
+
+    /// An upper bound of the rates of a data source's flows.
+    func rateMax(of source: Int, at instant: Int64, _ last: inout Scale) -> Double {
+        Double(head(of: source).topWeight.nextUp) * scale(of: source, at: instant, after: &last)
+    }
+
+    /// Share of a flow's weight that comes from ingress samples, 0 to 1.
+    func ingressShare(_ place: Int) -> Double {
+        let weight = chunks[entry: place].weight
+        guard weight > 0 else { return 0 }
+        return place < outward.count ? max(0, 1 - outward[place] / weight) : 1
     }
 
     /// The state of a data source, kept in the header of its first chunk.
@@ -108,6 +122,20 @@ extension FlowTable {
         places.sort { isLarger($0, than: $1) }
         if places.count > shape.shownCount { places.removeLast(places.count - shape.shownCount) }
         return places
+    }
+
+    /// Calls `body` with the same flows in no particular order, which usually needs no sorting.
+    @inline(__always)
+    func forEachShown(of source: Int, at instant: Int64, _ body: (_ place: Int) -> Void) {
+        guard let first = self[source] else { return }
+        let lines = first.lines, count = shape.shownCount
+        if lines.head.next == FlowTable.none {
+            var seen = seen(in: lines, among: lines.usedPlaces, asOf: instant)
+            if seen.nonzeroBitCount > count { seen = lines.largest(count, among: seen) }
+            // If not all flows of equal weight fit, their keys decide.
+            if seen.nonzeroBitCount <= count { return seen.forEachBit { body(first.number * FlowChunks.places + $0) } }
+        }
+        for place in shown(of: source, at: instant) { body(place) }
     }
 
     /// Order by weight; flows of equal weight are ordered by their packed keys.

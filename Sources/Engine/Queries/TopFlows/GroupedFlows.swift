@@ -1,21 +1,22 @@
 // Combines the records of `GatheredFlows` by key. One hash table of all keys would be larger than the records, and would miss the cache
 // for each of them. So references to the records are partitioned by hash, and one small partition is grouped at a time.
 
-package import Bytes
+internal import Bytes
+internal import ShardEngine
 
 /// Sendable: never changed after it has been created.
-package final class GroupedFlows: @unchecked Sendable {
+final class GroupedFlows: @unchecked Sendable {
     /// A flow with all its data sources.
-    package struct Flow: Sendable {
-        package let key: [UInt8]
-        package let rates: [FlowRate]
+    struct Flow: Sendable {
+        let key: [UInt8]
+        let rates: [FlowRate]
         /// The data source that represents the flow, and the values there.
-        package let agent: IPAddress, source: SourceName
-        package let value: Double, arrival: Int64, values: [Double]
+        let place: Place
+        let value: Double, arrival: Int64, values: [Double]
     }
 
     /// Identifies a record.
-    package struct Reference: BitwiseCopyable, Sendable {
+    struct Reference: BitwiseCopyable, Sendable {
         fileprivate var record: UInt32 = 0, part: UInt16 = 0
         /// The low bits of its hash; the high ones select the partition.
         fileprivate var hash: UInt16 = 0
@@ -31,8 +32,9 @@ package final class GroupedFlows: @unchecked Sendable {
     private var starts: [Int]
 
     /// - Parameter prefersSmallest: whether the data source with the smallest rate represents a flow, instead of that with the largest.
-    package init(_ parts: [GatheredFlows], prefersSmallest: Bool) {
-        (self.parts, self.prefersSmallest) = (parts, prefersSmallest)
+    init(_ parts: [GatheredFlows], prefersSmallest: Bool) {
+        self.parts = parts
+        self.prefersSmallest = prefersSmallest
         let count = parts.reduce(0) { $0 + $1.count }, partitions = 1 + count / GroupedFlows.recordsPerPartition
         var next = Slab(repeating: 0, count: partitions + 1)
         for part in parts {
@@ -62,7 +64,7 @@ package final class GroupedFlows: @unchecked Sendable {
     ///   - isWanted: nil to include all flows.
     ///
     /// Complexity: O(records + count · log count).
-    package func largest(
+    func largest(
         _ count: Int, by value: ([FlowRate]) -> Double, isWanted: (([UInt8]) -> Bool)?
     ) -> (flows: [(flow: Reference, value: Double)], isAll: Bool) {
         var found: [(flow: Reference, value: Double)] = [], rates: [FlowRate] = []
@@ -100,11 +102,11 @@ package final class GroupedFlows: @unchecked Sendable {
         return (found, last == nil)
     }
 
-    package func key(of flow: Reference) -> [UInt8] { parts[Int(flow.part)].key(of: Int(flow.record)) }
+    func key(of flow: Reference) -> [UInt8] { parts[Int(flow.part)].key(of: Int(flow.record)) }
 
     /// Complexity: linear in the size of a partition.
-    package func flow(_ key: [UInt8]) -> Flow? {
-        let hash = GatheredFlows.hash(key), partition = GroupedFlows.partition(hash, of: starts.count - 1)
+    func flow(_ key: [UInt8]) -> Flow? {
+        let hash = FlowKeyHasher.shared.hash(key), partition = GroupedFlows.partition(hash, of: starts.count - 1)
         var rates: [FlowRate] = [], best: Reference?
         for index in starts[partition]..<starts[partition + 1] where references[index].hash == UInt16(truncatingIfNeeded: hash) {
             let reference = references[index]
@@ -113,15 +115,15 @@ package final class GroupedFlows: @unchecked Sendable {
             if best.map({ represents(reference, ratherThan: $0) }) ?? true { best = reference }
         }
         guard let best else { return nil }
-        let part = parts[Int(best.part)], (agent, source) = part.place(of: Int(best.record)), entry = record(best).entry
+        let part = parts[Int(best.part)], record = record(best)
         return Flow(
-            key: key, rates: rates, agent: agent, source: source, value: entry.weight, arrival: entry.arrival,
+            key: key, rates: rates, place: part.place(of: Int(best.record)), value: record.value, arrival: record.arrival,
             values: part.furtherValues(of: Int(best.record)))
     }
 
     /// Among equal rates the first data source represents a flow.
     private func represents(_ a: Reference, ratherThan b: Reference) -> Bool {
-        let (left, right) = (record(a).rate.value, record(b).rate.value)
+        let (left, right) = (record(a).value, record(b).value)
         guard left == right else { return prefersSmallest == (left < right) }
         return parts[Int(a.part)].place(of: Int(a.record)) < parts[Int(b.part)].place(of: Int(b.record))
     }
@@ -163,14 +165,14 @@ package final class GroupedFlows: @unchecked Sendable {
                 groups.all.append(Groups.Group(first: reference, next: groups.slots[slot]))
                 groups.slots[slot] = Int32(truncatingIfNeeded: number)
             }
-            groups.all[number].bound += record(reference).rate.value.magnitude
+            groups.all[number].bound += record(reference).value.magnitude
             groups.previous.append(groups.all[number].newest)
             groups.all[number].newest = Int32(truncatingIfNeeded: groups.previous.count - 1)
         }
     }
 
     @inline(__always)
-    private func record(_ reference: Reference) -> GatheredFlows.Record {
+    private func record(_ reference: Reference) -> FlowCopy {
         uncountedParts[Int(reference.part)].with { $0.records[Int(reference.record)] }
     }
 

@@ -88,7 +88,7 @@ private final class RankedGroups: Sendable {
     func tally(_ key: [UInt8]) -> FlowTally? {
         groups.flow(key).map { flow in
             FlowTally(
-                count: flow.rates.count, best: (Place(agent: flow.agent, source: flow.source), flow.value, flow.arrival, flow.values),
+                count: flow.rates.count, best: (flow.place, flow.value, flow.arrival, flow.values),
                 rates: mode.keepsRates ? flow.rates : [], prefersSmallest: mode == .min)
         }
     }

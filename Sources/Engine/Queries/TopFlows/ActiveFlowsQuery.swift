@@ -171,17 +171,3 @@ extension ActiveFlowsQuery {
         }
     }
 }
-
-extension [Shard] {
-    /// All flows of these shards.
-    package func gather(_ query: ActiveFlowsQuery, at instant: Instant) -> GatheredFlows {
-        guard let flow = first?.flow(named: query.flow) else { return GatheredFlows(capacity: 0) }
-        var capacity = 0
-        forEachView(of: query.agents, at: instant) { capacity += $0.shownFlowsMax(flow) }
-        let gathered = GatheredFlows(capacity: capacity)
-        forEachView(of: query.agents, at: instant, reading: AgentParts(flow: flow)) { view in
-            gathered.add(view, flow: flow) { query.selects(view, source: $0) }
-        }
-        return gathered
-    }
-}

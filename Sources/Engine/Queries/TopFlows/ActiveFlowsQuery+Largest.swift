@@ -17,37 +17,24 @@ extension [Shard] {
     /// there are no other flows.
     package func largestFlows(_ query: ActiveFlowsQuery, at instant: Instant) -> (flows: FlowPartial, isAll: Bool) {
         guard let shard = first, let flow = shard.flow(named: query.flow) else { return ([:], true) }
-        let pattern = query.pattern(shard.flows[flow])
-        var largest = LargestFlows(
-            limit: query.maxFlows, least: query.minValue, isWanted: pattern.map { pattern in { pattern.matches($0) } })
+        var largest = LargestFlows(flow: flow, limit: query.maxFlows, least: query.minValue, pattern: query.pattern(shard.flows[flow]))
         // Agents with the largest flows first: then most others need no second look.
         var agents: [(view: AgentView, bound: Double)] = []
         forEachView(of: query.agents, at: instant, reading: AgentParts(flow: flow)) { view in
-            if let bound = view.flowValueMax(flow) { agents.append((view, bound)) }
+            if let bound = FlowTableReader(view, flow: flow)?.valueMax { agents.append((view, bound)) }
         }
         for index in agents.indices.sorted(by: { agents[$0].bound > agents[$1].bound }) {
             let (view, bound) = agents[index]
             guard largest.admits(bound) else { break }
-            largest.add(view, flow: flow) { query.selects(view, source: $0) }
+            largest.add(view) { query.selects(view, source: $0) }
         }
         let found = largest.take(at: instant)
         var flows = FlowPartial(minimumCapacity: found.count)
         for flow in found {
             var tally = FlowTally(query.mode)
-            tally.add(flow.reading, at: Place(agent: flow.agent, source: flow.source), keepsRates: false)
+            tally.add(flow.reading, at: flow.place, keepsRates: false)
             flows[flow.reading.key] = tally
         }
         return (flows, largest.isAll)
-    }
-
-    /// Adds the number of data sources that have each flow, in the order of the keys.
-    package func count(
-        _ query: ActiveFlowsQuery, _ search: inout FlowSearch, at instant: Instant, into counts: inout [Int]
-    ) {
-        guard let flow = first?.flow(named: query.flow) else { return }
-        forEachView(of: query.agents, at: instant, reading: AgentParts(flow: flow)) { view in
-            search.collect(from: view, flow: flow)
-            for find in search.finds where query.selects(view, source: Int(find.source)) { counts[Int(find.key)] += 1 }
-        }
     }
 }

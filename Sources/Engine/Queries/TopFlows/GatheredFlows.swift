@@ -1,0 +1,81 @@
+// A copy of all flows that some agents show, one record per flow and data source. This is for queries that need every data source
+// (`LargestFlows` is for those that need only the largest). A million ports have five million records, so an executor only copies them,
+// in the order of its tables, and `GroupedFlows` combines them on another thread.
+
+internal import Bytes
+package import ShardEngine
+
+/// A flow's rate at one data source.
+package struct FlowRate: Sendable, BitwiseCopyable {
+    /// Rate per second, in the unit of the definition's value.
+    package let value: Double
+    /// Share of it that comes from ingress samples, 0 to 1.
+    package let ingressShare: Double
+}
+
+extension FlowCopy {
+    var rate: FlowRate { FlowRate(value: value, ingressShare: ingressShare) }
+}
+
+/// Sendable: one executor fills it, and then it is only read.
+package final class GatheredFlows: @unchecked Sendable {
+    private(set) var records = Slab<FlowCopy>()
+    /// The hash of each record's key.
+    private(set) var hashes = Slab<UInt32>()
+    private var keys = FlowKeyStore()
+    private var agents: [(address: IPAddress, sources: [SourceName])] = []
+    /// The definition's further values, equally many per record.
+    private var values: [Double] = []
+
+    /// - Parameter capacity: an upper bound of the number of records. Unused capacity takes no memory.
+    fileprivate init(capacity: Int) {
+        records.reserve(capacity, inLargePages: true)
+        hashes.reserve(capacity, inLargePages: true)
+    }
+
+    package var count: Int { records.count }
+
+    /// Adds an agent's flows, as far as responses show them.
+    /// - Parameter selects: whether to include a data source.
+    fileprivate func add(_ view: AgentView, flow: Int, where selects: (_ source: Int) -> Bool) {
+        guard let reader = FlowTableReader(view, flow: flow) else { return }
+        reader.copyShown(agent: Int32(agents.count), to: &records, keys: &keys, furtherValues: &values, where: selects)
+        agents.append((view.agent.address, view.agent.sources))
+        // The new records are still in the cache.
+        let hasher = FlowKeyHasher.shared
+        for record in hashes.count..<records.count { hashes.append(hasher.hash(records[record].key, of: keys)) }
+    }
+
+    // MARK: Reading
+
+    func place(of record: Int) -> Place {
+        let agent = Int(records[record].agent)
+        return Place(agent: agents[agent].address, source: agents[agent].sources[Int(records[record].source)])
+    }
+
+    func furtherValues(of record: Int) -> [Double] {
+        let valueCount = values.count / count
+        return Array(values[record * valueCount..<(record + 1) * valueCount])
+    }
+
+    func key(of record: Int) -> [UInt8] { keys.bytes(of: records[record].key) }
+
+    /// Negative if a record's key sorts before that of another record, 0 if they are equal.
+    func order(_ record: Int, _ otherRecord: Int, in other: GatheredFlows) -> Int {
+        keys.order(records[record].key, other.records[otherRecord].key, of: other.keys)
+    }
+}
+
+extension [Shard] {
+    /// All flows of these shards.
+    package func gather(_ query: ActiveFlowsQuery, at instant: Instant) -> GatheredFlows {
+        guard let flow = first?.flow(named: query.flow) else { return GatheredFlows(capacity: 0) }
+        var capacity = 0
+        forEachView(of: query.agents, at: instant) { capacity += FlowTableReader($0, flow: flow)?.countMax ?? 0 }
+        let gathered = GatheredFlows(capacity: capacity)
+        forEachView(of: query.agents, at: instant, reading: AgentParts(flow: flow)) { view in
+            gathered.add(view, flow: flow) { query.selects(view, source: $0) }
+        }
+        return gathered
+    }
+}
