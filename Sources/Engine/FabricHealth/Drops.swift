@@ -35,7 +35,11 @@ package struct Drop: Sendable {
     package var packetsPerSecond = 0.0
 
     package init(agent: IPAddress, input: UInt32, output: UInt32, reason: String, flow: FlowTuple) {
-        (self.agent, self.input, self.output, self.reason, self.flow) = (agent, input, output, reason, flow)
+        self.agent = agent
+        self.input = input
+        self.output = output
+        self.reason = reason
+        self.flow = flow
     }
 
     /// The output is only reported for packets that were dropped on egress.
@@ -49,7 +53,10 @@ package struct DiscardRates: Sendable {
     let input: Double?, output: Double?
 
     package init(agent: IPAddress, ifIndex: UInt32, input: Double?, output: Double?) {
-        (self.agent, self.ifIndex, self.input, self.output) = (agent, ifIndex, input, output)
+        self.agent = agent
+        self.ifIndex = ifIndex
+        self.input = input
+        self.output = output
     }
 
     var total: Double { (input ?? 0) + (output ?? 0) }

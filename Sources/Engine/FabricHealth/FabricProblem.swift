@@ -52,7 +52,11 @@ package struct FabricProblem: Hashable, Sendable {
         evidence: KeyValuePairs<String, Double> = [:]
     ) {
         id = [kind.rawValue, location.agent?.description, location.ifIndex?.description, variant].compactMap { $0 }.joined(separator: ":")
-        (self.kind, self.severity, self.location, self.start, self.summary) = (kind, severity, location, start, summary)
+        self.kind = kind
+        self.severity = severity
+        self.location = location
+        self.start = start
+        self.summary = summary
         self.evidence = evidence.filter(\.value.isFinite).map { Evidence(name: $0.key, value: $0.value) }
     }
 

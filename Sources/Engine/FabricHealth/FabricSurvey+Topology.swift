@@ -51,7 +51,9 @@ private struct TopologyDocument {
     private var added: [(node: String, agent: IPAddress?, ports: [FabricProblem.Location])] = [], indexOfNode: [String: Int] = [:]
 
     init(_ document: JSONObject) {
-        (original, nodes, links) = (document, document["nodes"]?.object ?? JSONObject(), document["links"]?.object ?? JSONObject())
+        original = document
+        nodes = document["nodes"]?.object ?? JSONObject()
+        links = document["links"]?.object ?? JSONObject()
     }
 
     mutating func remove(links names: Set<String>) {

@@ -35,7 +35,9 @@ package struct FabricSurvey: Sendable {
         _ devices: [DeviceState], isComplete: Bool, topology: Topology, reported: [ReportedNeighbor], after previous: FabricSurvey?,
         at now: Int64
     ) {
-        (time, self.isComplete, self.topology) = (now, isComplete, topology)
+        time = now
+        self.isComplete = isComplete
+        self.topology = topology
         inventory = Inventory(devices)
         portCount = devices.reduce(0) { $0 + $1.ports.count }
         discovered = LinkDiscovery(inventory: inventory, now: now).links(reported: reported)

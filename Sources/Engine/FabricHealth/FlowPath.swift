@@ -17,8 +17,13 @@ package struct PathSamples: Sendable {
     let samples: Int
 
     package init(agent: IPAddress, input: UInt32, output: UInt32, isIngress: Bool, ttl: Int?, bitsPerSecond: Double, samples: Int) {
-        (self.agent, self.input, self.output, self.isIngress) = (agent, input, output, isIngress)
-        (self.ttl, self.bitsPerSecond, self.samples) = (ttl, bitsPerSecond, samples)
+        self.agent = agent
+        self.input = input
+        self.output = output
+        self.isIngress = isIngress
+        self.ttl = ttl
+        self.bitsPerSecond = bitsPerSecond
+        self.samples = samples
     }
 
     /// Number of routers that the packets have passed, assuming one of the usual initial TTLs.

@@ -78,7 +78,9 @@ struct FrameEvidence {
 
     /// Whether this is the only port with its pair of addresses, and the local one is the device's own.
     private func isRouterPort(_ observation: PortObservation) -> Bool {
-        let (end, frames, local) = (observation.end, observation.frames, observation.frames.pair.local)
+        let end = observation.end
+        let frames = observation.frames
+        let local = observation.frames.pair.local
         guard ports[frames.pair] == end, receivers[local] == end.device else { return false }
         let device = summaries[end.device], members = inventory.physicalPorts(end).compactMap(inventory.index(of:))
         var isOutput = inventory.lags[end] != nil && inventory[end]?.isOutput == true

@@ -18,7 +18,12 @@ package struct HostObservation: Sendable {
 
     /// - Parameter ttl: nil for ARP, or if unknown.
     package init(agent: IPAddress, ifIndex: UInt32, mac: MACAddress, vlan: UInt16?, address: IPAddress?, ttl: Int?, seen: Int64) {
-        (self.agent, self.ifIndex, self.mac, self.vlan, self.address, self.seen) = (agent, ifIndex, mac, vlan, address, seen)
+        self.agent = agent
+        self.ifIndex = ifIndex
+        self.mac = mac
+        self.vlan = vlan
+        self.address = address
+        self.seen = seen
         isRouted = ttl.map { $0 != 255 && $0.nonzeroBitCount > 1 } ?? false
     }
 }

@@ -13,7 +13,9 @@ package struct ReportedNeighbor: Hashable, Sendable {
     package let neighbor: LLDPNeighbor
 
     package init(agent: IPAddress, ifIndex: UInt32, neighbor: LLDPNeighbor) {
-        (self.agent, self.ifIndex, self.neighbor) = (agent, ifIndex, neighbor)
+        self.agent = agent
+        self.ifIndex = ifIndex
+        self.neighbor = neighbor
     }
 }
 

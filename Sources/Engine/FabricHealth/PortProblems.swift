@@ -19,7 +19,9 @@ struct PortProblems {
     private static let edgeLifetime: Int64 = 3_600_000_000_000
 
     init(_ devices: [DeviceState], _ survey: FabricSurvey, silent: Set<IPAddress>, at now: Int64) {
-        (self.survey, self.silent, self.now) = (survey, silent, now)
+        self.survey = survey
+        self.silent = silent
+        self.now = now
         current = Inventory(
             devices.compactMap { device in
                 var device = device

@@ -32,7 +32,9 @@ struct LossWindow: Sendable {
     init(_ slots: ArraySlice<(sent: Double, received: Double)>, end: Int64, slotLength: Int64, pollingSeconds: Double) {
         var sent = 0.0, lost = 0.0, peak = 0.0, thirds = SIMD3<Double>()
         for (index, slot) in slots.enumerated() {
-            (sent, lost, peak) = (sent + slot.sent, lost + slot.sent - slot.received, max(peak, slot.sent, slot.received))
+            sent = sent + slot.sent
+            lost = lost + slot.sent - slot.received
+            peak = max(peak, slot.sent, slot.received)
             thirds[3 * index / slots.count] += slot.sent - slot.received
         }
         // How far the difference strays from a constant share of the traffic.
@@ -41,7 +43,10 @@ struct LossWindow: Sendable {
             residual += slot.sent - slot.received - (sent > 0 ? lost * slot.sent / sent : lost / Double(slots.count))
             (lowest, highest) = (min(lowest, residual), max(highest, residual))
         }
-        (start, self.end, self.sent, self.lost) = (end - Int64(slots.count) * slotLength, end, sent, lost)
+        start = end - Int64(slots.count) * slotLength
+        self.end = end
+        self.sent = sent
+        self.lost = lost
         let timing = (pollingSeconds + LossWindow.stalenessSeconds) * peak / (Double(slotLength) / 1e9)
         detectable = max(timing, LossWindow.packetsMin, LossWindow.shareMin * sent)
         isSustained = (thirds / lost).min() >= 0.1 && lost.magnitude > 2 * (highest - lowest)

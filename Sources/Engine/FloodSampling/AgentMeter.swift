@@ -31,7 +31,12 @@ package final class AgentMeter {
     ///   - weight: number of datagrams that this one stands for.
     ///   - isLate: whether a newer datagram has arrived before it.
     package func beginDatagram(stream: Int?, run: UInt32, uptimeMilliseconds: UInt32, arrival: Int64, weight: UInt32, isLate: Bool) {
-        (time, self.weight, self.isLate, isSkipped, digest, index) = (arrival, Double(weight), isLate, false, nil, 0)
+        time = arrival
+        self.weight = Double(weight)
+        self.isLate = isLate
+        isSkipped = false
+        digest = nil
+        index = 0
         guard let stream else { return }
         while clocks.count <= stream { clocks.append((run, AgentClock())) }
         if clocks[stream].run != run { clocks[stream] = (run, AgentClock()) }
@@ -47,7 +52,9 @@ package final class AgentMeter {
         guard !sample.isACLTriggered else { return weight }
         let rate = Double(max(1, sample.samplingRate)), before = sources[source]
         guard !isLate else { return rate * weight }
-        (sources[source].isKnown, sources[source].pool, sources[source].drops) = (true, sample.samplePool, sample.drops)
+        sources[source].isKnown = true
+        sources[source].pool = sample.samplePool
+        sources[source].drops = sample.drops
         let drops = Int32(bitPattern: sample.drops &- before.drops), pool = Int32(bitPattern: sample.samplePool &- before.pool)
         guard before.isKnown, drops > 0 else { return rate * weight }
         // Both counters must agree: some agents count drops for all ports together, and some leave the pool at 0.

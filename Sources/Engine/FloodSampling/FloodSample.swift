@@ -35,7 +35,11 @@ package struct FloodSample: Hashable, Sendable {
     package var isDiscarded = false
 
     package init(_ packet: FloodPacket, packets: Double, time: Int64, agent: IPAddress, datagram: UInt32) {
-        (self.packet, self.packets, self.time, self.agent, self.datagram) = (packet, packets, time, agent, datagram)
+        self.packet = packet
+        self.packets = packets
+        self.time = time
+        self.agent = agent
+        self.datagram = datagram
     }
 }
 

@@ -11,7 +11,9 @@ package struct SamplePoll: Hashable, Sendable {
     package let previous: Int64
 
     package init(protected: AddressRanges, serial: UInt64, previous: Int64) {
-        (self.protected, self.serial, self.previous) = (protected, serial, previous)
+        self.protected = protected
+        self.serial = serial
+        self.previous = previous
     }
 }
 
@@ -33,7 +35,9 @@ package final class SampleTap {
     package func take(_ poll: SamplePoll, at now: Int64) -> SampleBatch {
         // Polls that this shard has missed were answered by its replica: those samples must not count twice.
         if poll.serial &- serial > 1 { batch.remove(before: poll.previous) }
-        (protected, serial, lastPoll) = (poll.protected, poll.serial, max(0, now))
+        protected = poll.protected
+        serial = poll.serial
+        lastPoll = max(0, now)
         defer { batch = SampleBatch() }
         return batch
     }

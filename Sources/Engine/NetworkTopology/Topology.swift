@@ -13,7 +13,11 @@ package struct Topology: Sendable {
         package let ifIndex: UInt32?
         package let tags: JSONObject
 
-        package init(name: String, ifIndex: UInt32?, tags: JSONObject) { (self.name, self.ifIndex, self.tags) = (name, ifIndex, tags) }
+        package init(name: String, ifIndex: UInt32?, tags: JSONObject) {
+            self.name = name
+            self.ifIndex = ifIndex
+            self.tags = tags
+        }
     }
 
     package struct Node: Sendable {
@@ -25,7 +29,10 @@ package struct Topology: Sendable {
         package let tags: JSONObject
 
         package init(name: String, agent: IPAddress?, ports: [Port], tags: JSONObject) {
-            (self.name, self.agent, self.ports, self.tags) = (name, agent, ports, tags)
+            self.name = name
+            self.agent = agent
+            self.ports = ports
+            self.tags = tags
         }
     }
 
@@ -48,7 +55,10 @@ package struct Topology: Sendable {
         package let tags: JSONObject
 
         package init(name: String, end1: LinkEnd, end2: LinkEnd, tags: JSONObject) {
-            (self.name, self.end1, self.end2, self.tags) = (name, end1, end2, tags)
+            self.name = name
+            self.end1 = end1
+            self.end2 = end2
+            self.tags = tags
         }
 
         /// The other end as seen from a node; nil when the link does not touch that node.

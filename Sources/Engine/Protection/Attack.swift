@@ -19,7 +19,9 @@ package struct AttackKey: Hashable, Sendable {
     package let scope: Scope
 
     package init(_ target: AddressPrefix, _ kind: FloodKind, _ scope: Scope = .target) {
-        (self.target, self.kind, self.scope) = (target, kind, scope)
+        self.target = target
+        self.kind = kind
+        self.scope = scope
     }
 
     /// Such as `ntp_203.0.113.7`; valid as part of a definition's name.
@@ -107,8 +109,13 @@ package struct Attack: Sendable {
     private static let stepsMax = 100
 
     init(_ key: AttackKey, group: String, thresholds: Thresholds, load: Load, began: Double) {
-        (self.key, self.group, self.thresholds, self.began) = (key, group, thresholds, began)
-        (self.load, peak, seen) = (load, load, began)
+        self.key = key
+        self.group = group
+        self.thresholds = thresholds
+        self.began = began
+        self.load = load
+        peak = load
+        seen = began
         reportedExcess = thresholds.excess(of: load)
     }
 

@@ -10,7 +10,11 @@ package struct Baseline: Hashable, Sendable {
         /// Single addresses, or prefixes.
         package let isOfHosts: Bool
 
-        package init(group: String, kind: FloodKind, isOfHosts: Bool) { (self.group, self.kind, self.isOfHosts) = (group, kind, isOfHosts) }
+        package init(group: String, kind: FloodKind, isOfHosts: Bool) {
+            self.group = group
+            self.kind = kind
+            self.isOfHosts = isOfHosts
+        }
     }
 
     package struct Hour: Hashable, Sendable {

@@ -123,7 +123,9 @@ extension Detector {
     func restartPatience(of track: Track) {
         track.attack?.escalation.restartPatience(at: now)
         for series in track.series {
-            (series.passing, series.passed, series.excessAtAction) = (ExcessEvidence(), Load(), recentExcess(of: series, track))
+            series.passing = ExcessEvidence()
+            series.passed = Load()
+            series.excessAtAction = recentExcess(of: series, track)
         }
     }
 
@@ -141,7 +143,10 @@ extension Detector {
     private func end(_ track: Track, isMerged: Bool) -> [Event] {
         guard var attack = track.attack.take() else { return [] }
         attacked.removeAll { $0 === track }
-        (track.profile, track.provenHosts, track.remainingHosts, cachedPlan) = (AttackProfile(), [:], [], nil)
+        track.profile = AttackProfile()
+        track.provenHosts = [:]
+        track.remainingHosts = []
+        cachedPlan = nil
         for series in track.series { series.isWitness = false }
         if !isMerged {
             track.proven = nil

@@ -32,7 +32,11 @@ struct Escalation: Hashable, Sendable {
     init() {}
 
     /// Continues with an action that another process has taken.
-    init(level: Int, at now: Double) { (self.level, since, needed) = (level, now, now) }
+    init(level: Int, at now: Double) {
+        self.level = level
+        since = now
+        needed = now
+    }
 
     /// Moves by at most one action.
     /// - Parameters:
@@ -55,7 +59,11 @@ struct Escalation: Hashable, Sendable {
         }
     }
 
-    private mutating func take(_ level: Int, at now: Double) { (self.level, since, needed) = (level, now, now) }
+    private mutating func take(_ level: Int, at now: Double) {
+        self.level = level
+        since = now
+        needed = now
+    }
 
     private func backoff(_ hold: Double) -> Double { min(hold * Double(1 << min(relapses, 12)), max(hold, Escalation.backoffMax)) }
 
@@ -82,7 +90,10 @@ package struct LinkUse: Hashable, Sendable {
     private static let full = 0.9
 
     package init(begin: Double, end: Double, share: Double, speed: Double) {
-        (self.begin, self.end, self.share, self.speed) = (begin, end, share, speed)
+        self.begin = begin
+        self.end = end
+        self.share = share
+        self.speed = speed
     }
 
     var isFull: Bool { share >= LinkUse.full }

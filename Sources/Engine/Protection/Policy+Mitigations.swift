@@ -44,7 +44,9 @@ extension Policy {
     /// What an action would announce, to validate its settings in advance.
     package func examples(of action: Action, against target: AddressPrefix) -> [Mitigation] {
         var policy = self
-        (policy.groups, policy.partners, policy.exceptions) = ([Group(name: "", prefixes: [target])], [], [])
+        policy.groups = [Group(name: "", prefixes: [target])]
+        policy.partners = []
+        policy.exceptions = []
         return policy.proposal(action, AttackKey(target, .udp), Extent(destinations: [target]), sparing: []).mitigations
     }
 

@@ -39,7 +39,11 @@ final class Track {
 
     private static let searchedMax = 4
 
-    init(_ key: AttackKey, group: Int, thresholds: Thresholds) { (self.key, self.group, self.thresholds) = (key, group, thresholds) }
+    init(_ key: AttackKey, group: Int, thresholds: Thresholds) {
+        self.key = key
+        self.group = group
+        self.thresholds = thresholds
+    }
 
     func series(at vantage: Vantage, time: Double) -> Series {
         if series.count > Track.searchedMax, seriesByVantage.isEmpty { for one in series { seriesByVantage[one.vantage] = one } }

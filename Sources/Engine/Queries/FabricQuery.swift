@@ -19,7 +19,9 @@ package struct FabricQuery: GatheredQuery {
     package let page: UInt32, pageCount: UInt32
 
     package init(allPorts: Bool, page: UInt32 = 0, pageCount: UInt32 = 1) {
-        (self.allPorts, self.page, self.pageCount) = (allPorts, page, pageCount)
+        self.allPorts = allPorts
+        self.page = page
+        self.pageCount = pageCount
     }
 
     package static let number: UInt8 = 40

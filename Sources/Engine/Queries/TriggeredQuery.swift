@@ -12,7 +12,10 @@ package struct TriggeredSource: Sendable {
     package let flowKey: String?
 
     package init(threshold: String, metric: String, place: Place, flowKey: String?) {
-        (self.threshold, self.metric, self.place, self.flowKey) = (threshold, metric, place, flowKey)
+        self.threshold = threshold
+        self.metric = metric
+        self.place = place
+        self.flowKey = flowKey
     }
 }
 

@@ -67,7 +67,9 @@ package struct AdjRIBOut: Sendable {
 
     mutating func begin(_ families: Set<Family>) {
         (self.families, advertised) = (families, [:])
-        (unfinished, routesAdvertisedTotal, routesWithdrawnTotal) = (families, 0, 0)
+        unfinished = families
+        routesAdvertisedTotal = 0
+        routesWithdrawnTotal = 0
         changed = Set(exportSet.attributes.keys)
     }
 

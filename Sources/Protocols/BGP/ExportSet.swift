@@ -24,7 +24,11 @@ package final class ExportSet: Sendable {
         let limits: Limits?
         private(set) var routes: Int, rules: Int
 
-        init(_ limits: Limits?) { (self.limits, routes, rules) = (limits, limits?.routesMax ?? 0, limits?.rulesMax ?? 0) }
+        init(_ limits: Limits?) {
+            self.limits = limits
+            routes = limits?.routesMax ?? 0
+            rules = limits?.rulesMax ?? 0
+        }
 
         subscript(nlri: Announcement.NLRI) -> Int {
             get { nlri.family.isFlowSpec ? rules : routes }
@@ -43,7 +47,10 @@ package final class ExportSet: Sendable {
         _ attributes: PersistentDictionary<Announcement.NLRI, RouteAttributes>, refused: [Announcement.NLRI: String],
         contested: Set<Announcement.NLRI>, _ room: Room
     ) {
-        (self.attributes, self.refused, self.contested, self.room) = (attributes, refused, contested, room)
+        self.attributes = attributes
+        self.refused = refused
+        self.contested = contested
+        self.room = room
     }
 
     /// - Parameter announcements: the most important first.

@@ -202,7 +202,10 @@ package struct Neighbor: Sendable {
     }
 
     private mutating func begin(_ id: ConnectionID, now: Double) {
-        (established, since, reason, failureCount) = (id, now, nil, 0)
+        established = id
+        since = now
+        reason = nil
+        failureCount = 0
         sessionCount += 1
         ribOut.begin(connections[id]?.session.families ?? [])
         actions.append(.report(.up))

@@ -135,7 +135,9 @@ struct OpenMessage: Equatable {
             let flags = try value.uint16()
             restart = GracefulRestart(isRestarting: flags & 0x8000 != 0, time: flags & 0xFFF, families: [])
             while value.left >= 4 {
-                let (number, subsequent, flags) = (try value.uint16(), try value.uint8(), try value.uint8())
+                let number = try value.uint16()
+                let subsequent = try value.uint8()
+                let flags = try value.uint8()
                 guard flags & 0x80 != 0, let family = Family(addressFamily: number, subsequent: subsequent) else { continue }
                 restart?.families.insert(family)
             }

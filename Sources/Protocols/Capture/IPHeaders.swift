@@ -43,8 +43,13 @@ package struct IPHeader {
         source: IPAddress, destination: IPAddress, transport: UInt8, payloadBytes: Int, hopLimit: UInt8, identification: UInt16 = 0,
         trafficClass: UInt8 = 0, fragmentOffset: UInt16 = 0
     ) {
-        (self.source, self.destination, self.transport, self.payloadBytes) = (source, destination, transport, payloadBytes)
-        (self.hopLimit, self.identification, self.trafficClass) = (hopLimit, identification, trafficClass)
+        self.source = source
+        self.destination = destination
+        self.transport = transport
+        self.payloadBytes = payloadBytes
+        self.hopLimit = hopLimit
+        self.identification = identification
+        self.trafficClass = trafficClass
         self.fragmentOffset = fragmentOffset
     }
 

@@ -14,7 +14,10 @@ package struct FloodPacket: Hashable, Sendable {
     package var destinationPort: UInt16 = 0
 
     package init(source: IPAddress, destination: IPAddress, kind: FloodKind, bytes: UInt32) {
-        (self.source, self.destination, self.kind, self.bytes) = (source, destination, kind, bytes)
+        self.source = source
+        self.destination = destination
+        self.kind = kind
+        self.bytes = bytes
     }
 
     /// Separates RST and PSH-ACK floods from other TCP traffic. The flow key `floodkind` calls both `tcp`.

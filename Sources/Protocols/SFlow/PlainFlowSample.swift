@@ -25,8 +25,15 @@ public struct PlainFlowSample: Sendable, BitwiseCopyable {
     /// An unused place.
     init() {
         (sequenceNumber, dataSource) = (0, DataSource(classNumber: 0, index: 0))
-        (samplingRate, samplePool, drops, input, output) = (0, 0, 0, 0, 0)
-        (frameLength, packetOffset, packetByteCount, recordCount) = (0, 0, 0, 0)
+        samplingRate = 0
+        samplePool = 0
+        drops = 0
+        input = 0
+        output = 0
+        frameLength = 0
+        packetOffset = 0
+        packetByteCount = 0
+        recordCount = 0
         layouts = FlowLayoutSet()
     }
 
@@ -43,7 +50,11 @@ public struct PlainFlowSample: Sendable, BitwiseCopyable {
                 input | output < Interface.internalCompact
             else { return nil }
             (sequenceNumber, dataSource) = (number, DataSource(compact: source))
-            (samplingRate, samplePool, self.drops, self.input, self.output) = (rate, pool, drops, input, output)
+            samplingRate = rate
+            samplePool = pool
+            self.drops = drops
+            self.input = input
+            self.output = output
             (count, first) = (records, body.lowerBound &+ 32)
         } else {
             guard let (number, kind, index, rate, pool, drops, inputFormat, input) = try? bytes.eightWords(at: body.lowerBound),
@@ -51,7 +62,11 @@ public struct PlainFlowSample: Sendable, BitwiseCopyable {
                 inputFormat | outputFormat == 0, input | output < Interface.internalCompact
             else { return nil }
             (sequenceNumber, dataSource) = (number, DataSource(classNumber: kind, index: index))
-            (samplingRate, samplePool, self.drops, self.input, self.output) = (rate, pool, drops, input, output)
+            samplingRate = rate
+            samplePool = pool
+            self.drops = drops
+            self.input = input
+            self.output = output
             (count, first) = (records, body.lowerBound &+ 44)
         }
         // The sampled packet: tag, length; protocol, frame length, stripped bytes, length of the header. Protocol 1 is Ethernet.

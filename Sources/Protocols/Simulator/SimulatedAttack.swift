@@ -25,7 +25,9 @@ package struct SimulatedAttack: Hashable, Sendable {
         guard let kind = words.first.flatMap({ Kind(rawValue: $0) }), words.dropFirst().allSatisfy(["ipv6", "carpet", "pulses"].contains)
         else { return nil }
         self.kind = kind
-        (isIPv6, isCarpet, hasPulses) = (words.contains("ipv6"), words.contains("carpet"), words.contains("pulses"))
+        isIPv6 = words.contains("ipv6")
+        isCarpet = words.contains("carpet")
+        hasPulses = words.contains("pulses")
     }
 
     /// For how many seconds packets flow if they begin to flow in this one; 0 when they do not.

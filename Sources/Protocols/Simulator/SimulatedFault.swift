@@ -66,7 +66,9 @@ package struct SimulatedFault: Hashable, Sendable {
         ]
         return kinds.enumerated().map { index, kind in
             var fault = SimulatedFault(kind: kind)
-            (fault.startSecond, fault.durationSeconds, fault.periodSeconds) = (120 + 240 * index, 120, 240 * kinds.count)
+            fault.startSecond = 120 + 240 * index
+            fault.durationSeconds = 120
+            fault.periodSeconds = 240 * kinds.count
             return fault
         }
     }()

@@ -81,7 +81,9 @@ extension Traffic {
 
     private func makeRoCE(_ plan: inout Plan, markedOneIn: Int) {
         plan.milliPacketsPerTick = plan.milliPacketsPerTick * (18 + plan.packetOctets) / (18 + Traffic.roceDataOctets)
-        (plan.transport, plan.destinationPort, plan.packetOctets) = (Transport.udp, 4791, Traffic.roceDataOctets)
+        plan.transport = Transport.udp
+        plan.destinationPort = 4791
+        plan.packetOctets = Traffic.roceDataOctets
         plan.roce = .write(markedOneIn: markedOneIn)
     }
 
@@ -101,7 +103,9 @@ extension Traffic {
     /// A TCP flow with one of `shares` equal parts of `percent` of a host port's speed.
     private mutating func bulk(from source: Int, to destination: Int, percent: Int, shares: Int = 1, until end: UInt64) -> Plan {
         var plan = Plan(source, destination, Transport.tcp, packetOctets: 1500)
-        (plan.sourcePort, plan.destinationPort, plan.endTick) = (ephemeralPort(), 5201, end)
+        plan.sourcePort = ephemeralPort()
+        plan.destinationPort = 5201
+        plan.endTick = end
         let rate = configuration.hostSpeedBitsPerSecond / 100 * percent / shares
         plan.milliPacketsPerTick = Traffic.milliPackets(bitsPerSecond: rate, frameOctets: 1518)
         return plan

@@ -246,7 +246,9 @@ struct Traffic: Sendable {
             milliPacketsPerTick: plan.milliPacketsPerTick, endTick: plan.endTick)
         flow.vlan = plan.vlan
         flow.vxlanNetwork = plan.vxlanNetwork
-        (flow.isDenied, flow.isBlackholed, flow.roce) = (plan.isDenied, plan.isBlackholed, plan.roce)
+        flow.isDenied = plan.isDenied
+        flow.isBlackholed = plan.isBlackholed
+        flow.roce = plan.roce
         (flow.flags, flow.isFragment) = (plan.flags, plan.isFragment)
         return flow
     }

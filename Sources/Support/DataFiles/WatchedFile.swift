@@ -21,7 +21,10 @@ package final class WatchedFile<Value: Sendable>: Sendable {
     package init(
         path: String, sizeMax: Int, parse: @escaping Parser, onReload: @escaping @Sendable (_ failure: UnusableFile?) -> Void
     ) throws(UnusableFile) {
-        (self.path, self.sizeMax, self.parse, self.onReload) = (path, sizeMax, parse, onReload)
+        self.path = path
+        self.sizeMax = sizeMax
+        self.parse = parse
+        self.onReload = onReload
         let identity = FileIdentity(path: path)
         let value = try WatchedFile.read(path, sizeMax, parse, waits: true)
         state = Mutex((identity, value))

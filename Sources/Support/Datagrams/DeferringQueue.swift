@@ -61,7 +61,12 @@ package final class DeferringQueue<Job: Sendable>: Sendable {
                     return .wait(nil)
                 }
             }
-            defer { (state.jobs, state.isUrgent, state.lastTaken, state.awaited) = ([], false, now, nil) }
+            defer {
+                state.jobs = []
+                state.isUrgent = false
+                state.lastTaken = now
+                state.awaited = nil
+            }
             return .run(state.jobs.isEmpty ? nil : state.jobs)
         }
     }

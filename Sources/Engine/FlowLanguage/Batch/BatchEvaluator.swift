@@ -120,7 +120,9 @@ package final class BatchEvaluator {
             let row = left.trailingZeroBitCount, operand = program.operand(operands[row], text: texts.bytes, probe: &scratch.probe)
             guard operand.isPresent else { break }
             if !hasOneNumber { setOperands(row, list, flow, of: end, in: hits) }
-            (items[end].row, items[end].value, items[end].scale) = (Int32(truncatingIfNeeded: row), operand.number, sample[row].scale)
+            items[end].row = Int32(truncatingIfNeeded: row)
+            items[end].value = operand.number
+            items[end].scale = sample[row].scale
             (left, end) = (left & (left &- 1), end &+ 1)
         }
         hits.count = packKeys(of: first..<end, hits)

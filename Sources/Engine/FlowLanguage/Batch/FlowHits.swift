@@ -53,7 +53,9 @@ package final class FlowHits {
         let hit = items[index], first = index * FlowHits.operandsMax
         match.key.removeAll()
         match.key.append(Int(hit.keyOffset)..<Int(hit.keyOffset) + hit.key.byteCount, of: keys)
-        (match.head, match.scale, match.valueCount) = (hit.key, hit.scale, flow.valuesFunctions.count)
+        match.head = hit.key
+        match.scale = hit.scale
+        match.valueCount = flow.valuesFunctions.count
         match.value = operand(at: index, of: flow)
         for index in 0..<match.valueCount { match.values[index] = operands[first + 1 + index] }
     }

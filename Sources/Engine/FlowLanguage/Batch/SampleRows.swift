@@ -84,11 +84,20 @@ package final class SampleRows {
     /// - Parameter weight: see `SampleFacts.beginDatagram`.
     package func beginDatagram(of agent: IPAddress, weight: UInt32, byteCount: Int) {
         if byteCount > bytes.capacity { bytes = FixedBytes(capacity: byteCount) }
-        (self.agent, self.weight, copy) = (agent, weight, nil)
+        self.agent = agent
+        self.weight = weight
+        copy = nil
     }
 
     package func removeAll() {
-        (count, common, tagged, ipv6, udp, notifications, named, withFacts) = (0, 0, 0, 0, 0, 0, 0, 0)
+        count = 0
+        common = 0
+        tagged = 0
+        ipv6 = 0
+        udp = 0
+        notifications = 0
+        named = 0
+        withFacts = 0
         (records, copy) = (FlowLayoutSet(), nil)
         bytes.removeAll()
     }

@@ -48,7 +48,9 @@ struct DatagramEvaluator: DatagramVisitor, ~Copyable {
 
     init(_ definition: CompiledFlow, _ context: ScanContext, counter: FlowCounter) {
         let names = ScannedNames(context.topology), bound = definition.bound(to: names)
-        (self.counter, self.names, self.definition) = (counter, names, bound)
+        self.counter = counter
+        self.names = names
+        self.definition = bound
         evaluator = BatchEvaluator([bound], samples: rows)
         facts = rows.nextFacts
         rows.setRoutes(context.routes)

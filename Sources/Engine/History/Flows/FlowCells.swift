@@ -43,7 +43,9 @@ struct FlowCells: Sendable {
     @inline(never)
     private mutating func shrink() {
         let old = self, sample = stride(from: 0, to: index.count, by: index.count / 1000 + 1).map(tallies.value).ordered()
-        (index, tallies, isTruncated) = (CellIndex(), Tallies(tallies.function), true)
+        index = CellIndex()
+        tallies = Tallies(tallies.function)
+        isTruncated = true
         // Cells of the median value fill up to a quarter, so that some remain if all are equal.
         let median = sample[sample.count / 2]
         for number in 0..<old.index.count {

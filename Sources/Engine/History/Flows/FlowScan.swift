@@ -100,7 +100,9 @@ final class FlowCounter {
     private var step = 0
 
     init(_ scan: FlowScan, _ selection: Selection, cells: FlowCells, series: SeriesLayout?) {
-        (self.scan, self.cells, self.series) = (scan, cells, series)
+        self.scan = scan
+        self.cells = cells
+        self.series = series
         portClasses = [selection.agents.portClass, scan.isEdge ? .edge : nil, scan.isCore ? .core : nil].compactMap(\.self)
         stepCount = series?.steps.count ?? 0
         points = Tallies(cells.tallies.function, count: ((series?.count ?? 0) + 1) * stepCount)

@@ -108,7 +108,9 @@ private struct FlowQueryRun {
                 flow.points.append(hasSamples ? points.value(index) : nil)
             }
         }
-        (flow.total, flow.samples, flow.lastArrival) = (sum.value(0) / divisor, sum.items[0].samples, sum.items[0].lastArrival)
+        flow.total = sum.value(0) / divisor
+        flow.samples = sum.items[0].samples
+        flow.lastArrival = sum.items[0].lastArrival
         if function == .rate { (flow.rate, flow.error) = (coverage.seconds > 0 ? flow.total / coverage.seconds : nil, sum.items[0].error) }
         return flow
     }

@@ -32,7 +32,9 @@ package struct HistoryFlowsQuery: Sendable {
     package static let countMax = 10_000
 
     package init(_ definition: FlowDefinition, agents: AgentSelector, interval: Range<Int64>) {
-        (self.definition, self.agents, self.interval) = (definition, agents, interval)
+        self.definition = definition
+        self.agents = agents
+        self.interval = interval
     }
 }
 

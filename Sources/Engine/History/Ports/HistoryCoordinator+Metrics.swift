@@ -34,18 +34,18 @@ private struct MetricQueryRun {
         let single = top.joined().isEmpty ? PortScan(points: []) : try await scan(plan, ports: top).0
 
         var result = HistoryMetrics(), number = 0
-        (result.resolution, result.isTruncated, result.gaps) = (
-            Int64(report.coarsest), report.isTruncated || all.totals.isFull, coverage.gaps
-        )
+        result.resolution = Int64(report.coarsest)
+        result.isTruncated = report.isTruncated || all.totals.isFull
+        result.gaps = coverage.gaps
         for (index, term) in query.terms.enumerated() {
             if let aggregation = term.aggregation { result.series.append(aggregate(index, aggregation, all, held: plan.held)) }
             for port in top[index] {
                 let means = single.points[(number * steps.count)...].prefix(steps.count)
                 let total = means.reduce(into: Mean()) { $0.merge($1) }
                 var series = PortSeries(term: index, port: (port.agent, port.ifIndex))
-                (series.interfaceName, series.mean, series.maximum) = (
-                    single.names[number], total.value, total.isEmpty ? nil : total.maximum
-                )
+                series.interfaceName = single.names[number]
+                series.mean = total.value
+                series.maximum = total.isEmpty ? nil : total.maximum
                 (series.points, series.maxima) = (means.map(\.value), means.map { $0.isEmpty ? nil : $0.maximum })
                 result.series.append(series)
                 number += 1

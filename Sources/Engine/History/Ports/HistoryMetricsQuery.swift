@@ -55,7 +55,10 @@ package struct HistoryMetricsQuery: Sendable {
     package static let termsMax = 32, countMax = 10_000
 
     package init(_ terms: [Term], agents: AgentSelector, interval: Range<Int64>, step: Int64) {
-        (self.terms, self.agents, self.interval, self.step) = (terms, agents, interval, step)
+        self.terms = terms
+        self.agents = agents
+        self.interval = interval
+        self.step = step
     }
 }
 
@@ -73,7 +76,9 @@ package struct PortSeries: Sendable {
     package var maxima: [Double?] = []
 
     package init(term: Int, port: (agent: IPAddress, ifIndex: UInt32)? = nil, stepCount: Int = 0) {
-        (self.term, self.port, points) = (term, port, Array(repeating: nil, count: stepCount))
+        self.term = term
+        self.port = port
+        points = Array(repeating: nil, count: stepCount)
         if port != nil { maxima = points }
     }
 

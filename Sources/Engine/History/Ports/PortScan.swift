@@ -113,7 +113,10 @@ extension Mean: WireCodable {
 
     init(from reader: inout WireReader) throws(WireError) {
         guard try !reader.value(Bool.self) else { return }
-        (sum, seconds, minimum, maximum) = (try reader.value(), try reader.value(), try reader.finiteNumber(), try reader.finiteNumber())
+        sum = try reader.value()
+        seconds = try reader.value()
+        minimum = try reader.finiteNumber()
+        maximum = try reader.finiteNumber()
     }
 }
 

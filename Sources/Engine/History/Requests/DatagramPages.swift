@@ -27,7 +27,10 @@ package actor DatagramPages {
     private var window = second
 
     fileprivate init(_ plan: ScanPlan, gaps: [HistoryGap], _ admission: HistoryCoordinator.Admission) {
-        (self.plan, self.gaps, self.admission, left) = (plan, gaps, admission, plan.held)
+        self.plan = plan
+        self.gaps = gaps
+        self.admission = admission
+        left = plan.held
     }
 
     /// The next datagrams; nil at the end.

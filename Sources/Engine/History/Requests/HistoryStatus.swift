@@ -17,7 +17,11 @@ package struct HistoryStatus: Sendable {
 
     init(_ snapshot: HistorySnapshot, of store: HistoryStore) {
         (bytes, bytesMax) = (store.bytes, store.bytesMax)
-        if let disk = snapshot.disk { (diskBytes, diskBytesMax, diskErrors) = (disk.bytes, disk.bytesMax, disk.error.map { [$0] } ?? []) }
+        if let disk = snapshot.disk {
+            diskBytes = disk.bytes
+            diskBytesMax = disk.bytesMax
+            diskErrors = disk.error.map { [$0] } ?? []
+        }
         for (interval, level) in snapshot.levels(in: 0..<historyTimeMax) {
             tiers[snapshot.oneIn(level: level, in: interval), default: Intervals()].insert(interval)
         }
@@ -62,7 +66,10 @@ extension HistoryStatus: WireCodable {
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
-        (bytes, bytesMax, diskBytes, diskBytesMax) = (try reader.value(), try reader.value(), try reader.value(), try reader.value())
+        bytes = try reader.value()
+        bytesMax = try reader.value()
+        diskBytes = try reader.value()
+        diskBytesMax = try reader.value()
         diskErrors = try reader.value()
         tiers = try reader.value()
         portTiers = try reader.value()

@@ -23,7 +23,9 @@ final class HistorySnapshot {
 
     init(_ store: HistoryStore) {
         let state = store.state.withLock { $0 }
-        (metadata, disk, floor) = (state.metadata, state.disk, state.floor)
+        metadata = state.metadata
+        disk = state.disk
+        floor = state.floor
         blocks = state.layers.map { $0.sealed + $0.open }
         cuts = state.layers.map { max($0.horizon, state.floor) }
         lost = state.layers.map(\.lost)

@@ -20,7 +20,11 @@ package struct ScanContext: Sendable {
         store: HistoryStore, environment: FlowEnvironment, topology: Topology, routes: AgentRoutes?,
         isCancelled: @escaping @Sendable () -> Bool
     ) {
-        (self.store, self.environment, self.topology, self.routes, self.isCancelled) = (store, environment, topology, routes, isCancelled)
+        self.store = store
+        self.environment = environment
+        self.topology = topology
+        self.routes = routes
+        self.isCancelled = isCancelled
         profiles = store.profiles.byAgent
     }
 

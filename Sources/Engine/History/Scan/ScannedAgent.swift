@@ -19,7 +19,9 @@ final class ScannedAgent {
     private var coarsestLevel: Int?
 
     fileprivate init(_ address: IPAddress, times: Intervals, pins: Intervals, _ context: ScanContext) {
-        (self.address, self.times, self.pins) = (address, times, pins)
+        self.address = address
+        self.times = times
+        self.pins = pins
         profile = context.profiles[address]
         node = context.topology.node(of: address, hostName: profile?.hostName)?.name
         ports = context.topology.ports(of: address, hostName: profile?.hostName)
@@ -68,7 +70,9 @@ struct ScannedAgents {
     private static let countMax = 32_768
 
     init(_ context: ScanContext, _ selection: Selection, pins: [IPAddress: Intervals] = [:]) {
-        (self.context, self.selection, self.pins) = (context, selection, pins)
+        self.context = context
+        self.selection = selection
+        self.pins = pins
     }
 
     /// nil if the agent is not selected. A list of agents is not checked here: scans read only their entries.

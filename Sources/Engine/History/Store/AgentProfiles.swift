@@ -24,7 +24,9 @@ package struct AgentProfiles: Sendable {
         guard profile != known else { return }
         let completed = known.map(profile.completed) ?? profile
         guard completed != known else { return }
-        (byAgent[agent], version, byteCount) = (completed, version + 1, byteCount + completed.byteCount - (known?.byteCount ?? 0))
+        byAgent[agent] = completed
+        version = version + 1
+        byteCount = byteCount + completed.byteCount - (known?.byteCount ?? 0)
         guard byAgent.count > AgentProfiles.countMax else { return }
         for old in byAgent.keys.ordered(by: { updated[$0] ?? 0 < updated[$1] ?? 0 }).prefix(AgentProfiles.countMax / 4) {
             byteCount -= byAgent.removeValue(forKey: old)?.byteCount ?? 0

@@ -13,7 +13,11 @@ package struct Extent: Sendable {
     /// The lowest rarity of an entry.
     package var rarity: Int
 
-    package init(interval: Range<Int64>, bytes: Int, rarity: Int) { (self.interval, self.bytes, self.rarity) = (interval, bytes, rarity) }
+    package init(interval: Range<Int64>, bytes: Int, rarity: Int) {
+        self.interval = interval
+        self.bytes = bytes
+        self.rarity = rarity
+    }
 
     /// The share of the extent's time that is in `range`.
     package func share(in range: Range<Int64>) -> Double { Double(interval.clamped(to: range).count) / Double(max(1, interval.count)) }

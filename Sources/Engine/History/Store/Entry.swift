@@ -49,7 +49,9 @@ extension Entry {
         let word = Int(truncatingIfNeeded: try bytes.uint64(at: offset + 24))
         arrival = Int64(truncatingIfNeeded: try bytes.uint64(at: offset))
         agent = word >> 52 & 1 == 1 ? try bytes.ipv6(at: offset + 8) : try bytes.ipv4(at: offset + 20)
-        (level, rank, rarity) = (word >> 48 & 15, word >> 44 & 15, word >> 40 & 15)
+        level = word >> 48 & 15
+        rank = word >> 44 & 15
+        rarity = word >> 40 & 15
         weight = max(1, UInt8(truncatingIfNeeded: word >> 32))
         payloadBytes = word & 0xFFFF_FFFF
     }

@@ -55,7 +55,12 @@ package struct UnsavedHistory {
 extension HistoryStore {
     /// Continues the history on disk. Must be called before anything is recorded.
     package func restore(_ disk: any DiskSnapshot, _ metadata: HistoryMetadata, _ profiles: AgentProfiles) {
-        state.withLock { ($0.disk, $0.floor, $0.metadata, $0.profiles) = (disk, disk.until, metadata, profiles) }
+        state.withLock {
+            $0.disk = disk
+            $0.floor = disk.until
+            $0.metadata = metadata
+            $0.profiles = profiles
+        }
     }
 
     package var unsaved: UnsavedHistory {

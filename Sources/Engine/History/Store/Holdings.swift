@@ -72,7 +72,9 @@ package struct Holdings: Sendable {
     /// All holdings as ended, for the disk.
     func ended(seen: Range<Int64>?) -> Holdings {
         var result = self
-        (result.closed, result.open, result.primaries) = (all(seen: seen), [:], [])
+        result.closed = all(seen: seen)
+        result.open = [:]
+        result.primaries = []
         return result
     }
 

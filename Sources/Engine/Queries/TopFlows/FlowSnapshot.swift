@@ -60,7 +60,9 @@ private final class RankedGroups: Sendable {
     private static let margin = 16
 
     init(_ groups: GroupedFlows, _ mode: ActiveFlowsQuery.Mode, _ pattern: KeyPattern?) {
-        (self.groups, self.mode, self.pattern) = (groups, mode, pattern)
+        self.groups = groups
+        self.mode = mode
+        self.pattern = pattern
     }
 
     func ranked(_ ranks: Range<Int>, atLeast: Double) -> (flows: [RankedFlow], remaining: Int) {

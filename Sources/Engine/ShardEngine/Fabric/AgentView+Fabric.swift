@@ -40,7 +40,12 @@ package struct PortState: Sendable {
         let lldp: [LLDPNeighbor], lacp: [LACPNeighbor]
 
         init(link: String?, node: String?, aggregation: Aggregation?, faults: PortFaults?, lldp: [LLDPNeighbor], lacp: [LACPNeighbor]) {
-            (self.link, self.node, self.aggregation, self.faults, self.lldp, self.lacp) = (link, node, aggregation, faults, lldp, lacp)
+            self.link = link
+            self.node = node
+            self.aggregation = aggregation
+            self.faults = faults
+            self.lldp = lldp
+            self.lacp = lacp
         }
     }
 

@@ -162,7 +162,9 @@ extension PortCounters {
         // Packets in flight are lost when a link goes down, which is not silent.
         count(new == .up ? totals : nil, at: arrival)
         (last.speed, last.previousOutputRate) = (speed > 0 ? Float(speed) : .nan, last.outputRate)
-        (last.inputRate, last.outputRate, last.polled) = (Float(input), Float(output), arrival)
+        last.inputRate = Float(input)
+        last.outputRate = Float(output)
+        last.polled = arrival
         return isTransition
     }
 }

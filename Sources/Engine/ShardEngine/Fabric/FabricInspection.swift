@@ -54,7 +54,11 @@ struct InspectionSchedule: BitwiseCopyable {
     @inline(__always)
     mutating func advance(to time: Int64) {
         let now = UInt32(truncatingIfNeeded: time >> 24), unpaid = debt - min(debt, now &- roundStart)
-        if unpaid <= InspectionSchedule.allowance { (ports, roundStart, debt) = (0, now, unpaid) }
+        if unpaid <= InspectionSchedule.allowance {
+            ports = 0
+            roundStart = now
+            debt = unpaid
+        }
     }
 
     @inline(__always)

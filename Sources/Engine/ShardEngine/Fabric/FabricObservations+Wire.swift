@@ -42,8 +42,13 @@ extension FabricObservations {
 
     init(from reader: inout WireReader, _ bounds: AgentBounds) throws(WireError) {
         (counters, frames) = (try reader.value(), try reader.value())
-        (faults, lldp, lacp, adapters) = (try reader.value(), try reader.value(), try reader.value(), try reader.value())
-        (pollingInterval, hasSampled, forwards) = (try reader.time(), try reader.value(), try reader.value())
+        faults = try reader.value()
+        lldp = try reader.value()
+        lacp = try reader.value()
+        adapters = try reader.value()
+        pollingInterval = try reader.time()
+        hasSampled = try reader.value()
+        forwards = try reader.value()
         let sources = 0..<bounds.sourceCount
         guard max(counters.count, frames.count) <= sources.count, faults.keys.allSatisfy(counters.indices.contains),
             lldp.keys.allSatisfy(sources.contains), lacp.keys.allSatisfy(sources.contains),
@@ -60,7 +65,9 @@ extension InspectionSchedule: WireCodable {
     }
 
     init(from reader: inout WireReader) throws(WireError) {
-        (ports, roundStart, debt) = (try reader.value(), try reader.value(), try reader.value())
+        ports = try reader.value()
+        roundStart = try reader.value()
+        debt = try reader.value()
         for index in outputs.indices { outputs[index] = try reader.value() }
     }
 }
@@ -80,10 +87,13 @@ extension PortPoll: WireCodable {
     package init(from reader: inout WireReader) throws(WireError) {
         status = try reader.value()
         guard status != .unknown else { return }
-        (hasChanged, polled, statusSince) = (try reader.value(), try reader.time(), try reader.time())
-        (speed, inputRate, outputRate, previousOutputRate) = (
-            try reader.float(), try reader.float(), try reader.float(), try reader.float()
-        )
+        hasChanged = try reader.value()
+        polled = try reader.time()
+        statusSince = try reader.time()
+        speed = try reader.float()
+        inputRate = try reader.float()
+        outputRate = try reader.float()
+        previousOutputRate = try reader.float()
     }
 }
 
@@ -120,7 +130,9 @@ extension PortCounters: WireCodable {
     }
 
     init(from reader: inout WireReader) throws(WireError) {
-        (last, hasFaults, series) = (try reader.value(), try reader.value(), try reader.value())
+        last = try reader.value()
+        hasFaults = try reader.value()
+        series = try reader.value()
         guard series.start > 0 else { return }
         totals = Totals(
             sentPackets: try reader.value(), receivedPackets: try reader.value(), sentOctets: try reader.value(),
@@ -143,7 +155,9 @@ extension PortFrames: WireCodable {
         guard samples > 0 else { return }
         pair = Pair(remote: try reader.mac(), local: try reader.mac())
         previous = Pair(remote: try reader.mac(), local: try reader.mac())
-        (seen, changed, isAlternating) = (try reader.time(), try reader.time(), try reader.value())
+        seen = try reader.time()
+        changed = try reader.time()
+        isAlternating = try reader.value()
         traits = Traits(rawValue: try reader.byte())
     }
 }
@@ -159,7 +173,10 @@ extension PortFault: WireCodable {
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
-        (kind, start, value, reference) = (try reader.value(), try reader.time(), try reader.amount(), try reader.amount())
+        kind = try reader.value()
+        start = try reader.time()
+        value = try reader.amount()
+        reference = try reader.amount()
         (detail, age) = (try reader.value(), UInt8(try reader.place(below: 3)))
     }
 }
@@ -185,8 +202,12 @@ extension LLDPNeighbor: WireCodable {
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
-        (seen, chassisMAC, portMAC) = (try reader.time(), try reader.optionalMAC(), try reader.optionalMAC())
-        (systemName, portName, portDescription) = (try reader.value(), try reader.value(), try reader.value())
+        seen = try reader.time()
+        chassisMAC = try reader.optionalMAC()
+        portMAC = try reader.optionalMAC()
+        systemName = try reader.value()
+        portName = try reader.value()
+        portDescription = try reader.value()
         managementAddress = try reader.value()
     }
 }
@@ -199,7 +220,9 @@ extension LACPNeighbor: WireCodable {
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
-        (remote, local, seen) = (try reader.value(), try reader.value(), try reader.time())
+        remote = try reader.value()
+        local = try reader.value()
+        seen = try reader.time()
     }
 }
 
@@ -219,7 +242,9 @@ extension PortState.Aggregation: WireCodable {
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
-        (ifIndex, actor, partner) = (try reader.value(), try reader.optionalMAC(), try reader.optionalMAC())
+        ifIndex = try reader.value()
+        actor = try reader.optionalMAC()
+        partner = try reader.optionalMAC()
     }
 }
 
@@ -268,9 +293,16 @@ extension DeviceState: WireCodable {
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
-        (agent, firstArrival, lastArrival, pollingInterval) = (try reader.value(), try reader.time(), try reader.time(), try reader.time())
-        (hostName, node, isHost) = (try reader.value(), try reader.value(), try reader.value())
-        (adapters, ports, series) = (try reader.value(), try reader.value(), try reader.value())
+        agent = try reader.value()
+        firstArrival = try reader.time()
+        lastArrival = try reader.time()
+        pollingInterval = try reader.time()
+        hostName = try reader.value()
+        node = try reader.value()
+        isHost = try reader.value()
+        adapters = try reader.value()
+        ports = try reader.value()
+        series = try reader.value()
         guard pollingInterval <= Expiry.slowRhythms.upperBound, series.isEmpty || series.count == ports.count else {
             throw reader.fault(.badValue)
         }

@@ -73,7 +73,10 @@ package struct PortFrames: Sendable, BitwiseCopyable {
         if new != pair {
             isAlternating = changed > 0 && arrival - changed < PortFrames.memory
             if samples > 0 { changed = arrival }
-            (previous, pair, samples, traits) = (pair, new, 0, [])
+            previous = pair
+            pair = new
+            samples = 0
+            traits = []
         }
         if samples < .max { samples += 1 }
         traits.formUnion(newTraits)

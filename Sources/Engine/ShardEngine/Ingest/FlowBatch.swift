@@ -23,7 +23,9 @@ final class FlowBatch {
         @inline(__always)
         init(_ shard: Shard, _ agent: Agent, arrival: Int64, source: Int, isIngress: Bool) {
             (self.shard, self.agent) = (Uncounted(shard), Uncounted(agent))
-            (self.arrival, self.source, self.isIngress) = (arrival, source, isIngress)
+            self.arrival = arrival
+            self.source = source
+            self.isIngress = isIngress
         }
     }
 

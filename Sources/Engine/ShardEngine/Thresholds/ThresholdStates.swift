@@ -86,7 +86,9 @@ struct ThresholdStates {
     mutating func removeArmed(asOf instant: Int64, _ thresholds: [ActiveThreshold]) {
         guard firstArming <= instant else { return }
         let before = values
-        (values, count, firstArming) = ([:], 0, .max)
+        values = [:]
+        count = 0
+        firstArming = .max
         for (key, triggered) in before {
             for state in triggered.states where !state.isArmed(at: instant, timeout: thresholds[state.threshold].timeout) {
                 _ = add(key, state, timeout: thresholds[state.threshold].timeout, flowKey: triggered.flowKey)
@@ -98,7 +100,9 @@ struct ThresholdStates {
     mutating func rearrange(_ newPlaces: [Int: Int], _ thresholds: [ActiveThreshold], _ watch: ThresholdWatch) {
         guard count > 0 else { return }
         let before = values
-        (values, count, firstArming) = ([:], 0, .max)
+        values = [:]
+        count = 0
+        firstArming = .max
         for (key, triggered) in before {
             for state in triggered.states {
                 guard let place = newPlaces[state.threshold] else { continue }

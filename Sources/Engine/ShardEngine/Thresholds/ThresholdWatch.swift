@@ -14,7 +14,9 @@ struct WatchedValue {
     private(set) var lowestLevel = Double.infinity
 
     fileprivate init(_ threshold: ActiveThreshold) {
-        (metric, counter, byFlow) = (threshold.metric, threshold.counter, threshold.byFlow)
+        metric = threshold.metric
+        counter = threshold.counter
+        byFlow = threshold.byFlow
     }
 
     fileprivate mutating func append(_ threshold: ActiveThreshold, at place: Int) {

@@ -13,7 +13,9 @@ package final class DeviceNames: Sendable, WireCodable {
     package let names: [UInt32: String], aliases: [UInt32: String]
 
     package init(systemName: String?, names: [UInt32: String], aliases: [UInt32: String]) {
-        (self.systemName, self.names, self.aliases) = (systemName, names, aliases)
+        self.systemName = systemName
+        self.names = names
+        self.aliases = aliases
     }
 
     package func encode(into writer: inout WireWriter) {

@@ -20,5 +20,9 @@ package struct TopKey: Hashable, Sendable {
     /// Unit: nanoseconds since the Unix epoch.
     package let arrival: Int64
 
-    package init(key: String, value: Double, arrival: Int64) { (self.key, self.value, self.arrival) = (key, value, arrival) }
+    package init(key: String, value: Double, arrival: Int64) {
+        self.key = key
+        self.value = value
+        self.arrival = arrival
+    }
 }

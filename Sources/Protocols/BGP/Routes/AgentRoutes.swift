@@ -23,7 +23,10 @@ package final class AgentRoutes: Sendable {
         private let nextHops: [IPAddress: MACAddress]
 
         package init(system: UInt32?, ipv4: RouteView?, ipv6: RouteView?, nextHops: [IPAddress: MACAddress] = [:]) {
-            (self.system, self.ipv4, self.ipv6, self.nextHops) = (system, ipv4, ipv6, nextHops)
+            self.system = system
+            self.ipv4 = ipv4
+            self.ipv6 = ipv6
+            self.nextHops = nextHops
         }
 
         package func view(for address: IPAddress) -> RouteView? { address.isIPv6 ? ipv6 : ipv4 }
