@@ -58,7 +58,9 @@ import Wire
         heartbeat.error = "no route"
         heartbeat.short.lacking = [3: ShardSet([1, 70]), .max: ShardSet([2])]
         heartbeat.short.lately = ShardSet([70])
-        let reports: [MemberReport] = [.join(join), .heartbeat(heartbeat), .outbox(number: 9, bytes: [1, 2])]
+        let reports: [MemberReport] = [
+            .join(join), .heartbeat(heartbeat), .outbox(number: 9, bytes: [1, 2]), .ingestNodes([5: "ingest-1"]),
+        ]
         let terms = ClusterTerms(shardCount: 1024, replicas: 2, expiryMinimum: 1, expiryMaximum: 2)
         let orders: [MemberOrder] = [
             .welcome(terms), .map(Self.map()), .definitions(version: 3, document: [123, 125]), .taken(number: 8), .released,

@@ -18,11 +18,14 @@ package protocol MemberDuties: Sendable {
     var admission: Admission? { get }
     /// What the member has forwarded to other collectors.
     var forwarding: [ForwardingStatistics] { get }
+    /// Empty unless the member is a worker.
+    var ingestNodes: ConnectedIngestNodes { get }
 }
 
 extension MemberDuties {
     package var admission: Admission? { nil }
     package var forwarding: [ForwardingStatistics] { [] }
+    package var ingestNodes: ConnectedIngestNodes { [:] }
 }
 
 package final class MemberLink: Sendable {
@@ -237,7 +240,13 @@ package final class MemberLink: Sendable {
     private func tell(on stream: MessageStream, _ duties: any MemberDuties, when wakes: AsyncStream<Void>) async -> PeerError {
         do throws(PeerError) {
             var reportedAdmission: Admission?, reportedForwarding: [ForwardingStatistics] = []
+            var reportedIngestNodes: ConnectedIngestNodes?
             for await _ in wakes {
+                let ingestNodes = duties.ingestNodes
+                if stream.protocolVersion >= MemberReport.ingestNodesVersion, ingestNodes != reportedIngestNodes {
+                    try await stream.send(MemberReport.ingestNodes(ingestNodes))
+                    reportedIngestNodes = ingestNodes
+                }
                 if stream.protocolVersion >= Admission.protocolVersion, let admission = duties.admission, admission != reportedAdmission {
                     try await stream.send(MemberReport.admission(admission))
                     reportedAdmission = admission

@@ -119,13 +119,20 @@ extension Duration {
     package var milliseconds: Int { Int(clamping: components.seconds) * 1_000 + Int(components.attoseconds / 1_000_000_000_000_000) }
 }
 
+/// The ingest nodes that have a datagram stream open to a worker: their names by incarnation.
+package typealias ConnectedIngestNodes = [UInt64: String]
+
 package enum MemberReport: Sendable {
+    /// The first protocol version with `ingestNodes`.
+    package static let ingestNodesVersion = 5
+
     case join(Join)
     case heartbeat(Heartbeat)
     /// Encoded events and flow records, numbered since the worker joined.
     case outbox(number: UInt64, bytes: [UInt8])
     case admission(Admission)
     case forwarding([ForwardingStatistics])
+    case ingestNodes(ConnectedIngestNodes)
 }
 
 /// The settings that all nodes of a cluster must share; sent first to every member that was admitted.
@@ -291,6 +298,9 @@ extension MemberReport: WireCodable {
         case .forwarding(let statistics):
             writer.write(byte: 10)
             writer.write(statistics)
+        case .ingestNodes(let nodes):
+            writer.write(byte: 11)
+            writer.write(nodes)
         }
     }
 
@@ -301,6 +311,7 @@ extension MemberReport: WireCodable {
         case 3: self = .outbox(number: try reader.value(), bytes: try reader.byteArray())
         case 4: self = .admission(try reader.value())
         case 10: self = .forwarding(try reader.value())
+        case 11: self = .ingestNodes(try reader.value())
         default: throw reader.fault(.badValue)
         }
     }

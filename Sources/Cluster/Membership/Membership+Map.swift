@@ -123,10 +123,22 @@ extension Membership {
     }
 
     /// Workers have processed everything that ingest nodes sent under maps older than this epoch. Ingest nodes that were silent
-    /// for too long do not count. A new leader waits until all of them can have joined.
+    /// for too long do not count, unless they still reach a worker. A new leader waits until all of them can have joined.
     package func settledEpoch(now: Int64) -> UInt64 {
         if isSuccessor, now - start < configuration.ingestPatience { return 0 }
+        guard ingestNodesBlockingMoves(now: now).isEmpty else { return 0 }
         return ingestNodes(now: now).map(\.heartbeat.settledEpoch).min() ?? map.epoch
+    }
+
+    /// Names of the ingest nodes that reach a worker but not this leader, while shards are about to move. They use an older map, so
+    /// the moves would lose their datagrams. A draining worker cannot wait for them: it would exit with the state of its shards.
+    package func ingestNodesBlockingMoves(now: Int64) -> [String] {
+        let workers = alive(.worker, now: now)
+        guard map.owners.contains(where: { $0.incoming != nil }),
+            !workers.contains(where: { $0.heartbeat.isDraining && map.hasShards($0.worker) })
+        else { return [] }
+        let joined = Set(ingestNodes(now: now).map(\.join.incarnation))
+        return Set(workers.flatMap(\.ingestNodes).filter { !joined.contains($0.key) }.map(\.value)).ordered { $0 < $1 }
     }
 
     /// Ingest nodes that may still send datagrams, whether heard lately or not.

@@ -42,6 +42,8 @@ package struct Membership: Sendable {
         /// Time of the last message, by the leader's monotonic clock. Unit: nanoseconds.
         package internal(set) var lastSeen: Int64
         package internal(set) var heartbeat = Heartbeat()
+        /// Reported by workers.
+        var ingestNodes: ConnectedIngestNodes
 
         var worker: ShardMap.Worker { ShardMap.Worker(name: join.name, incarnation: join.incarnation, address: address) }
     }
@@ -122,7 +124,8 @@ package struct Membership: Sendable {
             address = worker.address
         }
         epochKnown = max(epochKnown, join.epoch)
-        members[join.name] = Member(join: join, address: address, seenAddress: seen, connection: connection, lastSeen: now)
+        members[join.name] = Member(
+            join: join, address: address, seenAddress: seen, connection: connection, lastSeen: now, ingestNodes: known?.ingestNodes ?? [:])
     }
 
     /// - Returns: false when the member has joined again on another stream, so that this one must be closed.
@@ -132,6 +135,10 @@ package struct Membership: Sendable {
         members[name]?.heartbeat = heartbeat
         balance.note(heartbeat.shardLoads)
         return true
+    }
+
+    package mutating func heard(_ name: String, connection: UInt64, ingestNodes: ConnectedIngestNodes) {
+        if members[name]?.connection == connection { members[name]?.ingestNodes = ingestNodes }
     }
 
     /// Called when a stream has ended. Removes a draining worker without shards, and an ingest node that has stopped in an

@@ -44,6 +44,7 @@ package actor ClusterLeader {
     private var saidWhy: String?
     /// The missing workers that the log has named.
     private var saidAwaited: [String] = []
+    private var loggedBlockingNodes: [String] = []
 
     private struct Waiting {
         let version: UInt64
@@ -149,6 +150,7 @@ package actor ClusterLeader {
         case .join: return false
         case .admission(let admission): session.admission.withLock { $0 = admission }
         case .forwarding(let statistics): session.forwarding.withLock { $0 = statistics }
+        case .ingestNodes(let nodes): membership.heard(join.name, connection: session.connection, ingestNodes: nodes)
         case .heartbeat(let heartbeat):
             guard membership.heard(join.name, connection: session.connection, heartbeat, now: monotonicNow) else { return false }
             if let time = heartbeat.sourceTime, isNews(time) {
@@ -207,6 +209,7 @@ package actor ClusterLeader {
         forgetGone()
         await renewMap()
         tellFreeze()
+        logBlockedMoves()
         followMap()
         let settled = membership.settledEpoch(now: monotonicNow)
         for session in sessions.values where session.role == .worker { session.sendSettled(settled) }
@@ -237,6 +240,15 @@ package actor ClusterLeader {
                 "unresponsive": "\(awaited.joined(separator: " "))",
                 "timeoutSeconds": "\(membership.configuration.freezeMaximum / 1_000_000_000)",
             ])
+    }
+
+    private func logBlockedMoves() {
+        let nodes = membership.ingestNodesBlockingMoves(now: monotonicNow)
+        defer { loggedBlockingNodes = nodes }
+        guard !nodes.isEmpty, nodes != loggedBlockingNodes else { return }
+        logger.warning(
+            "Shard moves are waiting for ingest nodes that reach the workers but not the leader; check their connections, or stop them",
+            metadata: ["ingestNodes": "\(nodes.joined(separator: " "))"])
     }
 
     private func renewMap() async {

@@ -68,6 +68,8 @@ package final class WorkerNode: Sendable {
         /// Loads for the next heartbeat.
         var loadsToTell: [UInt64: UInt64] = [:]
         var isCounting = false
+        /// An ingest node that has reconnected may have two streams for a moment.
+        var ingestStreams: [UInt64: (name: String, count: Int)] = [:]
     }
 
     /// - Parameter supervisor: gets the jobs that run beside the executors, when the worker has joined.
@@ -163,6 +165,23 @@ extension WorkerNode: MemberDuties {
             logger.error("Failed to apply definitions", metadata: ["version": "\(version)", "error": "\(error)"])
             state.withLock { $0.error = "definitions \(version): \(error)" }
         }
+    }
+
+    package var ingestNodes: ConnectedIngestNodes { state.withLock { $0.ingestStreams.mapValues(\.name) } }
+
+    /// Includes an ingest node in `ingestNodes` while its stream is served.
+    func withIngestNode(_ incarnation: UInt64, name: String, serve: () async throws -> Void) async rethrows {
+        func count(_ change: Int) {
+            let link = state.withLock { state in
+                let count = (state.ingestStreams[incarnation]?.count ?? 0) + change
+                state.ingestStreams[incarnation] = count > 0 ? (name, count) : nil
+                return state.link
+            }
+            link?.beat()
+        }
+        count(1)
+        defer { count(-1) }
+        try await serve()
     }
 
     package func heartbeat() async -> Heartbeat {

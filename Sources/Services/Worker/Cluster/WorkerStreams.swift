@@ -24,7 +24,9 @@ extension WorkerNode: StreamAcceptor {
                     status: 400, message: "the \(ClusterPath.incarnationField) header that identifies the ingest node is missing")
             }
             defer { running.forgetTime(of: ingest) }
-            try await stream.onEventLoop { try await self.takeEnvelopes(from: stream, of: ingest, running) }
+            try await withIngestNode(ingest, name: stream.headers[ClusterPath.nameField] ?? "?") {
+                try await stream.onEventLoop { try await self.takeEnvelopes(from: stream, of: ingest, running) }
+            }
         case ClusterPath.shards: try await ShardGiver(stream: stream, running: running).serve()
         case ClusterPath.history: try await HistoryResponder(stream: stream, host: running.pool.history ?? DisabledHistory()).answer()
         default:
