@@ -35,8 +35,6 @@ package final class MemberLink: Sendable {
         package var join: Join
         /// Interval of heartbeats. Unit: milliseconds.
         package var heartbeatMilliseconds = 1_000
-        /// Delay between attempts to join.
-        package var delay = ReconnectDelay(firstSeconds: 0.05, maxSeconds: 1)
 
         package init(coordinators: [PeerAddress], join: Join) {
             self.coordinators = coordinators
@@ -108,11 +106,9 @@ package final class MemberLink: Sendable {
     /// Joins the cluster and stays connected until the task is cancelled.
     /// Throws when the number of shards has changed: this process's state is then useless, and it must restart.
     package func run(_ duties: any MemberDuties) async throws(PeerError) {
-        var place = 0
-        var leader: PeerAddress?
-        var delay = configuration.delay
+        var search = LeaderSearch(configuration.coordinators)
         var random = SystemRandomNumberGenerator()
-        var saidWhy: String?
+        var logged: Set<PeerError> = []
         defer {
             let waiting = state.withLock { state in
                 state.hasEnded = true
@@ -121,33 +117,28 @@ package final class MemberLink: Sendable {
             for waiting in waiting { waiting.resume() }
         }
         while !Task.isCancelled {
-            let address = leader ?? configuration.coordinators[place % configuration.coordinators.count]
-            let error = await stay(with: address, duties) {
-                delay.reset()
-                saidWhy = nil
+            let address = search.address, start = ContinuousClock.now
+            let client = peers.client(to: address, connectTimeoutSeconds: search.connectTimeoutSeconds)
+            let error = await stay(with: address, client, duties) {
+                search.joined()
+                logged = []
             }
             if Task.isCancelled { return }
             if error == MemberLink.otherShards { throw error }
-            if let named = error.leader, named != address {
-                leader = named
-                continue
-            }
-            leader = nil
-            place += 1
+            guard let pause = search.failed(error, afterSeconds: start.duration(to: .now) / .seconds(1), using: &random) else { continue }
             // Log each reason once, not for every attempt.
-            if saidWhy != error.description {
+            if logged.insert(error).inserted {
                 logger.notice("Failed to join the cluster", metadata: ["coordinator": "\(address)", "error": "\(error)"])
-                saidWhy = error.description
             }
-            try? await Task.sleep(for: .seconds(delay.next(using: &random)))
+            try? await Task.sleep(for: .seconds(pause))
         }
     }
 
     // MARK: One stream
 
     /// Returns the reason why the stream has ended.
-    private func stay(with address: PeerAddress, _ duties: any MemberDuties, onWelcome: () -> Void) async -> PeerError {
-        let client = peers.client(to: address)
+    private func stay(with address: PeerAddress, _ client: PeerClient, _ duties: any MemberDuties, onWelcome: () -> Void) async -> PeerError
+    {
         defer { Task { await client.close() } }
         do throws(PeerError) {
             let stream = try await client.open(ClusterPath.member)
@@ -272,13 +263,5 @@ package final class MemberLink: Sendable {
         } catch {
             return error
         }
-    }
-}
-
-extension PeerError {
-    /// The leader's address, which a following coordinator gives when it refuses.
-    fileprivate var leader: PeerAddress? {
-        guard status == ClusterPath.notLeadingStatus, message.hasPrefix(ClusterPath.leaderPrefix) else { return nil }
-        return PeerAddress(String(message.dropFirst(ClusterPath.leaderPrefix.count)))
     }
 }

@@ -22,8 +22,11 @@ package struct PeerDialer: Sendable {
     }
 
     /// A client for one other node; it connects when a stream is opened.
-    package func client(to address: PeerAddress) -> PeerClient {
+    package func client(to address: PeerAddress) -> PeerClient { client(to: address, connectTimeoutSeconds: nil) }
+
+    func client(to address: PeerAddress, connectTimeoutSeconds: Double?) -> PeerClient {
         var configuration = PeerClient.Configuration(host: address.host, port: address.port)
+        if let connectTimeoutSeconds { configuration.connectTimeoutSeconds = connectTimeoutSeconds }
         configuration.tls = tls
         configuration.credentials = { [secret] in secret?.headers ?? [:] }
         configuration.counters = counters

@@ -1,0 +1,55 @@
+// Decides which coordinator a member tries next, and how long it waits for the connection. Pure: the caller measures the time.
+//
+// A new leader waits only a few seconds for the workers. Meanwhile a load balancer, such as a Kubernetes service, still sends some
+// connections to the failed coordinator, where they time out. So attempts are short, and get longer only at an address that needs it.
+
+internal import Transport
+
+struct LeaderSearch {
+    /// Unit: seconds.
+    private static let timeoutMin = 0.2, timeoutMax = 3.0
+    private static let timeoutGrowth = 1.25
+
+    private let coordinators: [PeerAddress]
+    private var index = 0
+    /// The leader according to the last coordinator that responded.
+    private var referral: PeerAddress?
+    private var timeouts: [PeerAddress: Double] = [:]
+    private var delay = ReconnectDelay(firstSeconds: 0.05, maxSeconds: 0.5)
+
+    /// - Parameter coordinators: at least one.
+    init(_ coordinators: [PeerAddress]) { self.coordinators = coordinators }
+
+    var address: PeerAddress { referral ?? coordinators[index] }
+    var connectTimeoutSeconds: Double { timeouts[address] ?? LeaderSearch.timeoutMin }
+
+    mutating func joined() { delay.reset() }
+
+    /// Selects the next address after an attempt, or the stream that it opened, has ended.
+    /// - Returns: the pause before the next attempt, in seconds; nil if the coordinator has named the leader.
+    mutating func failed(_ error: PeerError, afterSeconds seconds: Double, using random: inout some RandomNumberGenerator) -> Double? {
+        let timeout = connectTimeoutSeconds
+        let hasTimedOut = error.reason == .unreachable && seconds >= timeout
+        if hasTimedOut {
+            timeouts[address] = min(timeout * LeaderSearch.timeoutGrowth, LeaderSearch.timeoutMax)
+        } else if error.reason != .unreachable {
+            timeouts[address] = max(timeout / LeaderSearch.timeoutGrowth, LeaderSearch.timeoutMin)
+        }
+        if let leader = error.leader, leader != address {
+            referral = leader
+            timeouts = timeouts.filter { $0.key == leader || coordinators.contains($0.key) }
+            return nil
+        }
+        referral = nil
+        index = (index + 1) % coordinators.count
+        return hasTimedOut ? 0 : delay.next(using: &random)
+    }
+}
+
+extension PeerError {
+    /// The leader's address, which a following coordinator gives when it refuses.
+    fileprivate var leader: PeerAddress? {
+        guard status == ClusterPath.notLeadingStatus, message.hasPrefix(ClusterPath.leaderPrefix) else { return nil }
+        return PeerAddress(String(message.dropFirst(ClusterPath.leaderPrefix.count)))
+    }
+}

@@ -1,0 +1,56 @@
+// A member must find a new leader within the six seconds that the leader waits for it, although connections to the former one time out.
+
+import Testing
+import Transport
+
+@testable import ClusterRPC
+
+@Suite struct LeaderSearchTests {
+    private static let service = PeerAddress(host: "weir-coordinator", port: 7343)
+    private static let leader = PeerAddress(host: "192.0.2.2", port: 7343)
+
+    private var search = LeaderSearch([service])
+    private var random = SystemRandomNumberGenerator()
+    private var seconds = 0.0
+
+    private mutating func fail(_ error: PeerError, after duration: Double) {
+        seconds += duration + (search.failed(error, afterSeconds: duration, using: &random) ?? 0)
+    }
+
+    private mutating func timeOut() { fail(PeerError(.unreachable, "not responding"), after: search.connectTimeoutSeconds) }
+
+    private mutating func refer(after duration: Double = 0) {
+        fail(PeerError(.refused, "\(ClusterPath.leaderPrefix)\(Self.leader)", status: ClusterPath.notLeadingStatus), after: duration)
+    }
+
+    @Test mutating func eightTimeoutsInARowTakeFourSeconds() {
+        for _ in 0..<8 { timeOut() }
+        #expect(seconds < 4)
+    }
+
+    @Test mutating func referralsToTheFailedLeaderDoNotSlowLaterAttempts() {
+        for _ in 0..<30 {
+            timeOut()
+            refer()
+            #expect(search.address == Self.leader)
+            timeOut()
+        }
+        #expect(search.address == Self.service)
+        #expect(search.connectTimeoutSeconds < 0.21)
+    }
+
+    @Test mutating func refusedConnectionsArePacedAndDoNotSlowLaterAttempts() {
+        for _ in 0..<100 { fail(PeerError(.unreachable, "connection refused"), after: 0.001) }
+        #expect((24...51).contains(seconds))
+        #expect(search.connectTimeoutSeconds == 0.2)
+    }
+
+    /// - Parameter latency: time to connect to either coordinator, in seconds.
+    @Test(arguments: [0.3, 1, 2.9]) mutating func aDistantLeaderIsReached(latency: Double) {
+        for _ in 0..<100 where search.address != Self.leader || search.connectTimeoutSeconds < latency {
+            if search.connectTimeoutSeconds < latency { timeOut() } else { refer(after: latency) }
+        }
+        #expect(search.address == Self.leader)
+        #expect((latency...3).contains(search.connectTimeoutSeconds))
+    }
+}
