@@ -19,6 +19,8 @@ class ProcessTest:
     # A deadline expired, and there was no failed check, crash or leftover process (weirtest/isolation.py).
     is_timeout: bool
     skip_reason: str | None
+    # Of each skipped check, and of the test itself.
+    skip_messages: list[str]
     # Figures and skipped checks.
     notes: list[str]
     log: str
@@ -44,12 +46,18 @@ def _read_case(case: ElementTree.Element) -> ProcessTest:
     properties = [(entry.attrib["name"], entry.attrib["value"]) for entry in case.iter("property")]
     failures, skipped = [*case.iter("failure"), *case.iter("error")], case.find("skipped")
     output = [*case.iter("system-out"), *case.iter("system-err"), *failures]
+    skip_reason = None if skipped is None else skipped.get("message", "")
+    skip_messages = [value for name, value in properties if name == "skipped check"]
+    # A test whose checks were all skipped has their messages as its reason.
+    if skip_reason is not None and not (skip_messages and skip_reason == "; ".join(skip_messages)):
+        skip_messages.append(skip_reason)
     return ProcessTest(
         # A file that cannot be imported is reported as a test without properties.
         id=dict(properties).get("id", case.attrib["name"]),
         seconds=float(case.get("time", "0")),
         has_failed=bool(failures),
         is_timeout=("failure", "timeout") in properties,
-        skip_reason=None if skipped is None else skipped.get("message", ""),
+        skip_reason=skip_reason,
+        skip_messages=skip_messages,
         notes=[f"{name}: {value}" for name, value in properties if name in ("figure", "skipped check")],
         log="\n".join(line for part in output for line in (part.text or "").splitlines() if line and " Captured " not in line))

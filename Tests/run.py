@@ -23,6 +23,7 @@ from functools import partial
 
 from changes import affected_tests, changed_modules
 from process_tests import ProcessTest, pytest_command, read_report
+from skips import ALLOWED_SKIPS, AllowedSkip, Skip, read_allowed_skips
 from steps import SKIPPED, Outcome, Results, Sessions, SwiftTests
 from weirtest import SEED, sessions
 
@@ -30,7 +31,7 @@ TOP = pathlib.Path(__file__).resolve().parent.parent
 SCRATCH = pathlib.Path(os.environ.get("SWIFT_SCRATCH", pathlib.Path.home() / ".cache/weir/build"))
 # Python files other than tests, for which mypy's rules are strict.
 TYPED = [
-    "Tests/run.py", "Tests/steps.py", "Tests/changes.py", "Tests/process_tests.py", "Tests/references.py",
+    "Tests/run.py", "Tests/steps.py", "Tests/changes.py", "Tests/process_tests.py", "Tests/references.py", "Tests/skips.py",
     "cluster/measure.py", "cluster/day.py", "k8s/testbed-tee.py"]
 PROGRAM = SCRATCH / "release/release/weir"
 # Not `swift test`, which locks the build's folder.
@@ -84,6 +85,15 @@ class Run:
         self.slot = reports / "slot.lock"
         self.timed_out: list[tuple[str, Callable[[], None]]] = []
         self.has_fuzzer = False
+        # None unless the run is strict.
+        self.allowed_skips: list[AllowedSkip] | None = None
+
+    def check_skips(self, skips: Iterable[Skip]) -> None:
+        """In a strict run, each skip that no list allows is a failure."""
+        for skip in skips:
+            if self.allowed_skips is not None and not any(allowed.allows(skip) for allowed in self.allowed_skips):
+                advice = f"Provide what the test needs, or list the skip with its reason in Tests/{ALLOWED_SKIPS.name}."
+                self.results.report(f"unlisted skip: {skip.test}", Outcome(1, "", 0), failed=1, note=skip.message, details=advice)
 
     def step(self, name: str, *command: str | pathlib.Path, limit: float, **environment: str) -> bool:
         """Runs a step, which passes, fails, or cannot be tested here."""
@@ -96,7 +106,9 @@ class Run:
 
     def report(self, name: str, outcome: Outcome) -> bool:
         if outcome.status == SKIPPED:
-            self.results.report(name, outcome, skipped=1, note=(outcome.log.strip().splitlines() or [""])[-1])
+            message = (outcome.log.strip().splitlines() or [""])[-1]
+            self.results.report(name, outcome, skipped=1, note=message)
+            self.check_skips([Skip(name, message)])
         elif outcome.status:
             self.results.report(name, outcome, failed=1, note=f"status {outcome.status}", details=outcome.log)
         else:
@@ -138,12 +150,13 @@ class Run:
             with sessions.locked(self.slot):
                 outcome = self.sessions.run([*SWIFT_TESTS, *options], 1200, environment)
         tests = SwiftTests.read(outcome.log)
-        passed, failed = max(0, tests.total - tests.failed - tests.skipped), tests.failed
+        passed, failed = max(0, tests.total - tests.failed - len(tests.skips)), tests.failed
         if outcome.status == 0 and tests.total == 0:
             outcome = Outcome(1, outcome.log + "\nNo test was run.", outcome.seconds)
         if outcome.status and not failed:
             failed = 1  # a run that died, or failed outside of any test
-        details = "\n".join(f"{count} skipped: {reason}" for reason, count in sorted(tests.reasons.items()))
+        reasons = collections.Counter(skip.message or skip.test for skip in tests.skips)
+        details = "\n".join(f"{count} skipped: {reason}" for reason, count in sorted(reasons.items()))
         if failed:
             # The line that begins a test case shows its arguments, which may have many lines.
             details = re.sub(r"^(◇ (?s:.*?) started\.|✔.*)\n", "", outcome.log, flags=re.MULTILINE)
@@ -151,7 +164,8 @@ class Run:
                 details += "".join(re.findall(r"^◇ Test .*", outcome.log, re.MULTILINE)[-1:])  # the test in which it died
             if may_retry and outcome.status == 1 and tests.has_only_timeouts:
                 return self.retry_later(name, outcome, details, partial(self.swift_tests, f"{name} (retry)", *options))
-        self.results.report(name, outcome, passed, failed, tests.skipped, f"{tests.total} tests", details)
+        self.results.report(name, outcome, passed, failed, len(tests.skips), f"{tests.total} tests", details)
+        self.check_skips(tests.skips)
         if computes:
             # Excludes the time spent waiting for a CPU.
             for test, seconds in tests.seconds.items():
@@ -211,12 +225,14 @@ class Run:
         self.results.time(name, test.seconds)
         if test.is_timeout and not is_retry:
             self.retry_later(name, outcome, test.log, partial(self.process_tests, program, [f"{self.process_folder}/{test.id}"], True))
-        elif test.has_failed or (is_retry and test.skip_reason is not None):
+            return
+        if test.has_failed or (is_retry and test.skip_reason is not None):
             self.results.report(name, outcome, failed=1, details=test.log)
         elif test.skip_reason is not None:
             self.results.report(name, outcome, skipped=1, note=test.skip_reason)
         else:
             self.results.report(name, outcome, passed=1, details="\n".join(test.notes))
+        self.check_skips(Skip(test.id, message) for message in test.skip_messages)
 
     def process(self, keyword: str = "", program: pathlib.Path | None = None) -> None:
         if program or self.build_program():
@@ -291,11 +307,15 @@ def main() -> int:
     choice.add_argument("--filter", metavar="NAME", help="run the Swift tests whose name matches, as `swift test --filter` does")
     choice.add_argument("--quick", action="store_true", help="run the tests affected by uncommitted changes, or else by the last commit")
     parser.add_argument("--program", type=pathlib.Path, metavar="PATH", help="with -k: test this executable instead of building one")
+    parser.add_argument("--strict", action="store_true", help=f"fail for each skip that Tests/{ALLOWED_SKIPS.name} does not list")
+    parser.add_argument("--allow-skips", type=pathlib.Path, action="append", default=[], metavar="FILE", help="--strict, with one more list")
     arguments = parser.parse_args()
     if arguments.program and not arguments.keyword:
         parser.error("--program requires -k")
 
     run = Run()
+    if arguments.strict or arguments.allow_skips:
+        run.allowed_skips = read_allowed_skips([ALLOWED_SKIPS, *arguments.allow_skips])
     for number in (signal.SIGINT, signal.SIGTERM):
         signal.signal(number, lambda *_: run.sessions.end_all())
     if arguments.quick:

@@ -6,6 +6,7 @@
 #     bash Tests/run.sh --only lint         one part: lint, swift, process or fuzz
 #     bash Tests/run.sh --filter Decoder    the Swift tests whose name matches, as with swift test --filter
 #     bash Tests/run.sh -k "bgp or tls"     the process tests that match, as with pytest -k; --program PATH skips the build
+#     bash Tests/run.sh --strict            a skip fails unless Tests/allowed-skips.toml or a file of --allow-skips lists it
 #
 # Prints one line per step, the log of each failure, the slowest tests and the totals. See Tests/README.md.
 set -uo pipefail
@@ -15,7 +16,7 @@ source deploy/packages.sh
 
 case "${1:-}" in
 -h | --help)
-    sed -n '2,10s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"
+    sed -n '2,11s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"
     exit
     ;;
 esac

@@ -12,6 +12,7 @@ import threading
 import time
 from collections.abc import Mapping, Sequence
 
+from skips import Skip
 from weirtest import fairtime, sessions
 
 # Exit status of a step that cannot run here; its last line of output has the reason.
@@ -146,8 +147,7 @@ class SwiftTests:
 
     total: int
     failed: int
-    skipped: int
-    reasons: dict[str, int]
+    skips: list[Skip]
     seconds: dict[str, float]
     # The run completed, and every recorded issue is an expired deadline.
     has_only_timeouts: bool
@@ -157,13 +157,13 @@ class SwiftTests:
         # "✔ Test run with 12 tests in 3 suites passed after …" counts all tests, including skipped ones.
         totals = re.findall(r"^. Test run with (\d+) tests?\b", log, re.MULTILINE)
         bad = re.findall(r"^✘ Test (?!run with ).* failed after .* with \d+ issues?\.$", log, re.MULTILINE)
-        reasons: dict[str, int] = {}
-        for test, reason in re.findall(r'^➜ Test (.*?) skipped(?:: "(.*)")?', log, re.MULTILINE):
-            reasons[reason or test] = reasons.get(reason or test, 0) + 1
+        skips = [
+            Skip(test, message)
+            for test, message in re.findall(r'^➜ Test (.*?) (?:skipped|was cancelled[^:\n]*)(?:: "(.*)")?', log, re.MULTILINE)]
         ended = re.findall(r"^[✔✘] Test (?!run with )(.*?)(?: with \d+ test cases?)? (?:passed|failed) after ([\d.]+) seconds", log, re.MULTILINE)
         timeouts = [issue for issue in re.findall(r"^✘ .* recorded an issue.*(?:\n↳.*)*", log, re.MULTILINE) if SWIFT_TIMEOUT.search(issue)]
         # Compared with the library's own count, so that an issue in an unknown format prevents a retry.
         issues = re.findall(r"^✘ Test run with .* failed after .* with (\d+) issues?\.$", log, re.MULTILINE)
         return SwiftTests(
-            int(totals[-1]) if totals else 0, len(bad), sum(reasons.values()), reasons, {name: float(seconds) for name, seconds in ended},
+            int(totals[-1]) if totals else 0, len(bad), skips, {name: float(seconds) for name, seconds in ended},
             has_only_timeouts=issues == [str(len(timeouts))])

@@ -28,8 +28,9 @@ jobs:
           persist-credentials: false
       - name: Trust the checkout, which belongs to the runner's user
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      # The list says what this container cannot run, and why. Any other skip fails the job.
       - name: Lint, build, test and fuzz
-        run: .ci/run
+        run: .ci/run --allow-skips .github/allowed-skips.toml
       - name: Upload the JUnit reports
         if: ${{ !cancelled() }}
         uses: actions/upload-artifact@v4

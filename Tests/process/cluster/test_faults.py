@@ -342,9 +342,13 @@ def tools(cluster):
         if shutil.which("nghttp"):
             answer = subprocess.run(["nghttp", "--null-out", "--stat", url], capture_output=True, timeout=20)
             check(f"{node.name}: nghttp", answer.returncode == 0 and b" 200 " in answer.stdout, answer.stdout.decode())
+        else:
+            skip(f"{node.name}: nghttp", "it is not installed")
         if shutil.which("h2load"):
             answer = subprocess.run(["h2load", "-n", "500", "-c", "4", "-m", "10", url], capture_output=True, timeout=30)
             check(f"{node.name}: h2load", b"500 succeeded, 0 failed" in answer.stdout, answer.stdout.decode())
+        else:
+            skip(f"{node.name}: h2load", "it is not installed")
 
 
 # --- Coordinators and their store --------------------------------------------------------------------------------------

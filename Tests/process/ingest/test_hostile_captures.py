@@ -123,6 +123,8 @@ def test_hostile_captures():
     source = random.Random(SEED)
     if HAS_CAPTURES:
         malformed()
+    else:
+        skip("malformed datagrams", "no shared captures")
     with temporary_directory() as directory:
         odd_times(directory)
         originals = [CAPTURES / f"{name}.pcap" for name in SOURCES] if HAS_CAPTURES else [simulated(directory, 2).path]

@@ -26,11 +26,11 @@ def runner(directory, statement):
     return done.returncode, done.stdout
 
 
-def run_examples(directory, keyword, text=None):
+def run_examples(directory, keyword, text=None, setup="pass"):
     for name in ("conftest.py", "pytest.ini"):
         shutil.copy(ROOT / "Tests/process" / name, directory)
     (directory / "test_examples.py").write_text(text or EXAMPLES.read_text())
-    return runner(directory, f"tests.process({keyword!r}, pathlib.Path('/bin/sh'))")
+    return runner(directory, f"{setup}; tests.process({keyword!r}, pathlib.Path('/bin/sh'))")
 
 
 def attempts(directory):

@@ -172,8 +172,7 @@ def add_checks(item, main, teardown):
             add_failure(main, f"weir {command} died (status {program.process.returncode}):\n" + "\n".join(program.errors[-100:]))
     if main.passed and record.skipped and not record.checks:
         main.outcome, main.longrepr = "skipped", (str(item.path), item.location[1] + 1, "Skipped: " + "; ".join(record.skipped))
-    else:
-        teardown.user_properties += [("skipped check", text) for text in record.skipped]
+    teardown.user_properties += [("skipped check", text) for text in record.skipped]
     teardown.user_properties += [("figure", text) for text in record.figures]
 
 
