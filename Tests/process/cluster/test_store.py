@@ -3,16 +3,15 @@
 import base64
 import gzip
 import itertools
-import lzma
 import random
 import re
 import shutil
 
 import pytest
 from weirtest.clusters import *
+from weirtest.releases import each_release, version_of
 
 needs_etcd = pytest.mark.skipif(not shutil.which("etcd"), reason="etcd is not installed")
-RELEASES = sorted(SHARED.glob("released/*/weir.xz"))
 RULE = {"match": {"destination": "192.0.2.1/32"}, "then": {"traffic-rate": "0"}}
 QUOTA = 6 << 20
 TOKEN = "0123456789abcdef0123456789abcdef"
@@ -152,12 +151,10 @@ def test_a_shared_etcd_retains_its_history_and_room_for_mitigations(directory, b
         equal("etcd has raised no alarm", etcd.call("/v3/maintenance/alarm", {"action": "GET"}).get("alarms"), None)
 
 
-@pytest.mark.skipif(not RELEASES, reason=f"no released versions in {SHARED}")
-@pytest.mark.parametrize("release", RELEASES, ids=lambda path: path.parent.name)
+@each_release
 def test_upgrade_and_downgrade(directory, monkeypatch, release):
-    program = directory / "weir"
-    program.write_bytes(lzma.decompress(release.read_bytes()))
-    program.chmod(0o755)
+    program = release.unpack(directory)
+    reads_chunks = version_of(program) >= (0, 2)
     maps = {}
 
     def add_old(name):
@@ -193,8 +190,11 @@ def test_upgrade_and_downgrade(directory, monkeypatch, release):
         leader(cluster)
         second = add_old("old-2")
         change(new)
+        if reads_chunks:
+            change_until_chunked(new)
+            change(new)
         has_all(second)
-        check("the released format is retained for the old follower", is_single_value(cluster))
+        equal("the format is the one that the old follower prefers", is_single_value(cluster), not reads_chunks)
 
         second.terminate()
         change_until_chunked(new)
@@ -204,15 +204,18 @@ def test_upgrade_and_downgrade(directory, monkeypatch, release):
         other.terminate()
         new.terminate()
 
+        # A downgrade.
         before = stored_values(cluster)
         old = add_old("old-3")
-        wait_until("the old version rejects the new format", lambda: "newerStoreFormat" in "".join(old.errors))
-        check("and leaves it intact", stored_values(cluster) == before)
-
-        # A downgrade: the leader converts the definitions for the old follower, which can then lead.
-        new = cluster.add_coordinator("new-3")
-        has_all(old)
-        new.terminate()
+        if reads_chunks:
+            has_all(old)
+        else:
+            wait_until("the old version rejects the new format", lambda: "newerStoreFormat" in "".join(old.errors))
+            check("and leaves it intact", stored_values(cluster) == before)
+            # The leader converts the definitions for the old follower, which can then lead.
+            new = cluster.add_coordinator("new-3")
+            has_all(old)
+            new.terminate()
         change(old)
         has_all(old)
         equal("the old version has every definition", len(old.json("/map/json")), len(maps))

@@ -2,22 +2,18 @@
 
 import itertools
 import json
-import lzma
 import os
 import socket
 import struct
 import time
 
-import pytest
-from weirtest import SHARED, datagram, equal, framed, opaque, wait_until, weir
+from weirtest import datagram, equal, framed, opaque, wait_until, weir
 from weirtest.clusters import clustered
+from weirtest.releases import each_release
 from weirtest.traffic import Client, packet_sample
 
-RELEASES = sorted((SHARED / "released").glob("*/weir.xz"))
 BRIDGE = 2 << 24 | 1000
 CUSTOM_FLOW = framed(4300 << 12 | 1003, opaque("app") + struct.pack(">III", 1, 1, 1) + opaque("user") + bytes(4) + opaque("ann"))
-
-pytestmark = pytest.mark.skipif(not RELEASES, reason=f"no released versions in {SHARED}")
 
 
 class Bridge(Client):
@@ -34,11 +30,10 @@ class Bridge(Client):
         time.sleep(0.0005)
 
 
-@pytest.mark.parametrize("release", RELEASES, ids=lambda path: path.parent.name)
+@each_release
 def test_mixed_workers(directory, release):
-    current, released = weir(), directory / "weir"
-    released.write_bytes(lzma.decompress(release.read_bytes()))
-    released.chmod(0o755)
+    current = weir()
+    released = release.unpack(directory)
     (directory / "define.json").write_text(json.dumps({"flows": {"all": {"value": "frames", "t": 60}}}))
     os.environ["WEIR"] = str(released)
     with (clustered(workers=1, options=["--define", directory / "define.json", "--shards", 16]) as cluster,

@@ -1,16 +1,14 @@
 """The history of a cluster equals that of one process, also across shard moves, a killed worker and an upgrade."""
 
-import lzma
-
 import pytest
 from weirtest import *
 from weirtest.captures import replay, simulated
 from weirtest.clusters import clustered
+from weirtest.releases import RELEASES, needs_releases
 from weirtest.traffic import Agent, Client
 
 from history.test_flows import replayed, totals
 
-RELEASES = sorted((SHARED / "released").glob("*/weir.xz"))
 COUNTS = "keys=agent&value=frames&n=1000&aggMode=sum"
 
 
@@ -94,11 +92,10 @@ def test_moves_and_death(replicas):
             equal("and which a client can refuse", cluster.front.ask("/history/flows/ALL/json", headers={"weir-require": "complete"}).status, 503)
 
 
-@pytest.mark.skipif(not RELEASES, reason=f"no released versions in {SHARED}")
-def test_upgrade(directory):
-    current, released = weir(), directory / "weir"
-    released.write_bytes(lzma.decompress(RELEASES[0].read_bytes()))
-    released.chmod(0o755)
+@needs_releases
+def test_upgrade_from_a_release_without_history(directory):
+    current = weir()
+    released = RELEASES[0].unpack(directory)
     with serving("--sflow-port", "0") as single, clustered(workers=0, options=["--shards", 16]) as cluster:
         os.environ["WEIR"] = str(released)
         cluster.add_worker("worker-1")
@@ -122,3 +119,17 @@ def test_upgrade(directory):
         wait_equal("one process has the later datagrams", lambda: totals(single, COUNTS), expected)
         wait_equal("and so has the upgraded cluster", lambda: totals(cluster.front, f"{COUNTS}&from={start - 1}"), expected)
         check("nothing is counted twice", max(totals(cluster.front, COUNTS).values()) < 1000 * (before + 10))
+
+
+@needs_releases
+def test_history_spans_workers_of_the_latest_release(directory):
+    with clustered(workers=0, options=["--shards", 16]) as cluster:
+        with pytest.MonkeyPatch.context() as patch:
+            patch.setenv("WEIR", str(RELEASES[-1].unpack(directory)))
+            cluster.add_worker("worker-1")
+        cluster.wait_map(1)
+        with sending(cluster) as sender:
+            wait_until("the released worker responds", lambda: totals(cluster.front, COUNTS))
+            cluster.add_worker("worker-2")
+            wait_settled(cluster, 2)
+        wait_equal("every datagram is counted once", lambda: totals(cluster.front, COUNTS), sender.expected)

@@ -1,16 +1,15 @@
 """Machines whose clocks are wrong, and are set right while datagrams come: no value disappears, and no rate is wrong."""
 
-import lzma
 
 import pytest
 from weirtest.clusters import *
+from weirtest.releases import RELEASES
 from weirtest.traffic import *
 from weirtest.wrong_clock import *
 
 pytestmark = pytest.mark.timeout(170)
 
 AGENTS = 50
-RELEASED = sorted(SHARED.glob("released/*/weir.xz"))
 
 
 class HostAgent(Agent):
@@ -78,9 +77,7 @@ def a_cluster(folder):
 
 def an_older_ingest_node(folder):
     """Earlier versions stamp datagrams by their own clock: that cannot be mended from outside, and so it is told."""
-    program = pathlib.Path(folder) / "weir-released"
-    program.write_bytes(lzma.decompress(RELEASED[0].read_bytes()))
-    program.chmod(0o755)
+    program = RELEASES[0].unpack(folder)
     clock = WrongClock(folder, 70)
     with clustered(workers=1) as cluster:
         cluster.ingests.append(Node(
@@ -101,7 +98,7 @@ def test_clocks():
     with temporary_directory() as folder:
         one_process(folder)
         a_cluster(folder)
-        if RELEASED:
+        if RELEASES:
             an_older_ingest_node(folder)
         else:
             skip("an older ingest node's clock", "no released versions")
