@@ -282,10 +282,18 @@ let package = Package(
         .testTarget(
             name: "HistoryTests",
             dependencies: [
-                "Bytes", "DatagramBuilding", "FlowLanguage", "History", "NetworkTopology", "Queries", "SeededRandom", "SFlow",
-                "ShardEngine", "Wire",
-            ],
-            swiftSettings: common),
+                "Bytes", "DataFiles", "DatagramBuilding", "FlowLanguage", "History", "HistoryStorage", "NetworkTopology", "Queries",
+                "SeededRandom", "SFlow", "ShardEngine", "Wire", logging,
+            ], swiftSettings: common),
+        .testTarget(
+            name: "FabricHealthTests",
+            dependencies: [
+                "Bytes", "DatagramBuilding", "Definitions", "FabricHealth", "JSON", "NetworkTopology", "PacketBuilding", "Queries",
+                "SeededRandom", "SFlow", "ShardEngine",
+            ], swiftSettings: common),
+        .testTarget(name: "SNMPTests", dependencies: ["Bytes", "Queries", "SNMP", "SNMPPolling"], swiftSettings: common),
+        .testTarget(
+            name: "TopologyImportTests", dependencies: ["Definitions", "JSON", "NetworkTopology", "TopologyImport"], swiftSettings: common),
         .testTarget(name: "BytesTests", dependencies: ["Bytes", "SeededRandom"], swiftSettings: common),
         .testTarget(name: "WireTests", dependencies: ["Bytes", "SeededRandom", "Wire"], swiftSettings: common),
         .testTarget(name: "DatagramsTests", dependencies: ["Bytes", "Clocks", "Datagrams"], swiftSettings: common),

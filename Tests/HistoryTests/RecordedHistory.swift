@@ -37,9 +37,9 @@ struct RecordedHistory {
         store.note(processed: arrival, by: 0)
     }
 
-    static func coordinator(_ histories: [RecordedHistory]) -> HistoryCoordinator {
+    static func coordinator(_ histories: [RecordedHistory], now: Int64 = start + 1000 * second) -> HistoryCoordinator {
         let hosts = histories.map { Host(store: $0.store) }
-        return HistoryCoordinator(hosts: { hosts }, now: { start + 1000 * second })
+        return HistoryCoordinator(hosts: { hosts }, now: { now })
     }
 
     func flows(_ query: HistoryFlowsQuery) async throws -> HistoryFlows { try await RecordedHistory.coordinator([self]).flows(query) }

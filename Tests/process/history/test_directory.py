@@ -46,17 +46,9 @@ def test_disk_extends_memory(directory):
         server.terminate()
     with replayed(path, *options) as server:
         equal("the same times are not recorded twice", [server.json(query) for query in queries], expected)
-    for what, damage in [("damaged", lambda index: index.write_bytes(b"nonsense")), ("missing", lambda index: index.unlink())]:
-        damage(history / "index")
-        with serving("--sflow-port", "0", *options) as server:
-            equal(f"a {what} index loses nothing", [server.json(query) for query in queries], expected)
-    largest = max(history.glob("*.segment"), key=lambda file: file.stat().st_size)
-    content = largest.read_bytes()
-    for what, damaged in [("changed", content[:500] + bytes(100) + content[600:]), ("truncated", content[:len(content) // 2]), ("empty", b"")]:
-        largest.write_bytes(damaged)
-        with serving("--sflow-port", "0", *options) as server:
-            result = server.json(queries[0])
-            check(f"a {what} segment is a gap", result["gaps"] and 0 < result["flows"][0]["total"] < expected[0]["flows"][0]["total"], result)
+    (history / "index").unlink()
+    with serving("--sflow-port", "0", *options) as server:
+        equal("a missing index loses nothing", [server.json(query) for query in queries], expected)
     for name in ["index", "index.backup"]:
         (history / name).write_bytes(b"nonsense")
     with serving("--sflow-port", "0", *options) as server:

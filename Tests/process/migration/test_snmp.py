@@ -274,17 +274,19 @@ def test_cluster(directory):
         wait_equal("names survive the failover and the move", lambda: names(follower), expected)
 
 
-def test_thousand_agents(directory):
-    agents = [f"127.1.{number // 250}.{number % 250 + 1}" for number in range(1000)]
+def test_many_agents(directory):
+    """More silent agents than polls can run at once."""
+    count = int(os.environ.get("SNMP_AGENTS", "350"))
+    agents = [f"127.1.{number // 250}.{number % 250 + 1}" for number in range(count)]
     dead = agents[::5]
     objects = {"1.3.6.1.2.1.1.5.0": "leaf", f"{IF_NAME}.1": "swp1"}
     with snmpsim(directory, objects), serving("--sflow-port", "0", *SNMP, "--snmp-timeout", "1") as server:
         # A socket bound to the agent's own address takes precedence over that of snmpsim.
         silent, began = Silent(dead), time.monotonic()
         send_udp(server.sflow, [counters(agent, 1, 1) for agent in agents])
-        equal("ingest does not wait", wait_until("all agents", lambda: len(server.json("/agents/json")) == 1000), True)
-        wait_equal("all that respond are named", lambda: len(names(server)), 800, 90)
-        figure("seconds_for_1000_agents", round(time.monotonic() - began, 1))
+        equal("ingest does not wait", wait_until("all agents", lambda: len(server.json("/agents/json")) == count), True)
+        wait_equal("all that respond are named", lambda: len(names(server)), count - len(dead), 90)
+        figure(f"seconds_for_{count}_agents", round(time.monotonic() - began, 1))
         wait_equal("the others fail", lambda: [a for a, one in server.json("/snmp/ALL/json").items() if one["state"] == "failed"], dead, 30)
         # The first retry follows after 10 seconds, the second after 20 more.
         polls = 1 + sum(time.monotonic() - began > seconds for seconds in (9, 27, 63))

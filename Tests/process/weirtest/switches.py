@@ -17,21 +17,6 @@ def frame(source, destination, ttl=62, addresses=("10.1.0.1", "10.2.0.1")):
     return mac(destination) + mac(source) + b"\x08\x00" + ip + struct.pack(">4H", 4000, 5000, 980, 0)
 
 
-def lldp(name, port, destination="0180c200000e"):
-    fields = [(1, b"\x04" + mac(999)), (2, b"\x05" + port.encode()), (3, b"\0\x78"), (5, name.encode()), (0, b"")]
-    return bytes.fromhex(destination) + mac(998) + b"\x88\xcc" + b"".join(struct.pack(">H", t << 9 | len(v)) + v for t, v in fields)
-
-
-def lacp(actor, partner):
-    """`actor` and `partner` are (system, port)."""
-    fields = [struct.pack(">BBH6sHHHB3x", kind, 20, 1, mac(system), 1, 1, port, 0x3D) for kind, (system, port) in ((1, actor), (2, partner))]
-    return bytes.fromhex("0180c2000002") + mac(998) + b"\x88\x09\x01\x01" + b"".join(fields)
-
-
-def lag(actor, partner, aggregate):
-    return framed(7, mac(actor) + bytes(2) + mac(partner) + bytes(2) + struct.pack(">I", aggregate) + b"\x3d" * 4 + bytes(32))
-
-
 def interface(index, received=0, sent=0, status=3, errors=0):
     """if_counters of a 100 Gb/s port with frames of 1,000 bytes."""
     return framed(1, struct.pack(

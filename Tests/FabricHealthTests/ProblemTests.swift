@@ -1,0 +1,119 @@
+// Problems of ports, links and switches: when they begin and end, and how they are ranked.
+
+import Bytes
+import DatagramBuilding
+import NetworkTopology
+import Testing
+
+@testable import FabricHealth
+@testable import ShardEngine
+
+/// Polls both ends of a link between a and b every 20 seconds.
+private func report(seconds: UInt64, _ counters: (_ device: String, _ time: UInt64) -> Network.Counters?) throws -> FabricReport {
+    var network = Network()
+    for time in stride(from: 0, through: seconds, by: 20) {
+        for device in ["a", "b"] {
+            guard let polled = counters(device, time) else { continue }
+            network.describe(Double(time), device)
+            network.poll(Double(time), device, 1, polled)
+        }
+    }
+    return network.report(topology: try Topology(links: ["ab": "a:swp1 b:swp1"]))
+}
+
+@Suite struct PortProblemTests {
+    @Test func aLinkThatIsDownIsOneProblem() throws {
+        let found = try report(seconds: 200) { device, time in .init(status: time < (device == "a" ? 120 : 100) ? .up : .down) }.problems
+        #expect(found.map(\.summary) == ["The link between a swp1 and b swp1 is down"])
+        #expect(found.map(\.severity) == [.critical] && found.map(\.start) == [epoch + 100 * second])
+    }
+
+    @Test func aShutdownIsOnlyInformation() throws {
+        let found = try report(seconds: 200) { device, time in .init(status: time < 100 ? .up : device == "a" ? .disabled : .down) }
+        #expect(found.problems.map(\.kind) == [.linkDown] && found.problems.map(\.severity) == [.info])
+    }
+
+    @Test(arguments: [(300, [FabricProblem.Kind.linkFlapping]), (900, [])] as [(UInt64, [FabricProblem.Kind])])
+    func flappingIsReportedForTenMinutes(seconds: UInt64, kinds: [FabricProblem.Kind]) throws {
+        let found = try report(seconds: seconds) { _, time in .init(status: time == 100 || time == 160 ? .down : .up) }
+        #expect(found.problems.map(\.kind) == kinds)
+    }
+
+    @Test func errorsAreReportedAtTheReceiverUntilTheyEnd() throws {
+        func problems(seconds: UInt64) throws -> [FabricProblem] {
+            try report(seconds: seconds) { device, time in
+                device == "a" ? .init(sent: 10_000 * time) : .init(received: 10_000 * time, errors: 100 * min(time, 200))
+            }.problems
+        }
+        let found = try problems(seconds: 200)
+        #expect(found.map(\.id) == ["errors:10.9.0.2:1:in"] && found.map(\.severity) == [.critical])
+        #expect(found.first?.peer?.description == "a swp1" && found.first?.evidence.first?.value == 100)
+        #expect(try problems(seconds: 600) == [])
+    }
+
+    @Test func saturationIsReportedOnlyAtTheSender() throws {
+        let found = try report(seconds: 200) { device, time in
+            device == "a" ? .init(sent: 12_250_000 * time) : .init(received: 12_250_000 * time)
+        }
+        #expect(found.problems.map(\.id) == ["saturation:10.9.0.1:1:out"])
+    }
+}
+
+@Suite struct SilenceTests {
+    @Test func aSwitchThatIsDownIncludesItsLinks() throws {
+        let found = try report(seconds: 400) { device, time in time < 100 ? .init() : device == "a" ? .init(status: .down) : nil }
+        #expect(found.problems.map(\.summary) == ["b has stopped sending sFlow, and its neighbors report 1 of its links down"])
+    }
+
+    private func device(_ address: UInt32, name: String = "leaf", from first: Int64 = 0, to last: Int64) -> DeviceState {
+        DeviceState(
+            agent: IPAddress(v4: address), firstArrival: epoch + first * second, lastArrival: epoch + last * second,
+            pollingInterval: 20 * second, hostName: name)
+    }
+
+    private func silent(_ tracker: inout FabricTracker, _ devices: [DeviceState], isComplete: Bool = true, at time: Int64) -> [String] {
+        tracker.survey(devices, isComplete: isComplete, topology: .empty, at: epoch + time * second)
+        tracker.update(devices, isComplete: isComplete, at: epoch + time * second)
+        return tracker.report.problems.map(\.location.node)
+    }
+
+    @Test func silenceBeginsAfterTwoMissedPollsAndIsForgottenAfterADay() {
+        var tracker = FabricTracker()
+        #expect(silent(&tracker, [device(1, to: 100)], at: 150) == [])
+        #expect(silent(&tracker, [device(1, to: 100)], at: 151) == ["leaf"])
+        #expect(silent(&tracker, [], at: 86_500) == ["leaf"])
+        #expect(silent(&tracker, [], at: 86_501) == [])
+    }
+
+    @Test func aMissingShardIsNotSilence() {
+        var tracker = FabricTracker()
+        #expect(silent(&tracker, [device(1, to: 100)], at: 100) == [])
+        #expect(silent(&tracker, [], isComplete: false, at: 300) == [] && !tracker.report.isComplete)
+        #expect(silent(&tracker, [], at: 360) == [])
+        #expect(silent(&tracker, [], at: 361) == ["leaf"])
+    }
+
+    @Test func aNewAddressIsNotSilence() {
+        var tracker = FabricTracker()
+        #expect(silent(&tracker, [device(1, to: 100), device(2, name: "spine", to: 100)], at: 100) == [])
+        #expect(silent(&tracker, [device(3, from: 120, to: 300)], at: 300) == ["spine"])
+    }
+}
+
+@Suite struct LoadSharingTests {
+    /// Rates are in percent of a member's speed.
+    @Test(arguments: [(70, 10, .warning), (30, 10, .info), (30, 20, nil), (8, 1, nil)] as [(UInt64, UInt64, FabricProblem.Severity?)])
+    func imbalanceOfALAG(first: UInt64, other: UInt64, severity: FabricProblem.Severity?) {
+        var network = Network()
+        for time: UInt64 in stride(from: 0, through: 100, by: 20) {
+            for (port, percent) in [(1 as UInt32, first), (2, other)] {
+                let lag = lagRecord(actor: 1, partner: 2, aggregate: 6)
+                network.poll(Double(time), "a", port, .init(sent: 125_000 * percent * time), records: [lag])
+            }
+        }
+        let report = network.report()
+        #expect(report.survey.groups.map(\.members.count) == [2])
+        #expect(report.problems.map(\.id) == (severity == nil ? [] : ["lag_imbalance:10.9.0.1:1"]))
+        #expect(report.problems.first?.severity == severity)
+    }
+}

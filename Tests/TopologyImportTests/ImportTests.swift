@@ -1,0 +1,100 @@
+// Topologies are imported from the files of other tools, as people save them; errors name the line.
+
+import Definitions
+import JSON
+import NetworkTopology
+import Testing
+import TopologyImport
+
+private func imported(_ bytes: some Sequence<UInt8>, node: String? = "leaf1", into base: Topology = .empty) throws -> Topology {
+    let document = try TopologyFile(Array(bytes), format: nil, node: node).document(addingTo: base) { $0.hasPrefix("server") }
+    var warnings: [DefinitionWarning] = []
+    return try Topology(json: document, &warnings)
+}
+
+extension Topology {
+    fileprivate var cables: Set<String> { Set(links.map { "\($0.end1.node):\($0.end1.port) \($0.end2.node):\($0.end2.port)" }) }
+}
+
+enum Encoding: CaseIterable {
+    case utf8, utf8WithMark, utf16, latin1
+
+    func bytes(of text: String) -> [UInt8] {
+        switch self {
+        case .utf8: Array(text.utf8)
+        case .utf8WithMark: Array(("\u{FEFF}" + text.replacing("\n", with: "\r\n")).utf8)
+        case .utf16: ("\u{FEFF}" + text.replacing("\n", with: "\r\n")).utf16.flatMap { [UInt8($0 & 0xFF), UInt8($0 >> 8)] }
+        case .latin1: text.replacing("\n", with: "\r").unicodeScalars.map { UInt8($0.value) }
+        }
+    }
+}
+
+private let malformed: [(text: String, error: String)] = [
+    ("graph {\n a:1 -- b:1\n a -- b\n}", "line 3: an edge needs both ports"),
+    ("graph {\n a:1 -- b:1\n", "line 2: the file ends"),
+    ("graph {\n a:1 -- \"b:1\n}", "line 2: the quotation mark"),
+    ("graph {\n a:1 -- {b c}}", "line 2: expected a device"),
+    ("graph {\n “a”:1 -- b:1}", "line 2: found a typographic"),
+    ("graph {\n a:1 -- a:1}", "is connected to itself"),
+    (Files.csv + "leaf2,swp49,spine1,Ethernet1/1\n", "line 4: port"),
+    (Files.csv + "leaf2,swp49,spine1,\n", "line 4: each end"),
+    (Files.csv + "leaf2,\"swp49\n", "line 4: a quotation mark"),
+    (Files.csv + "a,1,b,2,3\n", "line 4: more cells"),
+    (Files.csv + "a,1,b,\(String(repeating: "x", count: 256))\n", "is too long"),
+    ("a,b,c,d\n", "line 1: expected DOT"),
+    ("", "line 1: expected DOT"),
+    ("termination_a_type,termination_a_id\n", "has IDs instead of names"),
+    ("node1,port1,node2,port2\n", "found no links"),
+    (Files.containerlab.replacing("spine1:Eth", with: "spin1:Eth"), "line 7: "),
+    (Files.containerlab + " - [", "line 14: "),
+    (Files.lldp, "add node=NAME"),
+    (String(Files.lldp.prefix(200)), "line "),
+    (#"{"links":{}}"#, "/topology/json"),
+    ("PK\u{3}\u{4}\0\0\0", "not text"),
+    (Files.netBoxAPI.replacing(#""next": null"#, with: #""next": "page 2""#), "only one page"),
+]
+
+@Suite struct ImportTests {
+    @Test(arguments: Files.all.keys.sorted(), Encoding.allCases) func formatIsRecognized(name: String, encoding: Encoding) throws {
+        #expect(try imported(encoding.bytes(of: try #require(Files.all[name]))).cables == Files.links)
+    }
+
+    @Test func skippedRowsAreReportedByCause() throws {
+        let warnings = try TopologyFile(
+            Array((Files.netBoxView + "6,,swp54,Ethernet1/4,Planned,,leaf1,spine1,R1").utf8), format: nil, node: nil
+        ).warnings
+        #expect(warnings.map { $0.prefix { $0 != "," } } == ["line 4 and 1 more: skipped", "line 5: skipped", "line 6: skipped"])
+    }
+
+    @Test func theViewFromTheOtherSideAddsNothing() throws {
+        let other = #"{"lldp": {"interface": {"Ethernet1/1": \#(Files.neighbor("Leaf1.example.com", "ifname", "swp49"))}}}"#
+        #expect(try imported(other.utf8, node: "spine1", into: imported(Files.lldp.utf8)).cables == Files.links)
+    }
+
+    @Test func mergingMovesACable() throws {
+        let moved = try imported("node1,port1,node2,port2\nleaf1,swp50,spine2,swp1".utf8, into: imported(Files.lldp.utf8))
+        #expect(moved.cables == ["leaf1:swp49 spine1:Ethernet1/1", "leaf1:swp50 spine2:swp1"])
+    }
+
+    @Test(arguments: malformed) func errorNamesTheCause(text: String, expected: String) throws {
+        let error = try #require(throws: ImportError.self) { try imported(text.utf8, node: nil) }
+        #expect(error.description.contains(expected), "\(error)")
+    }
+
+    @Test(arguments: Files.all.keys.sorted()) func truncatedFileIsImportedOrRejected(name: String) throws {
+        let bytes = Array(try #require(Files.all[name]).utf8)
+        for length in stride(from: 0, to: bytes.count, by: max(1, bytes.count / 40)) {
+            do {
+                #expect(try !imported(bytes.prefix(length)).links.isEmpty)
+            } catch let error as ImportError {
+                #expect(!error.description.isEmpty)
+            }
+        }
+    }
+
+    @Test func nestedAliasesAreBounded() throws {
+        let levels = (1...9).map { "l\($0): &l\($0) [\(Array(repeating: "*l\($0 - 1)", count: 10).joined(separator: ","))]\n" }
+        let error = try #require(throws: ImportError.self) { try imported(("l0: &l0 x\n" + levels.joined() + Files.containerlab).utf8) }
+        #expect(error.description.contains("too large when its aliases are expanded"))
+    }
+}
