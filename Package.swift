@@ -388,15 +388,40 @@ let package = Package(
 )
 
 if isFuzzing {
+    // The fuzzer needs only a few files of these modules. The folder of the same name in Tests/Fuzz links to them and replaces the
+    // module, which saves building the rest and NIO's networking.
+    let excerpts: KeyValuePairs<String, [Target.Dependency]> = [
+        "Access": ["Bytes", "CCrypt", "COpenSSL", "HTTPRouter"],
+        "ClusterStore": ["COpenSSL", "CZlib", "DataFiles", "JSON", "Transport", nioCore],
+        "DatagramForwarding": ["Bytes", "Definitions", "Packets", "Queries", "SFlow", "ShardEngine"],
+        "HTTPRouter": [],
+        "RestAPI": ["History"],
+        "Transport": ["CZlib", nioCore],
+    ]
+    for (name, dependencies) in excerpts {
+        package.targets.removeAll { $0.name == name }
+        package.targets.append(.target(name: name, dependencies: dependencies, path: "Tests/Fuzz/\(name)", swiftSettings: common))
+    }
+    // A test run would spend far longer optimizing these than it spends fuzzing them.
+    let unoptimized =
+        excerpts.map(\.key) + [
+            "Alerts", "Definitions", "History", "HistoryStorage", "NetworkTopology", "Protection", "Queries", "Settings", "TopologyImport",
+            "YAML",
+        ]
+    for target in package.targets where unoptimized.contains(target.name) {
+        target.swiftSettings?.append(.unsafeFlags(instrumentation + ["-Onone", "-enable-testing"]))
+    }
     package.targets.append(
         .executableTarget(
             name: "weir-fuzz",
             dependencies: [
-                "BGP", "Bytes", "Capture", "CZlib", "Datagrams", "Definitions", "ExactStatistics", "FlowLanguage", "JSON", "Packets",
-                "Queries", "Settings", "SFlow", "ShardEngine", "Wire", nioCore,
+                "Access", "Alerts", "BGP", "Bytes", "Capture", "ClusterStore", "DataFiles", "DatagramForwarding", "Datagrams",
+                "Definitions", "ExactStatistics", "FlowLanguage", "History", "HistoryStorage", "HTTPRouter", "JSON", "NetworkTopology",
+                "Packets", "Queries", "RestAPI", "Settings", "SFlow", "ShardEngine", "Timestamps", "TopologyImport", "Transport", "Wire",
+                nioCore, logging,
             ],
             path: "Tests/Fuzz",
-            exclude: ["corpus", "corpus.py"],
+            exclude: ["corpus", "corpus.py"] + excerpts.map(\.key),
             swiftSettings: common + [.unsafeFlags(instrumentation + ["-parse-as-library"])],
             // gold, the default linker, fails on the instrumented objects; lld comes with the toolchain.
             linkerSettings: [.unsafeFlags(["-sanitize=fuzzer,address", "-use-ld=lld"])]))

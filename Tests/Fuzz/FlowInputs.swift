@@ -8,7 +8,7 @@ import SFlow
 import ShardEngine
 
 /// A datagram with one flow sample of a TCP packet in a VLAN, for evaluating flows.
-private let sample: [UInt8] = {
+let flowDatagram: [UInt8] = {
     func be(_ numbers: UInt32...) -> [UInt8] {
         numbers.flatMap { number in [24, 16, 8, 0].map { UInt8(truncatingIfNeeded: number >> $0) } }
     }
@@ -50,7 +50,7 @@ private func run(_ definition: FlowDefinition) {
     guard let compiled = try? CompiledFlow(definition, environment: FlowEnvironment(seed: 1)) else { return }
     let shard = Shard()
     shard.setFlows([ActiveFlow(name: "f", compiled: compiled)])
-    shard.ingest(sample.span.bytes, udpSource: IPAddress(v4: 1), arrival: 1_700_000_000_000_000_000)
+    shard.ingest(flowDatagram.span.bytes, udpSource: IPAddress(v4: 1), arrival: 1_700_000_000_000_000_000)
     shard.advance(to: 1_800_000_000_000_000_000)
     check(shard.counters.accepted == 1, "the sample is one")
     for record in shard.takeOutbox().flows { check(record.value.isFinite, "a total is a number") }

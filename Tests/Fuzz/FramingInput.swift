@@ -1,7 +1,8 @@
-// The length-prefixed messages between nodes. The folder Transport links to the few source files that decode them, so that the
-// fuzzer does not have to build the whole module and NIO's networking.
+// The length-prefixed messages between nodes.
 
 import NIOCore
+
+@testable import Transport
 
 /// The first byte is the size of the chunks in which the stream arrives, the second selects the message size limit.
 func fuzzFraming(_ input: [UInt8]) {

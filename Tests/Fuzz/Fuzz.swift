@@ -7,17 +7,24 @@
 //
 // To add a parser: a name below, a function in a file beside this one, an input or two in corpus.py.
 
+import Datagrams
 import Glibc
 
 private let parsers: [(name: String, run: @Sendable ([UInt8]) -> Void)] = [
+    ("alerts", fuzzStoredAlerts),
     ("bgp", fuzzBGP),
     ("capture", fuzzCaptureFile),
     ("configuration", fuzzConfigurationFile),
     ("datagram", fuzzDatagram),
     ("definition", fuzzDefinition),
+    ("document", fuzzStoredDocument),
     ("envelope", fuzzEnvelopeMessage),
     ("flow-language", fuzzFlowLanguage),
     ("framing", fuzzFraming),
+    ("history-entries", fuzzHistoryEntries),
+    ("history-index", fuzzHistoryIndex),
+    ("history-request", fuzzHistoryRequest),
+    ("history-segment", fuzzHistorySegment),
     ("message", fuzzMessage),
     ("moments", fuzzMoments),
     ("packed-key", fuzzPackedKey),
@@ -26,6 +33,10 @@ private let parsers: [(name: String, run: @Sendable ([UInt8]) -> Void)] = [
     ("query", fuzzQueryText),
     ("shard", fuzzShard),
     ("snapshot", fuzzSnapshot),
+    ("tenant", fuzzTenant),
+    ("time", fuzzTime),
+    ("topology", fuzzTopologyFile),
+    ("users", fuzzUsersFile),
 ]
 
 /// The parser that the command line names. A global, because libFuzzer calls a C function, which has no context.
@@ -34,6 +45,16 @@ private let parser = parsers.first { $0.name == CommandLine.arguments.dropFirst(
 /// Checks an invariant. A violation ends the process, which libFuzzer reports with the input.
 func check(_ condition: Bool, _ invariant: String) {
     if !condition { fatalError("invariant violated: \(invariant)") }
+}
+
+/// Runs asynchronous code to its end, because libFuzzer attributes only what happens during the call to the input.
+func waitFor(_ body: @escaping @Sendable () async -> Void) {
+    let done = Semaphore()
+    Task {
+        await body()
+        done.signal()
+    }
+    done.wait()
 }
 
 @main

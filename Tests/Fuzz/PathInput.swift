@@ -1,5 +1,8 @@
 // Request targets. The route that a target reaches decides the permission, so it must be the route of the target decoded once.
 
+@testable import HTTPRouter
+@testable import Transport
+
 private let tree = ["/bgp/route/{name}/json", "/group/{name}/json", "/group/json", "/app/{app}/html/{path*}"]
     .reduce(into: PathTree<String>()) { $0.insert($1, at: $1) }
 

@@ -5,8 +5,12 @@ Each parser has a folder, named as in Fuzz.swift. Run this again after changing 
 is added to the parser's folder by hand, with the name `crash-…`, and runs first from then on.
 """
 import gzip
+import hashlib
+import json
 import pathlib
 import struct
+import zlib
+from collections.abc import Iterator
 
 FOLDER = pathlib.Path(__file__).parent / "corpus"
 AGENT = bytes([10, 0, 0, 7])
@@ -105,6 +109,12 @@ def shards():
             flow_sample(sampled_header(tcp_frame()), sequence=step), sequence=step)
         steps += struct.pack(">BH", 20, len(whole)) + whole
     yield "three-polls", steps
+    fields = [(1, b"\4" + bytes(6)), (2, b"\5swp1"), (3, b"\0\x78"), (5, b"spine1"), (8, b"\5\1" + AGENT + bytes(6)), (0, b"")]
+    lldp = bytes.fromhex("0180c200000e" "020000000002" "88cc") + b"".join(struct.pack(">H", t << 9 | len(v)) + v for t, v in fields)
+    lacp = bytes.fromhex("0180c2000002" "020000000002" "8809" "0101") + b"".join(bytes([kind, 20]) + bytes([kind]) * 18 for kind in (1, 2))
+    for name, frame in [("lldp", lldp), ("lacp", lacp)]:
+        whole = datagram(flow_sample(sampled_header(frame)))
+        yield name, struct.pack(">BH", 1, len(whole)) + whole
     for name, whole in datagrams():
         if name in ("counter-records", "named-metrics", "host"):
             yield name, 2 * (struct.pack(">BH", 10, len(whole)) + whole)
@@ -216,6 +226,8 @@ FLOWS = [
 BODIES = [
     ("flow", "{keys:'ipsource,vlan', \"value\":\"bytes\", n:'10', t:.5, log:\"true\", ipfixCollectors:['h:1','::1']}"),
     ("threshold", '{"metric":"pair","value":"1e6","filter":{"ifspeed":["1000000000"]},"byFlow":true,"timeout":"1"}'),
+    ("notification", '{"url":"https://user:key@example.com:8443/hook","format":"pagerduty","key":"k","problems":"warning","attacks":true}'),
+    ("forwarding", '{"address":"10.0.0.9","port":6343,"agents":["10.0.0.0/8"]}'),
     ("group", '{"site":["10.0.0.0/8","2001:db8::/32"]}'),
     ("topology", '{"nodes":{"a":{"agent":"10.0.0.1","ports":{"p":{"ifindex":"3"}}}},'
                  '"links":{"l":{"node1":"a","port1":"p","node2":"b","port2":"q"}}}'),
@@ -268,6 +280,131 @@ def envelopes():
     yield "ipv6-source", batch(entry(1, b"\x06" + b"\x20" * 16))
 
 
+def unsigned(value: int) -> bytes:
+    """A number in messages between nodes and in the history's index."""
+    return bytes([value]) if value < 0x80 else bytes([value & 0x7F | 0x80]) + unsigned(value >> 7)
+
+
+def signed(*values: int) -> bytes:
+    return b"".join(unsigned(2 * value) for value in values)
+
+
+def listed(*items: bytes) -> bytes:
+    return unsigned(len(items)) + b"".join(items)
+
+
+def string(value: str) -> bytes:
+    return unsigned(len(value)) + value.encode()
+
+
+# The times and the layers of HistoryInputs.swift.
+SECOND = 10**9
+BEGIN = 1_700_000_000 * SECOND
+END = BEGIN + 3600 * SECOND
+LAYERS = 14
+WIRE_AGENT = b"\0" + unsigned(0x0A00_0001)
+
+
+def history_entries() -> Iterator[tuple[str, bytes]]:
+    def entry(payload: bytes, rank: int = 0) -> bytes:
+        return struct.pack(">q12xIxxBBI", BEGIN + 400 * SECOND, 0x0A00_0001, rank << 4, 1, len(payload)) + payload
+
+    sampled = datagram(flow_sample(sampled_header(tcp_frame())), address=words(1, 0x0A00_0001))
+    yield "datagram", bytes([0]) + 2 * entry(bytes(24) + sampled)
+    yield "inferred", bytes([2]) + entry(bytes(20) + words(1, 0, 3, 1, 400, 1) + sampled, rank=2)
+    yield "pinned", bytes([10]) + entry(bytes(24) + sampled)
+    values = words(0xFFFFFF) + struct.pack(">12f", *range(2, 14))
+    yield "poll", bytes([11]) + entry(words(3, 20_000) + values + words(4, 20_000, 0x555555))
+    for layer in (12, 13):
+        yield f"rollup-{layer}", bytes([layer]) + entry(words(3, 300_000) + values + words(1000) + values)
+
+
+def history_segments() -> Iterator[tuple[str, bytes]]:
+    for name, body in history_entries():
+        if name in ("datagram", "poll"):
+            frame = zlib.compress(body[1:])
+            table = struct.pack(">QQII", 0, 2**64 - 1, len(frame), len(body) - 1)
+            header = b"WHS1" + struct.pack(">IIIqq", 1, len(frame), zlib.crc32(table), BEGIN, END)
+            yield name, body[:1] + 2 * (header + words(zlib.crc32(header)) + table + frame)
+
+
+def history_indexes() -> Iterator[tuple[str, bytes]]:
+    times = signed(BEGIN, END)
+    for layer in (0, 11):
+        segment = times + b"".join(map(unsigned, [200, 0, 1, 200, 1]))
+        segments = listed(*(listed(segment) if one == layer else listed() for one in range(LAYERS)))
+        missing = listed(listed(signed(0, BEGIN)), *[listed()] * (LAYERS - 1))
+        metadata = signed(1) + listed(signed(0) + times + b"\1\0") + listed(WIRE_AGENT + listed(times)) + listed(*map(signed, [1 << 62, BEGIN, 0]))
+        yield f"index-{layer}", b"\0" + segments + missing + signed(END) + metadata
+    attributes = listed(string("os_name") + string("linux"))
+    profile = b"\1" + string("leaf1") + listed(unsigned(3) + string("swp3")) + listed(listed(b"\x09", b"\3")) + attributes + listed(b"\7" + attributes)
+    yield "names", b"\1" + listed(WIRE_AGENT + profile)
+
+
+def history_requests() -> Iterator[tuple[str, bytes]]:
+    times = signed(BEGIN, END)
+    selection = b"\0" + listed(listed(times)) + signed(0)
+    scan = listed(string("ipsource")) + string("bytes") + b"\0\0" + string(",") + bytes([3, 0, 0, 0, 0])
+    steps = times + signed(600 * SECOND)
+    yield "survey", bytes([0, 1]) + listed(WIRE_AGENT) + listed(string("leaf1")) + times + b"\1\0"
+    yield "flow-totals", b"\1" + selection + scan
+    yield "flow-series", b"\2" + selection + scan + steps + listed() + listed() + signed(0) + b"\1"
+    yield "ports", b"\3" + selection + steps + listed(signed(0) + b"\0") + b"\1" + listed(listed(WIRE_AGENT + b"\3"))
+    yield "datagrams", b"\4" + selection
+    yield "pins", b"\5" + listed(WIRE_AGENT + listed(times))
+
+
+def topologies() -> Iterator[tuple[str, bytes]]:
+    """The first byte 0 has the format recognized."""
+    def end(device: str) -> list[object]:
+        return [{"object_type": "dcim.interface", "object": {"name": "swp1", "device": {"name": device}}}]
+
+    neighbor = {"via": "LLDP", "chassis": {"spine1.example": {"id": {}}}, "port": {"id": {"type": "ifname", "value": "e1"}, "descr": "up"}}
+    files = {
+        "dot": '/* a */ strict graph "g" { a [label=<<b>>]; "a":"p" + "1" -- b:q:2 -- c:r // x\n a -> server1 [tailport=s, headport=t] }',
+        "containerlab": "topology:\n  nodes: {a: &k {kind: linux}, b: {<<: *k}}\n  links:\n  - endpoints: ['a:e1', 'b:e1']\n"
+                        "  - endpoints: [{node: a, interface: 2}, {node: b, interface: e2}]\n  - endpoint: {node: a}\n",
+        "csv": 'sep=;\nLocal Device;Local Port;Remote Device;Remote Port\na;"p""1";b;q\n;;;\na;p2;c;q\n',
+        "netbox-csv": "Termination A,Termination B,Status,Device A,Device B\np (up),q,Connected,a,b\nr,s,Planned,a,b\n",
+        "netbox": json.dumps({"next": None, "results": [{"id": 1, "a_terminations": end("a"), "b_terminations": end("b"), "status": {"value": "x"}}]}),
+        "lldp": json.dumps({"lldp": {"interface": [{"swp1": neighbor}]}}),
+        "lldp-json0": json.dumps({"a": {"lldp": [{"interface": [{"name": "swp1", **neighbor}]}]}}),
+    }
+    for name, content in files.items():
+        yield name, b"\0" + content.encode()
+    yield "utf-16", b"\0\xff\xfe" + files["csv"].encode("utf-16-le")
+
+
+TENANT = ('{"collectorAddress":"10.0.0.9","collectorPort":7343,"filters":'
+          '{"ifindex":["10.0.0.7_4"],"ifname":["10.0.0.7_swp5"],"cidr":["10.0.0.9","2020::/16"],"mac":["020000000001"]}}')
+USERS = f"# users\nada:$2y$12${'a' * 53}:admin\r\n  grace:$2b$04${'b' * 53}\nada:$2a$17${'c' * 53}:read\nci:$sha256${'0' * 64}:write\nmalformed\n"
+ALERT = {
+    "status": "firing", "id": "weir-1", "source": "threshold", "name": "busy", "severity": "warning", "start": 1700000000000, "count": 2,
+    "labels": {"agent": "10.0.0.1"}, "conditions": [{"summary": "swp1 is busy", "labels": {"port": "swp1"}, "value": 91.5}],
+    "topFlows": [{"key": "10.0.0.1", "bitsPerSecond": 1e9}], "url": "http://weir/", "open": "2e5rjj6e5rucb 1",
+    "recipients": {"noc": "warning"}, "unsent": ["firing noc"]}
+TIMES = ["now", "-15m", "now-1.5h", "1700000000000", "2026-01-31T12:00:00Z", "2024-02-29 23:59:60.123456+05:30"]
+
+
+def tenants() -> Iterator[tuple[str, bytes]]:
+    for name, whole in datagrams():
+        if name in ("flow", "expanded-flow", "flow-records-1", "counters", "discarded"):
+            yield name, TENANT.encode() + b"\n" + whole
+
+
+def alerts() -> Iterator[tuple[str, bytes]]:
+    resolved = ALERT | {"status": "resolved", "source": "attack", "end": 1700000060000, "reason": "ended", "open": ""}
+    for name, alert in [("firing", ALERT), ("resolved", resolved)]:
+        yield name, json.dumps({"version": 1, "alerts": [alert]}).encode()
+
+
+def documents() -> Iterator[tuple[str, bytes]]:
+    chunk = b'"flows":{}'
+    parts = [{"text": "{"}, {"chunk": f"doc-{'0' * 12}-{hashlib.sha256(chunk).hexdigest()[:32]}"}, {"text": "}"}]
+    yield "manifest", b"\1" + json.dumps({"newerStoreFormat": 2, "parts": parts}).encode() + b"\0" + chunk
+    yield "single-value", b"\0" + gzip.compress(b'{"version":1}', mtime=0)
+
+
 def write(parser, inputs):
     folder = FOLDER / parser
     folder.mkdir(parents=True, exist_ok=True)
@@ -276,6 +413,16 @@ def write(parser, inputs):
 
 
 def main():
+    write("alerts", alerts())
+    write("document", documents())
+    write("history-entries", history_entries())
+    write("history-index", history_indexes())
+    write("history-request", history_requests())
+    write("history-segment", history_segments())
+    write("tenant", tenants())
+    write("time", [(f"time-{number}", text.encode()) for number, text in enumerate(TIMES, 1)])
+    write("topology", topologies())
+    write("users", [("file", USERS.encode()), ("windows", b"\xef\xbb\xbf" + USERS[8:].encode())])
     write("bgp", neighbors())
     write("envelope", envelopes())
     write("framing", frames())
@@ -289,7 +436,8 @@ def main():
     write("moments", partials())
     write("message", messages())
     write("snapshot", snapshots())
-    write("configuration", [("file", CONFIGURATION.encode()), ("windows", b"\xef\xbb\xbfhttp.port=9\r\n")])
+    write("configuration", [("file", CONFIGURATION.encode()), ("windows", b"\xef\xbb\xbfhttp.port=9\r\n"),
+                            ("units", b"history.memory = 1.5Gi\nsnmp.timeout = 1m30s\n")])
     write("flow-language", [(name, text.encode()) for name, text in FLOWS])
     write("definition", [(name, text.encode()) for name, text in BODIES])
     write("packed-key", [("all", bytes.fromhex("12 01bb 50 0a000001 29 48 020000000001 60 0002 6162 33 0005 20 c000000000000000"))])

@@ -1,19 +1,5 @@
-// Roles, and what a route requires of its caller. `Router` checks this after routing, so that the check and the handler cannot
+// What a route requires of its caller. `Router` checks this after routing, so that the check and the handler cannot
 // disagree about what a path means.
-
-/// Each role includes those before it.
-package enum Role: String, CaseIterable, Comparable, Sendable {
-    /// Queries, the console, and temporary flow definitions.
-    case read
-    /// Flow definitions, thresholds, groups, maps and the topology.
-    case write
-    /// BGP, DDoS mitigation, whatever these depend on, and the audit log.
-    case protect
-    /// The list of users and tokens.
-    case admin
-
-    package static func < (lower: Role, higher: Role) -> Bool { allCases.prefix { $0 != higher }.contains(lower) }
-}
 
 package struct Permission: Sendable {
     /// The lowest role that any request needs; nil if the route needs no credentials.

@@ -67,7 +67,7 @@ extension Alert {
         open = Set((stored.text("open") ?? "").split(separator: " ").compactMap { UInt64($0, radix: 36) })
         recipients = stored.texts("recipients").compactMapValues(AlertSeverity.init)
         for case .string(let text) in stored.elements("unsent") {
-            let words = text.split(separator: " ").map(String.init)
+            let words = text.unicodeScalars.split(separator: " ", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
             guard words.count == 2, let status = AlertStatus(rawValue: words[0]) else { return nil }
             unsent.append(Delivery(alert: id, destination: words[1], status: status))
         }

@@ -52,6 +52,8 @@ package struct UsersFile: Sendable {
     /// The file without the credential of this kind and name, and with its replacement, if any.
     package func bytes(replacing kind: Credential.Kind, named name: String, with replacement: Credential?) -> [UInt8] {
         let others = entries.filter { $0.credential?.kind != kind || $0.credential?.name != name }.map(\.line)
-        return Array((others + [replacement?.line].compactMap { $0 }).map { $0 + "\n" }.joined().utf8)
+        let bytes = Array((others + [replacement?.line].compactMap { $0 }).map { $0 + "\n" }.joined().utf8)
+        // A malformed line that has become the first must not change how the file is decoded.
+        return utf8Text(bytes) == bytes ? bytes : Array("\u{FEFF}".utf8) + bytes
     }
 }

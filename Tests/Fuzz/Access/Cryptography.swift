@@ -1,0 +1,1 @@
+../../../Sources/API/Access/Credentials/Cryptography.swift

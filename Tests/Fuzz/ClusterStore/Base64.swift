@@ -1,0 +1,1 @@
+../../../Sources/Cluster/ClusterStore/Base64.swift

@@ -1,0 +1,1 @@
+../../../Sources/Cluster/ClusterStore/StoreSpace.swift

@@ -1,0 +1,1 @@
+../../../Sources/API/HTTPRouter/Role.swift

@@ -1,0 +1,1 @@
+../../../Sources/API/RestAPI/History/TimeText.swift
