@@ -372,7 +372,8 @@ let package = Package(
         .testTarget(
             name: "ActiveDefinitionsTests",
             dependencies: [
-                "ActiveDefinitions", "Bytes", "Capture", "Clocks", "DataFiles", "DatagramBuilding", "Definitions", "EventLogs",
+                "ActiveDefinitions", "Bytes", "Capture", "Clocks", "ClusterLeadership", "ClusterStore",
+                "DataFiles", "DatagramBuilding", "Definitions", "EventLogs",
                 "FairWaiting", "FlowLanguage", "HTTPRouter", "Ingest", "JSON", "NetworkTopology", "QueryDistribution", "RestAPI",
                 "SeededRandom", "SFlow", "ShardEngine", "Transport", "Worker", nioCore, logging,
             ],

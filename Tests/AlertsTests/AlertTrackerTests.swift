@@ -133,10 +133,7 @@ struct Bench {
         (hostile.labels["port"], hostile.summary) = ("a\nstatus=resolved", "<!channel> & more")
         bench.run([hostile], seconds: 3)
         func text(_ definition: String) throws -> String {
-            guard
-                case .notification(let destination) = try Definition(
-                    .notification, json: RelaxedJSON.parse(Array(definition.utf8), sizeMax: 99))
-            else { return "" }
+            let destination = try NotificationDefinition(json: RelaxedJSON.parse(Array(definition.utf8), sizeMax: 99))
             return AlertMessage(bench.sent[0].alert, .firing, to: "noc", destination, at: bench.now).text
         }
         #expect(try text("{url:'udp://h'}").contains(#" port="a\nstatus=resolved" "#))

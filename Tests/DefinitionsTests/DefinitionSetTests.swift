@@ -161,7 +161,7 @@ import Testing
     @Test func patternsOfAllThresholdsCount() throws {
         let patterns = [String](repeating: "x", count: DefinitionLimits.thresholdPatterns / 2)
         let many = ThresholdDefinition(metric: "a", value: 1, filter: [.init(name: "b", patterns: patterns)])
-        let set = try set(.put(name: "a", .threshold(many)), .put(name: "b", .threshold(many)))
+        let set = try set(.put(name: "a", Definition(many)), .put(name: "b", Definition(many)))
         #expect(throws: DefinitionError.self) {
             try set.applying(put(.threshold, "c", "{metric:'a',value:1,filter:{x:1}}"), reservedMetricNames: [])
         }
@@ -171,7 +171,7 @@ import Testing
     @Test func valuesOfAllMapsCount() throws {
         var half = JSONObject()
         half.set("a", .array([JSONValue](repeating: .string("1"), count: DefinitionLimits.mapValues / 2)))
-        let map = Definition.map(try ValueMapDefinition(json: .object(half)))
+        let map = Definition(try ValueMapDefinition(json: .object(half)))
         var set = try DefinitionSet.empty.applying(.put(name: "a", map), reservedMetricNames: [])
         set = try set.applying(.put(name: "b", map), reservedMetricNames: [])
         #expect(throws: DefinitionError.self) {

@@ -233,7 +233,7 @@ import Testing
         #expect(shown == #"{"web":["80","443","a,b"],"acme":["001122AABBCC"]}"#)
         let map = try ValueMapDefinition(json: json("{web:[80,443],secure:['443',22],none:[]}"))
         #expect(map.labels.map(\.label) == ["web", "secure", "none"])
-        #expect(map.valueCount == 4)
+        #expect(map.itemCount == 4)
         let long = String(repeating: "z", count: 1025)
         #expect(refusal(.map, "{web:['\(long)']}") == "web[0]: is longer than 1024 bytes")
         #expect(refusal(.map, "{web:'80,\(long)'}") == "web[1]: is longer than 1024 bytes")

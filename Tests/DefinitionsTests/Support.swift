@@ -16,23 +16,7 @@ func json(_ text: String, sourceLocation: SourceLocation = #_sourceLocation) -> 
 
 /// A definition as it is shown after parsing, on one line.
 func shownAgain(_ kind: DefinitionKind, _ text: String) throws -> String {
-    switch try Definition(kind, json: json(text)) {
-    case .flow(let flow): flow.json.text(indent: 0)
-    case .threshold(let threshold): threshold.json.text(indent: 0)
-    case .group(let group): group.json.text(indent: 0)
-    case .map(let map): map.json.text(indent: 0)
-    case .topology(let topology): topology.json.text(indent: 0)
-    case .neighbor(let neighbor): neighbor.json.text(indent: 0)
-    case .source(let source): source.json.text(indent: 0)
-    case .forwarding(let forwarding): forwarding.json.text(indent: 0)
-    case .tenant(let tenant): tenant.json.text(indent: 0)
-    case .route(let route): route.json.text(indent: 0)
-    case .rule(let rule): rule.json.text(indent: 0)
-    case .nextHops(let nextHops): nextHops.json.text(indent: 0)
-    case .protection(let protection): protection.json.text(indent: 0)
-    case .notification(let notification): notification.json.text(indent: 0)
-    case .baseline(let baseline): baseline.json.text(indent: 0)
-    }
+    try Definition(kind, json: json(text)).value.json.text(indent: 0)
 }
 
 /// The message with which a body is refused.

@@ -33,7 +33,7 @@ func fuzzDefinition(_ input: [UInt8]) {
     guard let json = try? RelaxedJSON.parse(input, sizeMax: 1 << 20) else { return }
     for kind in DefinitionKind.allCases {
         guard let definition = try? Definition(kind, json: json) else { continue }
-        if case .flow(let flow) = definition {
+        if let flow = definition.value as? FlowDefinition {
             guard let again = try? FlowDefinition(json: flow.json) else { return check(false, "a shown definition is one") }
             check(again.json.text(indent: 0) == flow.json.text(indent: 0), "a shown definition is the same")
             run(flow)

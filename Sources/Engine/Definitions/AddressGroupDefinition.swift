@@ -3,14 +3,14 @@
 package import Bytes
 package import JSON
 
-package struct AddressGroupDefinition: Hashable, Sendable {
+package struct AddressGroupDefinition: DefinitionValue, Hashable {
     /// If a prefix has several labels, keys show the first of them, and filters match any.
     package let labels: [LabelledList<AddressPrefix>]
 
-    package var prefixCount: Int { labels.reduce(0) { $0 + $1.items.count } }
+    package var itemCount: Int { labels.reduce(0) { $0 + $1.items.count } }
 
     /// Reads `{"private":["10.0.0.0/8","FC00::/7"],…}`. One bad prefix refuses the whole group.
-    package init(json: JSONValue) throws(DefinitionError) {
+    package init(json: JSONValue, _: inout [DefinitionWarning]) throws(DefinitionError) {
         labels = try readLabelledLists(json, what: "an object such as {\"private\":[\"10.0.0.0/8\"]}") {
             text, place throws(DefinitionError) in
             // A downloaded list that was split into lines has empty ones.

@@ -114,7 +114,7 @@ extension DefinitionSet {
     private mutating func apply(
         _ entry: DefinitionDocument.Entry, by script: String? = nil, reservedMetricNames: Set<String>, _ suspect: (DefinitionError) -> Void
     ) throws(DefinitionError) {
-        let place = entry.kind.isOnlyOne ? entry.kind.rawValue : "\(entry.kind.rawValue) \(shown(entry.name))"
+        let place = entry.kind.isOnlyOne ? entry.kind.name : "\(entry.kind.name) \(shown(entry.name))"
         do throws(DefinitionError) {
             var warnings: [DefinitionWarning] = []
             let change = DefinitionChange.put(name: entry.name, try Definition(entry.kind, json: entry.body, &warnings))

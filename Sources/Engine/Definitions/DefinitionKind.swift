@@ -1,171 +1,281 @@
-// The kinds of definitions and the changes to them.
+// The table of all kinds of definitions. A new kind needs a `DefinitionValue` type, a case and an entry here; its routes, its file, its
+// section in the cluster store and its replication follow from the entry.
 
-package import BGP
-package import FlowLanguage
-package import JSON
-package import NetworkTopology
-package import Protection
+internal import BGP
+internal import FlowLanguage
+internal import NetworkTopology
+internal import Protection
 
-/// The kinds of definitions that users can change at run time, in the order of a definition document.
-package enum DefinitionKind: String, CaseIterable, Sendable {
+/// The kinds of definitions that users can change at run time, in the order of a definition document. Each has the properties of its
+/// `KindDescriptor`.
+@dynamicMemberLookup
+package enum DefinitionKind: Int, CaseIterable, Sendable {
     case flow, threshold, group, map, topology
-    /// BGP: whom to speak with, and what to announce.
-    case neighbor, route, rule
-    /// BGP: for which agents' samples a neighbour's routes are looked up.
-    case source
-    /// BGP: the MAC addresses of next hops.
-    case nextHops
-    /// What is protected from attacks.
-    case protection
-    /// What protection has learned to be usual.
-    case baseline
-    /// Where alerts are sent.
-    case notification
-    /// Other collectors, which receive all datagrams or a tenant's samples.
-    case forwarding, tenant
+    case neighbor, route, rule, source, nextHops
+    case protection, baseline, notification, forwarding, tenant
 
-    /// The member of a definition document that has all definitions of this kind, and the base name of its file.
-    package var member: String {
+    private static let table = allCases.map(\.entry)
+
+    package subscript<Value>(dynamicMember property: KeyPath<KindDescriptor, Value>) -> Value {
+        DefinitionKind.table[rawValue][keyPath: property]
+    }
+
+    private var entry: KindDescriptor {
         switch self {
-        case .flow: "flows"
-        case .threshold: "thresholds"
-        case .group: "groups"
-        case .map: "maps"
-        case .topology: "topology"
-        case .neighbor: "neighbors"
-        case .route: "routes"
-        case .rule: "rules"
-        case .source: "sources"
-        case .nextHops: "nextHops"
-        case .protection: "protection"
-        case .baseline: "baseline"
-        case .notification: "notifications"
-        case .forwarding: "forwarding"
-        case .tenant: "tenants"
+        case .flow:
+            KindDescriptor(
+                valueType: FlowDefinition.self, name: "flow", member: "flows", path: "/flow",
+                // A dot separates the data source from the metric.
+                namePunctuation: "", category: .analytics, isKnownToAllReleases: true, canBelongToScripts: true,
+                permission: .writeOrProtect(if: "DDoS detection uses this flow") { _, _ in false },
+                group: "Flows", noun: "flow definition", example: "tcp",
+                details: """
+                    `keys` and `value` define what is measured and `filter` selects the samples. The top `n` flows per data source are \
+                    reported, smoothed over `t` seconds. The name of the definition is also a metric. A field of a custom flow becomes a \
+                    valid key once such a flow has been received. Filters accept prefixes (`ipsource=198.51.100.0/24`), protocol names and \
+                    hexadecimal numbers. The key `dns:ipsource` is the reverse DNS name of the address, resolved by each process through \
+                    `dns.servers` or the system's name servers; packets are not counted until the name is known. The key \
+                    `host:macsource:host_name` identifies the host with that MAC address (also uuid, machine_type, os_name and os_release; \
+                    prefix `vir_` for guests). It uses only what the packet's own agent reports about its host and guests, and for an IP \
+                    address only the agent's own, so results do not depend on how agents are distributed across workers. With `log`, \
+                    completed flows become records at `/flows/json`. With `ipfixCollectors` (`HOST`, `HOST:PORT` or `[IPV6]:PORT`; default \
+                    port 4739; at most 16 per definition and 64 in total) they are exported as IPFIX over UDP, with or without `log`. \
+                    IPFIX supports the values `bytes` and `frames` and the keys macsource, macdestination, ethernetprotocol, vlan, \
+                    priority, ipprotocol, ipsource, ipdestination, ip6source, ip6destination, ip6nexthdr, tcpsourceport, \
+                    tcpdestinationport, udpsourceport, udpdestinationport, inputifindex and outputifindex (0 if there is no single \
+                    interface).
+                    """,
+                schema: """
+                    {"type":"object","required":["value"],"properties":{"keys":{"type":"string"},"value":{"type":"string"},\
+                    "values":{"type":"string"},"filter":{"type":"string"},"n":{"type":"integer"},"t":{"type":"number"},\
+                    "dropped":{"type":"boolean"},"fs":{"type":"string"},"log":{"type":"boolean"},"flowStart":{"type":"boolean"},\
+                    "activeTimeout":{"type":"number"},"ipfixCollectors":{"type":"array","items":{"type":"string"}},\
+                    "aggMode":{"type":"string"}},"example":{"keys":"ipsource,ipdestination","value":"bytes"}}
+                    """)
+        case .threshold:
+            KindDescriptor(
+                valueType: ThresholdDefinition.self, name: "threshold", member: "thresholds", path: "/threshold",
+                namePunctuation: ".", category: .analytics, isKnownToAllReleases: true, canBelongToScripts: true, permission: .write,
+                itemLimit: .init(DefinitionLimits.thresholdPatterns, "patterns across all thresholds"),
+                group: "Thresholds and events", noun: "threshold", example: "busy",
+                details: """
+                    An event is raised when `metric` exceeds `value` on a data source that matches `filter`; with `byFlow`, once per flow. \
+                    The threshold re-arms after the metric has stayed at or below `value` for `timeout` seconds. `notify` names the \
+                    destinations of alerts, which fire when the threshold has been exceeded for `duration` seconds.
+                    """,
+                schema: """
+                    {"type":"object","required":["metric","value"],"properties":{"metric":{"type":"string"},"value":{"type":"number"},\
+                    "filter":{"type":"object","additionalProperties":{"type":"array","items":{"type":"string"}}},\
+                    "byFlow":{"type":"boolean"},"timeout":{"type":"number"},"notify":{"type":"array","items":{"type":"string"}},\
+                    "duration":{"type":"number"},"severity":{"type":"string","enum":["info","warning","critical"]}},\
+                    "example":{"metric":"ifinutilization","value":80,"filter":{"ifspeed":["1000000000"]}}}
+                    """)
+        case .group:
+            KindDescriptor(
+                valueType: AddressGroupDefinition.self, name: "group", member: "groups", path: "/group",
+                namePunctuation: ".", category: .analytics, isKnownToAllReleases: true,
+                permission: .writeOrProtect(if: "this group lists the protected addresses") { $0.listsProtectedAddresses(group: $1) },
+                hasLongLists: true, itemLimit: .init(DefinitionLimits.groupPrefixes, "prefixes across all groups"),
+                group: "Groups and maps", noun: "address group", example: "site",
+                details: "Maps labels to address prefixes. `group:ipsource:NAME` returns the label of the longest matching prefix.",
+                schema: """
+                    {"type":"object","additionalProperties":{"type":"array","items":{"type":"string"}},"example":{"private":["10.0.0.0/8",\
+                    "fc00::/7"]}}
+                    """)
+        case .map:
+            KindDescriptor(
+                valueType: ValueMapDefinition.self, name: "map", member: "maps", path: "/map",
+                namePunctuation: ".", category: .analytics, isKnownToAllReleases: true, permission: .write,
+                hasLongLists: true, itemLimit: .init(DefinitionLimits.mapValues, "values across all maps"),
+                group: "Groups and maps", noun: "map", example: "services",
+                details: "Maps labels to values. `map:tcpdestinationport:NAME` returns the label of a value.",
+                schema: """
+                    {"type":"object","additionalProperties":{"type":"array","items":{"type":"string"}},"example":{"web":["80","443"]}}
+                    """)
+        case .topology:
+            KindDescriptor(
+                valueType: Topology.self, name: "topology", member: "topology", path: "/topology",
+                emptyValue: Topology.empty, category: .analytics, isKnownToAllReleases: true,
+                permission: .writeOrProtect(if: "DDoS mitigation is enabled and depends on the topology") { set, _ in set.mitigates },
+                hasLongLists: true,
+                group: "Topology", noun: "topology",
+                details: """
+                    `links` lists the connected ports. `nodes` maps nodes and ports to agents and interfaces where they cannot be matched \
+                    by name. `version` increases with every change.
+                    """,
+                schema: """
+                    {"type":"object","properties":{"version":{"type":"integer"},"nodes":{"type":"object",\
+                    "additionalProperties":{"type":"object","properties":{"agent":{"type":"string"},"ports":{"type":"object",\
+                    "additionalProperties":{"type":"object","properties":{"ifindex":{"type":"string"}}}}}}},"links":{"type":"object",\
+                    "additionalProperties":{"type":"object","required":["node1","port1","node2","port2"],\
+                    "properties":{"node1":{"type":"string"},"port1":{"type":"string"},"node2":{"type":"string"},\
+                    "port2":{"type":"string"}}}}},"example":{"links":{"link1":{"node1":"leaf1","port1":"swp1","node2":"spine1",\
+                    "port2":"swp1"}}}}
+                    """)
+        case .neighbor:
+            KindDescriptor(
+                valueType: NeighborDefinition.self, name: "neighbor", member: "neighbors", path: "/bgp/neighbor",
+                category: .other, canBelongToScripts: true, needsBGP: true, permission: .protect, secrets: ["password": .masked],
+                group: "BGP", noun: "BGP neighbor", example: "edge1",
+                details: """
+                    A BGP peer to which routes and FlowSpec rules are advertised. `as` is its ASN; `localAs` is Weir's ASN and defaults to \
+                    `as`. The peer connects to `bgp.port`; if `port` is set, Weir connects to that port on the peer. `id` is Weir's router \
+                    ID (default: its local address). `password` enables TCP MD5 signatures and is never returned. `hops` rejects segments \
+                    from more hops away (1: directly connected only). `multipath` requests all of the peer's paths for a prefix. `state` \
+                    reports the session state and the reason if it is down.
+                    """,
+                schema: """
+                    {"type":"object","required":["address"],"properties":{"address":{"type":"string"},"as":{"type":"integer"},\
+                    "localAs":{"type":"integer"},"id":{"type":"string"},"port":{"type":"integer"},"holdTime":{"type":"integer"},\
+                    "restartTime":{"type":"integer"},"families":{"type":"array","items":{"type":"string","enum":["ipv4","ipv6","flowspec",\
+                    "flowspec6"]}},"multipath":{"type":"boolean"},"password":{"type":"string"},"hops":{"type":"integer"},\
+                    "maxRoutes":{"type":"integer"},"maxRules":{"type":"integer"},"state":{"type":"object"}},\
+                    "example":{"address":"198.51.100.1","as":65000}}
+                    """)
+        case .route:
+            KindDescriptor(
+                valueType: RouteDefinition.self, name: "route", member: "routes", path: "/bgp/route",
+                category: .mitigations, canBelongToScripts: true, needsBGP: true, permission: .protect,
+                scriptLimit: .init(DefinitionLimits.scriptRoutes, "routes of scripts"),
+                group: "BGP", noun: "BGP route", example: "victim",
+                details: """
+                    Advertised to `neighbors`, or to all neighbors by default. `communities` takes values such as `65000:666-65000:1` or \
+                    `blackhole`. With `ttl` the route is withdrawn after that many seconds. `state` reports for each neighbor whether it \
+                    was advertised. With `whileUp` it is deleted when none of its neighbors has an established session.
+                    """,
+                schema: """
+                    {"type":"object","required":["prefix","nexthop"],"properties":{"prefix":{"type":"string"},"nexthop":{"type":"string"},\
+                    "nexthoplinklocal":{"type":"string"},"communities":{"type":"string"},"largecommunities":{"type":"string"},\
+                    "extendedcommunities":{"type":"string"},"localpref":{"type":"integer"},"med":{"type":"integer"},\
+                    "aspath":{"type":"string"},"origin":{"type":"string"},"neighbors":{"type":"array","items":{"type":"string"}},\
+                    "ttl":{"type":"number"},"expires":{"type":"number"},"whileUp":{"type":"boolean"},"force":{"type":"boolean"},\
+                    "state":{"type":"object"}},"example":{"prefix":"203.0.113.7","nexthop":"198.51.100.66","communities":"blackhole"}}
+                    """)
+        case .rule:
+            KindDescriptor(
+                valueType: RuleDefinition.self, name: "rule", member: "rules", path: "/bgp/flow",
+                category: .mitigations, canBelongToScripts: true, needsBGP: true, permission: .protect,
+                group: "BGP", noun: "BGP rule", example: "ntp",
+                details: """
+                    A FlowSpec rule: routers apply `then` to packets that satisfy every condition in `match`. Comparisons are written \
+                    `=53`, `>=1024&<2048` or `=80|=443`, and flags `=SA`. `traffic-rate` is in bytes per second; 0 discards. A rule that \
+                    matches all packets requires `force`. `ttl` and `whileUp` work as for routes.
+                    """,
+                schema: """
+                    {"type":"object","required":["match","then"],"properties":{"match":{"type":"object"},"then":{"type":"object"},\
+                    "neighbors":{"type":"array","items":{"type":"string"}},"ttl":{"type":"number"},"expires":{"type":"number"},\
+                    "whileUp":{"type":"boolean"},"force":{"type":"boolean"},"state":{"type":"object"}},\
+                    "example":{"match":{"destination":"203.0.113.7","protocol":"=17","source-port":"=123"},"then":{"traffic-rate":"0"}}}
+                    """)
+        case .source:
+            KindDescriptor(
+                valueType: SourceDefinition.self, name: "source", member: "sources", path: "/bgp/source",
+                category: .analytics, canBelongToScripts: true, needsBGP: true, permission: .protect,
+                group: "BGP", noun: "route source", example: "edge",
+                details: """
+                    Enriches samples from `agents` (addresses, ALL or EDGE) that carry no routing information with the routes received \
+                    from `neighbor`, for the keys `bgp…`, `ipsourceprefix` and `ipdestinationprefix`. `neighbor6` is used for IPv6 packets \
+                    and defaults to `neighbor`. `t` and `value` (bytes or frames) apply to `/bgp/topprefixes`, where EDGE counts only \
+                    traffic at the edge ports of the topology.
+                    """,
+                schema: """
+                    {"type":"object","required":["neighbor"],"properties":{"agents":{"type":"array","items":{"type":"string"}},\
+                    "neighbor":{"type":"string"},"neighbor6":{"type":"string"},"t":{"type":"number"},"value":{"type":"string",\
+                    "enum":["bytes","frames"]},"state":{"type":"object"}},"example":{"agents":["10.0.0.1"],"neighbor":"edge1"}}
+                    """)
+        case .nextHops:
+            KindDescriptor(
+                valueType: NextHops.self, name: "nextHops", member: "nextHops", path: "/bgp/nexthops",
+                emptyValue: NextHops.none, category: .other, needsBGP: true, permission: .protect,
+                group: "BGP", noun: "next-hop list",
+                details: """
+                    The MAC addresses of next hops. If a `multipath` neighbor has several paths for a prefix, a packet is attributed to \
+                    the path whose next hop has the packet's destination MAC address.
+                    """,
+                schema: #"{"type":"object","additionalProperties":{"type":"string"},"example":{"198.51.100.1":"0200000000AA"}}"#)
+        case .protection:
+            KindDescriptor(
+                valueType: ProtectionDefinition.self, name: "protection", member: "protection", path: "/protection",
+                emptyValue: ProtectionDefinition.none, category: .other, needsBGP: true, permission: .protect,
+                group: "Protection", noun: "protection",
+                details: """
+                    `groups` lists the prefixes that DDoS detection monitors. `mode` selects the response: `watch` (alert only), `ask` \
+                    (mitigate after approval) or `automatic`. The DDoS mitigation guide describes all members.
+                    """,
+                schema: """
+                    {"type":"object","properties":{"groups":{"type":"object","additionalProperties":{"type":"object"}},\
+                    "mode":{"type":"string","enum":["watch","ask","automatic"]},"actions":{"type":"array","items":{"type":"string"}}},\
+                    "example":{"groups":{"web":{"prefixes":["192.0.2.0/24"]}},"mode":"ask"}}
+                    """)
+        case .baseline:
+            KindDescriptor(
+                valueType: Baseline.self, name: "baseline", member: "baseline", path: "/protection/baseline",
+                emptyValue: Baseline(), category: .other, permission: .protect,
+                group: "Protection", noun: "traffic baseline",
+                details: """
+                    The baseline that DDoS detection has learned over the last week where `learn` is enabled: by group and hour, the peak \
+                    traffic to one address (`hosts`) and to one prefix, in packets, bits and sources per second. Deleting it restarts \
+                    learning.
+                    """,
+                schema: """
+                    {"type":"object","additionalProperties":{"type":"object"},\
+                    "example":{"web":{"1766372400000":{"hosts":{"ntp":{"packets":3000}}}}}}
+                    """)
+        case .notification:
+            KindDescriptor(
+                valueType: NotificationDefinition.self, name: "notification", member: "notifications", path: "/notification",
+                category: .other, permission: .write, secrets: ["url": .maskedWithVersion, "key": .omitted],
+                countLimit: .init(DefinitionLimits.notifications, "notification destinations"),
+                group: "Alerts", noun: "notification destination", example: "noc",
+                details: """
+                    A webhook or syslog server that receives alerts: those of thresholds that name it, fabric `problems` of at least the \
+                    given severity, and `attacks`. `url` and `key` are secrets, and no response has them. `state` has the delivery \
+                    statistics.
+                    """,
+                schema: """
+                    {"type":"object","properties":{"url":{"type":"string","writeOnly":true},"key":{"type":"string","writeOnly":true},\
+                    "format":{"type":"string","enum":["json","slack","alertmanager","pagerduty","syslog","ddos-protect"]},\
+                    "problems":{"enum":[false,true,"info","warning","critical"]},"attacks":{"type":"boolean"}},\
+                    "example":{"url":"udp://127.0.0.1:514","format":"syslog"}}
+                    """)
+        case .forwarding:
+            KindDescriptor(
+                valueType: ForwardingDefinition.self, name: "forwarding", member: "forwarding", path: "/forwarding",
+                category: .forwarding, canBelongToScripts: true, permission: .write,
+                countLimit: .init(DefinitionLimits.forwardings, "forwarding definitions"),
+                group: "Forwarding", noun: "forwarding definition", example: "archive",
+                details: """
+                    Forwards each accepted datagram unchanged to `address` (or host name) and `port` over UDP. `agents` limits this to \
+                    agent addresses or prefixes. \(DefinitionKind.forwardingState)
+                    """,
+                schema: """
+                    {"type":"object","required":["address"],"properties":{"address":{"type":"string"},"port":{"type":"integer"},\
+                    "agents":{"type":"array","items":{"type":"string"}},"state":{"type":"object"}},"example":{"address":"127.0.0.1",\
+                    "port":6344}}
+                    """)
+        case .tenant:
+            KindDescriptor(
+                valueType: TenantDefinition.self, name: "tenant", member: "tenants", path: "/tenant",
+                category: .forwarding, canBelongToScripts: true, permission: .write,
+                countLimit: .init(DefinitionLimits.tenants, "tenants"),
+                group: "Forwarding", noun: "tenant", example: "acme",
+                details: """
+                    Forwards the samples that match any of the `filters`: `ifindex` (`AGENT_IFINDEX`) and `ifname` (`AGENT_IFNAME`) select \
+                    a port's packet samples, drop notifications and counters; `cidr` and `mac` select packets by source or destination, \
+                    except samples taken on links of the topology. Sequence numbers and sample pools are recalculated. \
+                    \(DefinitionKind.forwardingState)
+                    """,
+                schema: """
+                    {"type":"object","required":["collectorAddress","filters"],"properties":{"collectorAddress":{"type":"string"},\
+                    "collectorPort":{"type":"integer"},"filters":{"type":"object","additionalProperties":{"type":"array",\
+                    "items":{"type":"string"}}},"state":{"type":"object"}},"example":{"collectorAddress":"127.0.0.1","collectorPort":6345,\
+                    "filters":{"cidr":["10.1.0.0/24"]}}}
+                    """)
         }
     }
 
-    /// Whether there is only one, without a name.
-    package var isOnlyOne: Bool { [.topology, .nextHops, .protection, .baseline].contains(self) }
-
-    /// Whether workers go by it, and whoever was released before there was anything else knows it.
-    package var concernsShards: Bool {
-        switch self {
-        case .flow, .threshold, .group, .map, .topology: true
-        case .neighbor, .route, .rule, .source, .nextHops, .protection, .baseline: false
-        case .notification: false
-        case .forwarding, .tenant: false
-        }
-    }
-
-    package var isForwarding: Bool { self == .forwarding || self == .tenant }
-}
-
-/// One definition of any kind, parsed and checked on its own.
-package enum Definition: Equatable, Sendable {
-    case flow(FlowDefinition)
-    case threshold(ThresholdDefinition)
-    case group(AddressGroupDefinition)
-    case map(ValueMapDefinition)
-    case topology(Topology)
-    case neighbor(NeighborDefinition)
-    case route(RouteDefinition)
-    case rule(RuleDefinition)
-    case source(SourceDefinition)
-    case nextHops(NextHops)
-    case protection(ProtectionDefinition)
-    case baseline(Baseline)
-    case notification(NotificationDefinition)
-    case forwarding(ForwardingDefinition)
-    case tenant(TenantDefinition)
-
-    /// Parses the body of a PUT, or a part of a document.
-    package init(_ kind: DefinitionKind, json: JSONValue, _ warnings: inout [DefinitionWarning]) throws(DefinitionError) {
-        do throws(DefinitionError) {
-            switch kind {
-            case .flow: self = .flow(try FlowDefinition(json: json, &warnings))
-            case .threshold: self = .threshold(try ThresholdDefinition(json: json, &warnings))
-            case .group: self = .group(try AddressGroupDefinition(json: json))
-            case .map: self = .map(try ValueMapDefinition(json: json))
-            case .topology: self = .topology(try Topology(json: json, &warnings))
-            case .neighbor: self = .neighbor(try NeighborDefinition(json: json, &warnings))
-            case .route: self = .route(try RouteDefinition(json: json, &warnings))
-            case .rule: self = .rule(try RuleDefinition(json: json, &warnings))
-            case .source: self = .source(try SourceDefinition(json: json, &warnings))
-            case .nextHops: self = .nextHops(try NextHops(json: json))
-            case .protection: self = .protection(try ProtectionDefinition(json: json, &warnings))
-            case .baseline: self = .baseline(try Baseline(json: json))
-            case .notification: self = .notification(try NotificationDefinition(json: json, &warnings))
-            case .forwarding: self = .forwarding(try ForwardingDefinition(json: json, &warnings))
-            case .tenant: self = .tenant(try TenantDefinition(json: json, &warnings))
-            }
-        } catch {
-            // A missing member may just be misspelt: then report the misspelt one.
-            throw error.reason == .missing ? warnings.refusal() ?? error : error
-        }
-    }
-
-    /// Those of a route or rule.
-    var terms: OfferTerms? {
-        switch self {
-        case .route(let route): route.terms
-        case .rule(let rule): rule.terms
-        default: nil
-        }
-    }
-
-    package var kind: DefinitionKind {
-        switch self {
-        case .flow: .flow
-        case .threshold: .threshold
-        case .group: .group
-        case .map: .map
-        case .topology: .topology
-        case .neighbor: .neighbor
-        case .route: .route
-        case .rule: .rule
-        case .source: .source
-        case .nextHops: .nextHops
-        case .protection: .protection
-        case .baseline: .baseline
-        case .notification: .notification
-        case .forwarding: .forwarding
-        case .tenant: .tenant
-        }
-    }
-}
-
-/// A change requested by a PUT, a DELETE, or the server itself.
-package enum DefinitionChange: Equatable, Sendable {
-    /// The name is ignored for kinds of which there is only one.
-    case put(name: String, Definition)
-    /// Deleting something that does not exist is no error. Deleting the topology makes it empty.
-    case delete(DefinitionKind, name: String)
-    /// The same on behalf of a script, which then owns the definition.
-    case putByScript(name: String, Definition, script: String)
-    /// Ends a script's ownership of a definition, and deletes it unless another script owns it too.
-    case release(DefinitionID, script: String)
-    /// A flow definition that the server needs for a while, for instance for a scrape. It is shown like any other and not
-    /// stored. Refused if a user's definition has the name.
-    case putTemporary(name: String, FlowDefinition)
-    /// Removes such a flow, unless a user has defined one of the same name since.
-    case deleteTemporary(name: String)
-    /// Stores or forgets an operator's decision not to mitigate an attack.
-    case ignoreAttack(name: String, Bool)
-
-    /// The change on behalf of a script, if there is one.
-    package func by(_ script: String?) -> DefinitionChange {
-        guard let script, case .put(let name, let definition) = self else { return self }
-        return .putByScript(name: name, definition, script: script)
-    }
-
-    package var kind: DefinitionKind {
-        switch self {
-        case .put(_, let definition), .putByScript(_, let definition, _): definition.kind
-        case .release(let id, _): id.kind
-        case .delete(let kind, _): kind
-        case .putTemporary, .deleteTemporary: .flow
-        case .ignoreAttack: .baseline
-        }
-    }
+    private static let forwardingState = """
+        `state` counts the `datagrams` and `bytes` sent, and datagrams not sent: `dropped` (queue full), `failed` and `looped`. \
+        `unreachable` counts ICMP errors, and `error` is the latest failure.
+        """
 }

@@ -2,17 +2,15 @@
 /// are safe everywhere.
 enum DefinitionName {
     static func check(_ name: String, of kind: DefinitionKind) throws(DefinitionError) {
-        guard !name.isEmpty else { throw DefinitionError(.badName, at: "", "the \(kind.rawValue) name is empty") }
+        guard !name.isEmpty else { throw DefinitionError(.badName, at: "", "the \(kind.name) name is empty") }
         guard name.utf8.count <= DefinitionLimits.nameBytes else {
             throw DefinitionError(
                 .badName, at: "", "the name \(shown(name)) is longer than \(DefinitionLimits.nameBytes) characters")
         }
-        // In a metric name a dot separates the data source from the metric.
-        // Scripts name neighbours by their addresses.
-        let others = kind == .flow ? "" : kind.concernsShards ? "." : ".:"
+        let others = kind.namePunctuation
         guard name.utf8.allSatisfy({ isAllowed($0) || others.utf8.contains($0) }) else {
-            let characters =
-                ["": "letters, digits, _ and -", ".": "letters, digits, _, - and ."][others] ?? "letters, digits, _, -, . and :"
+            let allowed = ["letters", "digits", "_", "-"] + others.map(String.init)
+            let characters = allowed.dropLast().joined(separator: ", ") + " and " + allowed[allowed.count - 1]
             throw DefinitionError(
                 .badName, at: "", "invalid name \(shown(name)); use only ASCII \(characters)")
         }

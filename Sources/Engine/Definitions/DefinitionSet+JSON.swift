@@ -6,32 +6,35 @@ package import JSON
 
 extension DefinitionSet {
     /// All definitions of a kind, sorted by name; for the topology, the topology itself.
-    package func json(of kind: DefinitionKind) -> JSONValue {
-        if kind.isOnlyOne, let only = json(of: kind, name: "") { return only }
-        var object = JSONObject()
-        for name in names(of: kind) { if let definition = json(of: kind, name: name) { object.set(name, definition) } }
-        return .object(object)
+    package func json(of kind: DefinitionKind) -> JSONValue { all(of: kind) { json(of: kind, name: $0) } }
+
+    /// One definition without its secrets; nil when it does not exist.
+    package func json(of kind: DefinitionKind, name: String) -> JSONValue? {
+        let json = definition(of: kind, name: name)?.value.json
+        guard let object = json?.object else { return json }
+        return .object(kind.secrets.keys.reduce(object) { $0.without($1) })
     }
 
-    /// One definition; nil when it does not exist.
-    package func json(of kind: DefinitionKind, name: String) -> JSONValue? {
-        switch kind {
-        case .flow: flows[name]?.json
-        case .threshold: thresholds[name]?.json
-        case .notification: notifications[name]?.json
-        case .group: groups[name]?.json
-        case .map: maps[name]?.json
-        case .topology: topology.json
-        case .neighbor: neighbors[name]?.json
-        case .route: routes[name]?.json
-        case .rule: rules[name]?.json
-        case .source: sources[name]?.json
-        case .forwarding: forwardings[name]?.json
-        case .tenant: tenants[name]?.json
-        case .nextHops: nextHops.json
-        case .protection: protection.json
-        case .baseline: baseline.json
+    /// Longer lists would not fit into an entry of the audit log, and take long to convert.
+    private static let auditedItemsMax = 5000
+
+    /// A definition for the audit log; null if it does not exist.
+    package func audited(_ kind: DefinitionKind, name: String) -> JSONValue {
+        guard let value = definition(of: kind, name: kind == .neighbor ? neighborName(name) : name)?.value else { return .null }
+        // The version makes the values before and after a change differ.
+        if kind.hasLongLists, value.itemCount > DefinitionSet.auditedItemsMax {
+            return .string("omitted: \(value.itemCount) entries, definitions version \(version)")
         }
+        let json = value.json
+        guard var object = json.object else { return json }
+        for (member, form) in kind.secrets where object[member] != nil {
+            switch form {
+            case .omitted: object = object.without(member)
+            case .masked: object.set(member, .string("hidden"))
+            case .maskedWithVersion: object.set(member, .string("hidden; definitions version \(version)"))
+            }
+        }
+        return .object(object)
     }
 
     /// A document with `version` and the given kinds, including empty ones. Kinds that older versions do not know are left out when
@@ -39,22 +42,23 @@ extension DefinitionSet {
     package func document(kinds: [DefinitionKind] = DefinitionKind.allCases) -> JSONValue {
         var object = JSONObject()
         object.set("version", .number(Double(version)))
-        for kind in kinds where kind.concernsShards || count(of: kind) > 0 {
-            object.set(kind.member, storedJSON(of: kind))
+        for kind in kinds where kind.isKnownToAllReleases || count(of: kind) > 0 {
+            object.set(kind.member, all(of: kind) { storedJSON(of: kind, name: $0) })
         }
         return .object(object)
     }
 
-    private func storedJSON(of kind: DefinitionKind) -> JSONValue {
-        guard !kind.isOnlyOne else { return kind == .baseline ? protectionState.added(toBaseline: json(of: kind)) : json(of: kind) }
+    private func all(of kind: DefinitionKind, _ json: (_ name: String) -> JSONValue?) -> JSONValue {
+        if kind.isOnlyOne, let only = json("") { return only }
         var object = JSONObject()
-        for name in names(of: kind) { if let definition = storedJSON(of: kind, name: name) { object.set(name, definition) } }
+        for name in names(of: kind) { if let definition = json(name) { object.set(name, definition) } }
         return .object(object)
     }
 
     /// One definition as it is stored and replicated.
     package func storedJSON(of kind: DefinitionKind, name: String) -> JSONValue? {
-        let json = kind == .notification ? notifications[name]?.storedJSON : json(of: kind, name: name)
+        let json = definition(of: kind, name: name)?.value.json
+        if kind == .baseline { return json.map(protectionState.added) }
         guard kind.canBelongToScripts, var object = json?.object else { return json }
         let scripts = scripts(owning: kind, name: name)
         if !scripts.isEmpty { object.set(StoredMembers.owners, .array(scripts.ordered().map(JSONValue.string))) }

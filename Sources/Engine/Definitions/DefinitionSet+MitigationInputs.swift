@@ -5,15 +5,10 @@ internal import JSON
 internal import Protection
 
 extension DefinitionSet {
-    package func isInputOfMitigation(_ kind: DefinitionKind, name: String) -> Bool {
-        switch kind {
-        case .flow, .threshold, .map: false
-        // Also while the group does not exist yet.
-        case .group: protection.json.object?["group"] == .string(name)
-        case .topology: mitigationModes.contains { $0 != .watch }
-        default: true
-        }
-    }
+    /// Also while the group does not exist yet.
+    func listsProtectedAddresses(group name: String) -> Bool { protection.json.object?["group"] == .string(name) }
+
+    var mitigates: Bool { mitigationModes.contains { $0 != .watch } }
 
     package var mitigatesAutomatically: Bool { mitigationModes.contains(.automatic) }
 

@@ -11,16 +11,6 @@ package struct DefinitionID: Hashable, Sendable {
     package init(_ kind: DefinitionKind, name: String) { (self.kind, self.name) = (kind, name) }
 }
 
-extension DefinitionKind {
-    /// Groups, maps and the topology are data that users and scripts share, whoever has loaded them.
-    package var canBelongToScripts: Bool {
-        switch self {
-        case .flow, .threshold, .neighbor, .route, .rule, .source, .forwarding, .tenant: true
-        case .group, .map, .topology, .nextHops, .protection, .baseline, .notification: false
-        }
-    }
-}
-
 extension DefinitionSet {
     /// The scripts that a definition belongs to; empty if it is a user's or does not exist.
     package func scripts(owning kind: DefinitionKind, name: String) -> Set<String> { owners[kind]?[name] ?? [] }

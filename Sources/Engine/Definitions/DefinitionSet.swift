@@ -15,22 +15,12 @@ package struct DefinitionSet: Sendable {
     /// Incremented by each change, except one that repeats the current state. 0: nothing was ever defined.
     package private(set) var version: UInt64 = 0
 
-    /// Flow definitions by name.
-    package private(set) var flows = PersistentDictionary<String, FlowDefinition>()
-    package private(set) var thresholds = PersistentDictionary<String, ThresholdDefinition>()
-    package private(set) var groups = PersistentDictionary<String, AddressGroupDefinition>()
-    package private(set) var maps = PersistentDictionary<String, ValueMapDefinition>()
-    package private(set) var topology = Topology.empty
-    package private(set) var neighbors: [String: NeighborDefinition] = [:]
-    package private(set) var routes = PersistentDictionary<String, RouteDefinition>()
-    package private(set) var rules = PersistentDictionary<String, RuleDefinition>()
-    package private(set) var sources: [String: SourceDefinition] = [:]
-    package private(set) var notifications: [String: NotificationDefinition] = [:]
-    package private(set) var forwardings: [String: ForwardingDefinition] = [:]
-    package private(set) var tenants: [String: TenantDefinition] = [:]
-    package private(set) var nextHops = NextHops.none
-    package private(set) var protection = ProtectionDefinition.none
-    package private(set) var baseline = Baseline()
+    /// Indexed by the kind's raw value. A kind without names always has one entry, under the empty name.
+    private var tables = DefinitionKind.allCases.map { kind in
+        var table = kind.valueType.emptyTable
+        table[named: ""] = kind.emptyValue
+        return table
+    }
     /// Stored with the baseline.
     package internal(set) var protectionState = ProtectionState()
     /// Names in `flows` that the server has defined itself.
@@ -45,79 +35,45 @@ package struct DefinitionSet: Sendable {
 
     private init() {}
 
-    package func names(of kind: DefinitionKind) -> [String] {
-        switch kind {
-        case .flow: flows.keys.ordered()
-        case .notification: notifications.keys.ordered()
-        case .threshold: thresholds.keys.ordered()
-        case .group: groups.keys.ordered()
-        case .map: maps.keys.ordered()
-        case .topology, .nextHops, .protection, .baseline: []
-        case .neighbor: neighbors.keys.ordered()
-        case .route: routes.keys.ordered()
-        case .rule: rules.keys.ordered()
-        case .source: sources.keys.ordered()
-        case .forwarding: forwardings.keys.ordered()
-        case .tenant: tenants.keys.ordered()
-        }
+    /// The definitions of one kind by name.
+    package private(set) subscript<Value: DefinitionValue>(_: Value.Type) -> PersistentDictionary<String, Value> {
+        get { tables[Value.kind.rawValue] as? PersistentDictionary<String, Value> ?? .init() }
+        set { tables[Value.kind.rawValue] = newValue }
     }
+
+    package var flows: PersistentDictionary<String, FlowDefinition> { self[FlowDefinition.self] }
+    package var thresholds: PersistentDictionary<String, ThresholdDefinition> { self[ThresholdDefinition.self] }
+    package var groups: PersistentDictionary<String, AddressGroupDefinition> { self[AddressGroupDefinition.self] }
+    package var maps: PersistentDictionary<String, ValueMapDefinition> { self[ValueMapDefinition.self] }
+    package var neighbors: PersistentDictionary<String, NeighborDefinition> { self[NeighborDefinition.self] }
+    package var routes: PersistentDictionary<String, RouteDefinition> { self[RouteDefinition.self] }
+    package var rules: PersistentDictionary<String, RuleDefinition> { self[RuleDefinition.self] }
+    package var sources: PersistentDictionary<String, SourceDefinition> { self[SourceDefinition.self] }
+    package var notifications: PersistentDictionary<String, NotificationDefinition> { self[NotificationDefinition.self] }
+    package var forwardings: PersistentDictionary<String, ForwardingDefinition> { self[ForwardingDefinition.self] }
+    package var tenants: PersistentDictionary<String, TenantDefinition> { self[TenantDefinition.self] }
+    package var topology: Topology { self[Topology.self][""] ?? .empty }
+    package var nextHops: NextHops { self[NextHops.self][""] ?? .none }
+    package var protection: ProtectionDefinition { self[ProtectionDefinition.self][""] ?? .none }
+    package var baseline: Baseline { self[Baseline.self][""] ?? Baseline() }
+
+    package func names(of kind: DefinitionKind) -> [String] { kind.isOnlyOne ? [] : tables[kind.rawValue].keys.ordered() }
 
     package func count(of kind: DefinitionKind) -> Int {
-        switch kind {
-        case .flow: flows.count
-        case .notification: notifications.count
-        case .threshold: thresholds.count
-        case .group: groups.count
-        case .map: maps.count
-        case .topology: topology.isEmpty ? 0 : 1
-        case .neighbor: neighbors.count
-        case .route: routes.count
-        case .rule: rules.count
-        case .source: sources.count
-        case .forwarding: forwardings.count
-        case .tenant: tenants.count
-        case .nextHops: nextHops.macAddresses.isEmpty ? 0 : 1
-        case .protection: protection == .none ? 0 : 1
-        case .baseline: baseline.isEmpty && protectionState == ProtectionState() ? 0 : 1
-        }
+        guard kind.isOnlyOne else { return tables[kind.rawValue].count }
+        return isSame(as: .empty, in: kind) ? 0 : 1
     }
 
-    /// nil if it does not exist, and for kinds without names.
-    func definition(of kind: DefinitionKind, name: String) -> Definition? {
-        switch kind {
-        case .flow: flows[name].map(Definition.flow)
-        case .notification: notifications[name].map(Definition.notification)
-        case .threshold: thresholds[name].map(Definition.threshold)
-        case .group: groups[name].map(Definition.group)
-        case .map: maps[name].map(Definition.map)
-        case .neighbor: neighbors[name].map(Definition.neighbor)
-        case .route: routes[name].map(Definition.route)
-        case .rule: rules[name].map(Definition.rule)
-        case .source: sources[name].map(Definition.source)
-        case .forwarding: forwardings[name].map(Definition.forwarding)
-        case .tenant: tenants[name].map(Definition.tenant)
-        case .topology, .nextHops, .protection, .baseline: nil
-        }
+    /// nil if it does not exist. The name is ignored for kinds of which there is only one.
+    package func definition(of kind: DefinitionKind, name: String) -> Definition? {
+        tables[kind.rawValue][named: kind.isOnlyOne ? "" : name].map { Definition($0) }
     }
 
     /// The names whose definition or owner differs in another set. Complexity: proportional to their number if one set is derived from
     /// the other.
     package func changedNames(of kind: DefinitionKind, since old: DefinitionSet) -> Set<String> {
-        let names: [String] =
-            switch kind {
-            case .flow: flows.changedKeys(since: old.flows) + temporaryFlows.symmetricDifference(old.temporaryFlows)
-            case .threshold: thresholds.changedKeys(since: old.thresholds)
-            case .notification: (Array(notifications.keys) + old.notifications.keys).filter { notifications[$0] != old.notifications[$0] }
-            case .group: groups.changedKeys(since: old.groups)
-            case .map: maps.changedKeys(since: old.maps)
-            case .route: routes.changedKeys(since: old.routes)
-            case .rule: rules.changedKeys(since: old.rules)
-            case .neighbor: (Array(neighbors.keys) + old.neighbors.keys).filter { neighbors[$0] != old.neighbors[$0] }
-            case .source: (Array(sources.keys) + old.sources.keys).filter { sources[$0] != old.sources[$0] }
-            case .forwarding: (Array(forwardings.keys) + old.forwardings.keys).filter { forwardings[$0] != old.forwardings[$0] }
-            case .tenant: (Array(tenants.keys) + old.tenants.keys).filter { tenants[$0] != old.tenants[$0] }
-            case .topology, .nextHops, .protection, .baseline: []
-            }
+        var names = tables[kind.rawValue].changedNames(since: old.tables[kind.rawValue])
+        if kind == .flow { names += temporaryFlows.symmetricDifference(old.temporaryFlows) }
         return Set(names + (owners[kind] ?? .init()).changedKeys(since: old.owners[kind] ?? .init()))
     }
 
@@ -155,14 +111,10 @@ package struct DefinitionSet: Sendable {
                 throw DefinitionError(.reservedName, at: "", "the name \(shown(name)) is already used by a user-defined flow")
             }
             try checkName(name, of: .flow, reservedMetricNames)
-            put(name, .flow(flow))
+            replace(.flow, name, by: .flow(flow))
             temporaryFlows.insert(name)
-            try check(
-                temporaryFlows.count, atMost: DefinitionLimits.temporaryFlows, "internal flow definitions")
-        case .put(_, .topology(let topology)): put(topology)
-        case .put(_, .nextHops(let nextHops)): self.nextHops = nextHops
-        case .put(_, .protection(let protection)): self.protection = protection
-        case .put(_, .baseline(let baseline)): self.baseline = baseline
+            try KindDescriptor.Limit(DefinitionLimits.temporaryFlows, "internal flow definitions").check(temporaryFlows.count)
+        case .put(_, let definition) where definition.kind.isOnlyOne: replaceOnly(definition.kind, by: definition.value)
         case .put(let name, let definition):
             try put(name, definition, owners: [], reservedMetricNames)
         case .putByScript(let name, let definition, let script):
@@ -180,7 +132,7 @@ package struct DefinitionSet: Sendable {
         _ name: String, _ definition: Definition, owners: Set<String>, _ reservedMetricNames: Set<String>
     ) throws(DefinitionError) {
         try checkName(name, of: definition.kind, reservedMetricNames)
-        put(name, definition)
+        replace(definition.kind, name, by: definition)
         setOwners(owners, definition.kind, name)
         try checkLimits(of: definition, named: name)
     }
@@ -190,59 +142,24 @@ package struct DefinitionSet: Sendable {
         owners[kind, default: .init()][name] = scripts.isEmpty ? nil : scripts
     }
 
-    private mutating func put(_ name: String, _ definition: Definition) {
-        totals.replace(self.definition(of: definition.kind, name: name), by: definition)
-        if definition.terms?.hasBegun == false { notBegun.insert(DefinitionID(definition.kind, name: name)) }
-        switch definition {
-        case .flow(let flow):
-            flows[name] = flow
-            temporaryFlows.remove(name)
-        case .threshold(let threshold): thresholds[name] = threshold
-        case .notification(let notification): notifications[name] = notification
-        case .group(let group): groups[name] = group
-        case .map(let map): maps[name] = map
-        case .topology(let topology): put(topology)
-        case .neighbor(let neighbor): neighbors[name] = neighbor
-        case .route(let route): routes[name] = route
-        case .rule(let rule): rules[name] = rule
-        case .source(let source): sources[name] = source
-        case .forwarding(let forwarding): forwardings[name] = forwarding
-        case .tenant(let tenant): tenants[name] = tenant
-        case .nextHops(let new): nextHops = new
-        case .protection(let protection): self.protection = protection
-        case .baseline(let baseline): self.baseline = baseline
-        }
+    private mutating func replace(_ kind: DefinitionKind, _ name: String, by new: Definition?) {
+        totals.replace(definition(of: kind, name: name), by: new)
+        if new?.terms?.hasBegun == false { notBegun.insert(DefinitionID(kind, name: name)) }
+        if kind == .flow { temporaryFlows.remove(name) }
+        tables[kind.rawValue][named: name] = new?.value
     }
 
-    private mutating func put(_ new: Topology) {
+    private mutating func replaceOnly(_ kind: DefinitionKind, by value: any DefinitionValue) {
+        guard var new = value as? Topology else { return tables[kind.rawValue][named: ""] = value }
         guard new != topology else { return }
-        let version = topology.version + 1
-        topology = new
-        topology.version = version
+        new.version = topology.version + 1
+        self[Topology.self][""] = new
     }
 
     private mutating func delete(_ kind: DefinitionKind, _ name: String) {
-        totals.replace(definition(of: kind, name: name), by: nil)
+        if let empty = kind.emptyValue { return replaceOnly(kind, by: empty) }
         setOwners([], kind, name)
-        switch kind {
-        case .flow:
-            flows[name] = nil
-            temporaryFlows.remove(name)
-        case .threshold: thresholds[name] = nil
-        case .notification: notifications[name] = nil
-        case .group: groups[name] = nil
-        case .map: maps[name] = nil
-        case .topology: put(.empty)
-        case .neighbor: neighbors[name] = nil
-        case .route: routes[name] = nil
-        case .rule: rules[name] = nil
-        case .source: sources[name] = nil
-        case .forwarding: forwardings[name] = nil
-        case .tenant: tenants[name] = nil
-        case .nextHops: nextHops = .none
-        case .protection: protection = .none
-        case .baseline: baseline = Baseline()
-        }
+        replace(kind, name, by: nil)
     }
 
     private func checkName(
@@ -255,52 +172,21 @@ package struct DefinitionSet: Sendable {
 
     private func checkLimits(of definition: Definition, named name: String) throws(DefinitionError) {
         // The server's temporary flows and scripts' routes have limits of their own.
-        let kind = definition.kind, separateCount = kind == .flow ? temporaryFlows.count : kind == .route ? owners[.route]?.count ?? 0 : 0
-        try check(count(of: kind) - separateCount, atMost: definitionsMax, "\(kind.rawValue) definitions")
-        switch definition {
-        case .notification: try check(notifications.count, atMost: DefinitionLimits.notifications, "notification destinations")
-        case .group: try checkPrefixes()
-        case .map: try checkValues()
-        case .threshold: try check(totals.thresholdPatterns, atMost: DefinitionLimits.thresholdPatterns, "patterns across all thresholds")
-        case .flow: try check(totals.collectors.count, atMost: DefinitionLimits.collectorsOfAll, "collectors across all flow definitions")
-        case .route: try check(separateCount, atMost: DefinitionLimits.scriptRoutes, "routes of scripts")
-        case .neighbor(let neighbor):
-            guard !neighbors.contains(where: { $0.value.address == neighbor.address && $0.key != name }) else {
-                throw DefinitionError(.badValue, at: "address", "already used by another neighbor")
-            }
-        case .forwarding: try check(forwardings.count, atMost: DefinitionLimits.forwardings, "forwarding definitions")
-        case .tenant: try check(tenants.count, atMost: DefinitionLimits.tenants, "tenants")
-        case .topology, .rule, .source, .nextHops, .protection, .baseline: break
-        }
+        let kind = definition.kind, scriptCount = kind.scriptLimit == nil ? 0 : owners[kind]?.count ?? 0
+        let userCount = count(of: kind) - scriptCount - (kind == .flow ? temporaryFlows.count : 0)
+        try KindDescriptor.Limit(definitionsMax, "\(kind.name) definitions").check(userCount)
+        try kind.scriptLimit?.check(scriptCount)
+        try kind.countLimit?.check(count(of: kind))
+        try kind.itemLimit?.check(totals.items[kind] ?? 0)
+        try definition.value.checkConflicts(in: self, name: name)
     }
 
     /// Refuses a group or a map with too many values before it is parsed.
     /// - Parameter listedCount: number of values in its lists.
     package func checkLists(of kind: DefinitionKind, named name: String, listedCount: Int) throws(DefinitionError) {
-        var set = self
-        set.delete(kind, name)
-        switch kind {
-        case .notification: break
-        case .group: try set.checkPrefixes(and: listedCount)
-        case .map: try set.checkValues(and: listedCount)
-        case .forwarding, .tenant: break
-        case .flow, .threshold, .topology, .neighbor, .route, .rule, .source, .nextHops, .protection, .baseline: break
-        }
-    }
-
-    private func checkPrefixes(and more: Int = 0) throws(DefinitionError) {
-        try check(totals.groupPrefixes + more, atMost: DefinitionLimits.groupPrefixes, "prefixes across all groups")
-    }
-
-    private func checkValues(and more: Int = 0) throws(DefinitionError) {
-        try check(totals.mapValues + more, atMost: DefinitionLimits.mapValues, "values across all maps")
-    }
-
-    private func check(_ count: Int, atMost limit: Int, _ what: String) throws(DefinitionError) {
-        guard count <= limit else {
-            throw DefinitionError(
-                .limitExceeded, at: "", "at most \(limit) \(what) are allowed; delete some that are no longer needed")
-        }
+        guard kind.hasLongLists else { return }
+        let replacedCount = definition(of: kind, name: name)?.value.itemCount ?? 0
+        try kind.itemLimit?.check((totals.items[kind] ?? 0) - replacedCount + listedCount)
     }
 
     // MARK: Storing
@@ -314,11 +200,10 @@ package struct DefinitionSet: Sendable {
 
     /// A set to compare with later in one kind, which does not retain the large definitions of other kinds.
     package func only(_ kind: DefinitionKind) -> DefinitionSet {
-        var set = self
-        if kind != .group { set.groups = .init() }
-        if kind != .map { set.maps = .init() }
-        if kind != .route { (set.routes, set.owners[.route]) = (.init(), nil) }
-        set.topology = .empty
+        var set = DefinitionSet.empty
+        set.tables[kind.rawValue] = tables[kind.rawValue]
+        set.owners[kind] = owners[kind]
+        set.temporaryFlows = temporaryFlows
         return set
     }
 
@@ -326,7 +211,11 @@ package struct DefinitionSet: Sendable {
     package func begun(at now: Double) -> DefinitionSet {
         var set = self
         for id in notBegun {
-            if id.kind == .route { set.routes[id.name]?.terms.begin(at: now) } else { set.rules[id.name]?.terms.begin(at: now) }
+            if id.kind == .route {
+                set[RouteDefinition.self][id.name]?.terms.begin(at: now)
+            } else {
+                set[RuleDefinition.self][id.name]?.terms.begin(at: now)
+            }
         }
         set.notBegun = []
         return set
@@ -337,7 +226,7 @@ package struct DefinitionSet: Sendable {
     /// Continues after versions that were used before, so that no version is used twice.
     package mutating func continueVersions(after version: UInt64, topology topologyVersion: UInt64) {
         self.version = max(self.version, version)
-        topology.version = max(topology.version, topologyVersion)
+        if topologyVersion > topology.version { self[Topology.self][""]?.version = topologyVersion }
     }
 }
 
@@ -348,23 +237,7 @@ extension DefinitionSet: Equatable {
     }
 
     package func isSame(as other: DefinitionSet, in kind: DefinitionKind) -> Bool {
-        guard owners[kind] ?? .init() == other.owners[kind] ?? .init() else { return false }
-        return switch kind {
-        case .flow: flows == other.flows && temporaryFlows == other.temporaryFlows
-        case .threshold: thresholds == other.thresholds
-        case .notification: notifications == other.notifications
-        case .group: groups == other.groups
-        case .map: maps == other.maps
-        case .topology: topology == other.topology
-        case .neighbor: neighbors == other.neighbors
-        case .route: routes == other.routes
-        case .rule: rules == other.rules
-        case .source: sources == other.sources
-        case .forwarding: forwardings == other.forwardings
-        case .tenant: tenants == other.tenants
-        case .nextHops: nextHops == other.nextHops
-        case .protection: protection == other.protection
-        case .baseline: baseline == other.baseline && protectionState == other.protectionState
-        }
+        tables[kind.rawValue].count == other.tables[kind.rawValue].count && changedNames(of: kind, since: other).isEmpty
+            && (kind != .baseline || protectionState == other.protectionState)
     }
 }

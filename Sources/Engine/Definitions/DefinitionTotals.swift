@@ -3,7 +3,8 @@
 internal import FlowLanguage
 
 struct DefinitionTotals: Sendable {
-    private(set) var groupPrefixes = 0, mapValues = 0, thresholdPatterns = 0
+    /// The sum of `itemCount`, by kind.
+    private(set) var items: [DefinitionKind: Int] = [:]
     /// The number of flow definitions that name each collector.
     private(set) var collectors: [String: Int] = [:]
     /// The number of routes and rules that end with the session of their only neighbor, by kind and neighbor.
@@ -15,15 +16,9 @@ struct DefinitionTotals: Sendable {
     }
 
     private mutating func count(_ definition: Definition, times factor: Int) {
-        switch definition {
-        case .group(let group): groupPrefixes += factor * group.prefixCount
-        case .map(let map): mapValues += factor * map.valueCount
-        case .threshold(let threshold): thresholdPatterns += factor * threshold.filter.reduce(0) { $0 + $1.patterns.count }
-        case .flow(let flow): for collector in flow.ipfixCollectors { collectors.add(factor, to: collector) }
-        default:
-            guard let neighbor = definition.terms?.onlySession else { return }
-            sessionBound.add(factor, to: DefinitionID(definition.kind, name: neighbor))
-        }
+        items.add(factor * definition.value.itemCount, to: definition.kind)
+        for collector in (definition.value as? FlowDefinition)?.ipfixCollectors ?? [] { collectors.add(factor, to: collector) }
+        if let neighbor = definition.terms?.onlySession { sessionBound.add(factor, to: DefinitionID(definition.kind, name: neighbor)) }
     }
 }
 

@@ -1,8 +1,6 @@
 // Probable mistakes in a definition that is valid in itself: a key that no packet has, an unknown member.
 
-package import FlowLanguage
 package import JSON
-package import NetworkTopology
 
 /// A probable mistake. Some are reasons to refuse a new definition. A definition that was accepted earlier, and comes from a
 /// file or a store, stays active in any case, and the operator is warned.
@@ -46,20 +44,8 @@ extension Definition {
     }
 }
 
-extension FlowDefinition {
+extension DefinitionValue {
     package init(json: JSONValue) throws(DefinitionError) {
-        self = try strictly { warnings throws(DefinitionError) in try FlowDefinition(json: json, &warnings) }
-    }
-}
-
-extension ThresholdDefinition {
-    package init(json: JSONValue) throws(DefinitionError) {
-        self = try strictly { warnings throws(DefinitionError) in try ThresholdDefinition(json: json, &warnings) }
-    }
-}
-
-extension Topology {
-    package init(json: JSONValue) throws(DefinitionError) {
-        self = try strictly { warnings throws(DefinitionError) in try Topology(json: json, &warnings) }
+        self = try strictly { warnings throws(DefinitionError) in try Self(json: json, &warnings) }
     }
 }

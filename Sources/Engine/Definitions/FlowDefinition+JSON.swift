@@ -3,7 +3,7 @@
 package import FlowLanguage
 package import JSON
 
-extension FlowDefinition {
+extension FlowDefinition: DefinitionValue {
     static let members = [
         "keys", "value", "values", "filter", "n", "t", "dropped", "fs", "log", "flowStart", "activeTimeout", "ipfixCollectors", "aggMode",
     ]
@@ -71,6 +71,11 @@ extension FlowDefinition {
                 "expected \"AGENT\" or \"edge\" (or omit aggMode), found \(shown(mode))")
         }
         return known
+    }
+
+    package func checkConflicts(in set: DefinitionSet, name: String) throws(DefinitionError) {
+        try KindDescriptor.Limit(DefinitionLimits.collectorsOfAll, "collectors across all flow definitions").check(
+            set.totals.collectors.count)
     }
 
     /// The form of `GET /flow/NAME/json`: with defaults; optional members only when set.

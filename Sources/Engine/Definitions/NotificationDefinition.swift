@@ -36,7 +36,7 @@ package enum NotificationAddress: Hashable, Sendable {
     package var isHTTP: Bool { if case .http = self { true } else { false } }
 }
 
-package struct NotificationDefinition: Hashable, Sendable {
+package struct NotificationDefinition: DefinitionValue, Hashable {
     package enum Format: String, CaseIterable, Sendable {
         case json, slack, alertmanager, pagerduty, syslog
         /// Syslog with the fields of sFlow-RT's ddos-protect; for attacks only.
@@ -94,17 +94,12 @@ package struct NotificationDefinition: Hashable, Sendable {
         }
     }
 
-    /// The form of responses and of the audit log, without secrets.
+    /// With the URL and the key, which only files and stores may have.
     package var json: JSONValue {
         var object = JSONObject()
         object.set("format", .string(format.rawValue))
         object.set("problems", problems.map { .string($0.rawValue) } ?? .bool(false))
         object.set("attacks", .bool(attacks))
-        return .object(object)
-    }
-
-    var storedJSON: JSONValue {
-        var object = json.object ?? JSONObject()
         object.set("url", .string(url))
         if let key { object.set("key", .string(key)) }
         return .object(object)

@@ -4,7 +4,7 @@ internal import FlowLanguage
 package import JSON
 
 /// A level that a metric should not exceed, as configured. The shards have its states.
-package struct ThresholdDefinition: Hashable, Sendable {
+package struct ThresholdDefinition: DefinitionValue, Hashable {
     /// One condition of a filter: the row must have this metric, and its value must match one of the patterns.
     package struct FilterTerm: Hashable, Sendable {
         package let name: String
@@ -127,6 +127,8 @@ extension ThresholdDefinition {
         }
         return patterns
     }
+
+    package var itemCount: Int { filter.reduce(0) { $0 + $1.patterns.count } }
 
     /// The form of `GET /threshold/NAME/json`. `timeout` is always present; 0 means none.
     package var json: JSONValue {

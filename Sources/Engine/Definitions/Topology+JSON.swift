@@ -5,7 +5,7 @@ import Bytes
 package import JSON
 package import NetworkTopology
 
-extension Topology {
+extension Topology: DefinitionValue {
     /// Parses a request body; its `version` is ignored. An empty object is the empty topology.
     package init(json: JSONValue, _ warnings: inout [DefinitionWarning]) throws(DefinitionError) {
         let top = try MemberReader(json, at: "", what: "an object with \"links\" and optionally \"nodes\"")
@@ -25,6 +25,8 @@ extension Topology {
         }
         self.init(document: json.object?.without("version") ?? JSONObject(), nodes: nodes, links: links)
     }
+
+    package var itemCount: Int { links.count + nodes.count }
 
     /// The form of `GET /topology/json`: the document as given, and `version`. Before the first change: an empty object.
     package var json: JSONValue {

@@ -3,15 +3,15 @@
 package import JSON
 
 /// A map as configured: labels, each with the exact texts of the key values that it replaces.
-package struct ValueMapDefinition: Hashable, Sendable {
+package struct ValueMapDefinition: DefinitionValue, Hashable {
     /// Values in the form of flow keys: decimal numbers; MAC addresses as twelve upper-case digits. If a value has several
     /// labels, keys show the first of them, and filters match any.
     package let labels: [LabelledList<String>]
 
-    package var valueCount: Int { labels.reduce(0) { $0 + $1.items.count } }
+    package var itemCount: Int { labels.reduce(0) { $0 + $1.items.count } }
 
     /// Parses `{"web":["80","443"],…}`; numbers need no quotes.
-    package init(json: JSONValue) throws(DefinitionError) {
+    package init(json: JSONValue, _: inout [DefinitionWarning]) throws(DefinitionError) {
         labels = try readLabelledLists(json, what: "an object such as {\"web\":[\"80\",\"443\"]}") {
             text, _ throws(DefinitionError) in text
         }

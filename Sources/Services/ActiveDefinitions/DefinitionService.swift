@@ -270,7 +270,7 @@ package actor DefinitionService {
 
     /// Makes several changes at once. Invalid ones are left out.
     private func make(_ changes: [DefinitionChange]) async -> [Result<Void, any Error>] {
-        if changes.contains(where: \.kind.concernsShards) { await followFiles() }
+        if changes.contains(where: { $0.kind.category == .analytics }) { await followFiles() }
         var set = current, programs = programs
         var results: [Result<Void, any Error>] = []
         for change in changes {
@@ -366,8 +366,8 @@ package actor DefinitionService {
         if isStart || exportsChange { targets.setExports?(set.flows.dictionary) }
         if isStart || programs.revision != self.programs.revision { await targets.setFlows(programs.inOrder) }
         if kinds.contains(.threshold) { await targets.setThresholds?(set.thresholds) }
-        if kinds.contains(where: \.isForwarding) { targets.setForwarding?(set) }
-        if let setRouting = targets.setRouting, kinds.contains(where: { !$0.concernsShards }) {
+        if kinds.contains(where: { $0.category == .forwarding }) { targets.setForwarding?(set) }
+        if let setRouting = targets.setRouting, kinds.contains(where: \.needsBGP) {
             plan = set.routingPlan(updating: plan, of: current)
             await setRouting(plan)
         }

@@ -39,7 +39,6 @@ package final class DefinitionStore: Sendable {
                 .tooLarge,
                 "the \(kind.member) would total \(bytes.count) bytes; the limit is \(fileSizeMax)")
         }
-        // Neighbours have passwords, and notification destinations have secret URLs.
-        try directory.replace(DefinitionStore.fileName(of: kind), with: bytes, isPrivate: kind == .neighbor || kind == .notification)
+        try directory.replace(DefinitionStore.fileName(of: kind), with: bytes, isPrivate: !kind.secrets.isEmpty)
     }
 }

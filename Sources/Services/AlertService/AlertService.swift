@@ -5,6 +5,7 @@
 // successor repeat that one notification, with the same ID; none is lost.
 
 package import Alerts
+internal import Bytes
 package import Clocks
 package import Definitions
 package import Logging
@@ -86,7 +87,7 @@ package actor AlertService {
         nextEvent = sources.nextEvent
         if tracker == nil, !set.notifications.isEmpty { try await load() }
         guard tracker != nil else { return }
-        follow(set.notifications)
+        follow(set.notifications.dictionary)
 
         var rules: [AlertRule]
         (rules, nextEvent) = await sources.rules(in: set, firstEvent: firstEvent, at: instant)

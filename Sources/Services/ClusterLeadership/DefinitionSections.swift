@@ -7,32 +7,6 @@ internal import Definitions
 internal import JSON
 
 struct DefinitionSections: Sendable {
-    /// Each category has its own size limit, so that none can crowd out another.
-    enum Category: CaseIterable {
-        /// What workers receive; the `write` role can change it.
-        case analytics
-        case mitigations
-        case forwarding
-        case other
-
-        init(_ kind: DefinitionKind) {
-            switch kind {
-            case .route, .rule: self = .mitigations
-            case .forwarding, .tenant: self = .forwarding
-            default: self = kind.concernsShards || kind == .source ? .analytics : .other
-            }
-        }
-
-        var description: String {
-            switch self {
-            case .analytics: "flows, thresholds, groups, maps and the topology"
-            case .mitigations: "BGP routes and FlowSpec rules"
-            case .forwarding: "forwarding definitions and tenants"
-            case .other: "BGP neighbors, notification destinations, protection settings and baselines"
-            }
-        }
-    }
-
     /// Size limit of each category as JSON. Workers receive theirs in one message of at most 64 MiB.
     static let categoryBytesMax = 63 << 20
 
@@ -64,13 +38,13 @@ struct DefinitionSections: Sendable {
     /// What ingest nodes receive. It has no version, so that it stays the same while other definitions change.
     var forwardingDocument: [UInt8] { Array("{".utf8) + parts(of: .forwarding).flatMap(\.bytes).dropFirst() + Array("}".utf8) }
 
-    func byteCount(of category: Category) -> Int { parts(of: category).reduce(0) { $0 + $1.bytes.count } }
+    func byteCount(of category: DefinitionCategory) -> Int { parts(of: category).reduce(0) { $0 + $1.bytes.count } }
 
     func checkLimits() throws(StoreError) {
-        for category in Category.allCases where byteCount(of: category) > DefinitionSections.categoryBytesMax {
+        for category in DefinitionCategory.allCases where byteCount(of: category) > DefinitionSections.categoryBytesMax {
             throw StoreError(
                 .tooLarge,
-                "\(category.description) would total \(byteCount(of: category)) bytes; the limit in a cluster is "
+                "\(category.rawValue) would total \(byteCount(of: category)) bytes; the limit in a cluster is "
                     + "\(DefinitionSections.categoryBytesMax)")
         }
     }
@@ -91,8 +65,8 @@ struct DefinitionSections: Sendable {
         [DocumentPart(Array("{\"version\":\(set.version)".utf8))] + members + [DocumentPart([UInt8(ascii: "}")])]
     }
 
-    private func parts(of category: Category) -> [DocumentPart] {
-        DefinitionKind.allCases.filter { Category($0) == category }.flatMap { sections[$0] ?? [] }
+    private func parts(of category: DefinitionCategory) -> [DocumentPart] {
+        DefinitionKind.allCases.filter { $0.category == category }.flatMap { sections[$0] ?? [] }
     }
 }
 

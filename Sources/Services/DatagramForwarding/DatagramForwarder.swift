@@ -87,7 +87,7 @@ package final class DatagramForwarder: Sendable {
     }
 
     package func set(_ definitions: DefinitionSet) {
-        configure { ($0.collectors, $0.tenants) = (definitions.forwardings, definitions.tenants) }
+        configure { ($0.collectors, $0.tenants) = (definitions.forwardings.dictionary, definitions.tenants.dictionary) }
     }
 
     package func set(_ ports: [TenantPort]) {

@@ -121,11 +121,7 @@ extension DefinitionSet {
 
     /// Whether the definition exists, with more than half of its lifetime left.
     fileprivate func has(_ wanted: Definition, named name: String, freshAt now: Double) -> Bool {
-        func isFresh(_ terms: OfferTerms?) -> Bool { terms?.expires.map { $0 - now > ProtectionDefinition.lifetime / 2 } ?? true }
-        switch wanted {
-        case .rule(let rule): return rules[name]?.offer == rule.offer && isFresh(rules[name]?.terms)
-        case .route(let route): return routes[name]?.offer == route.offer && isFresh(routes[name]?.terms)
-        default: return false
-        }
+        guard let existing = definition(of: wanted.kind, name: name), existing.offer == wanted.offer else { return false }
+        return existing.terms?.expires.map { $0 - now > ProtectionDefinition.lifetime / 2 } ?? true
     }
 }

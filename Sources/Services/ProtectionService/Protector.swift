@@ -99,7 +99,7 @@ package actor Protector {
         for event in events {
             log(event)
             let port = detector.profile(of: event.attack.key)?.ports.first.flatMap { $0.share > 0.5 ? $0.port : nil }
-            dependencies.notifier.send(event, port: port, destinations: dependencies.definitions.active.notifications)
+            dependencies.notifier.send(event, port: port, destinations: dependencies.definitions.active.notifications.dictionary)
         }
         dependencies.notifier.report(detector.attacks, isComplete: isComplete, entry: entry)
         await announce(detector.mitigations)

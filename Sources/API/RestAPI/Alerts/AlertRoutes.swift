@@ -2,6 +2,7 @@
 
 package import AlertService
 internal import Alerts
+internal import Bytes
 internal import Definitions
 package import HTTPRouter
 internal import JSON

@@ -4,6 +4,7 @@
 package import ActiveDefinitions
 internal import BGP
 package import BGPSpeaker
+internal import Bytes
 internal import DataFiles
 internal import Definitions
 internal import FlowLanguage
@@ -59,7 +60,7 @@ package enum DefinitionRoutes {
     package static func routes(_ service: DefinitionService, _ configuration: Configuration) -> [Route] {
         DefinitionKind.allCases.flatMap { kind in
             let resource = DefinitionResource(kind: kind, service: service, configuration: configuration)
-            let several = kind.concernsShards ? [] : [resource.several(.put), resource.several(.post)]
+            let several = kind.isKnownToAllReleases ? [] : [resource.several(.put), resource.several(.post)]
             return kind.isOnlyOne ? resource.onlyOne : [resource.list] + several + resource.named
         }
     }
@@ -75,7 +76,7 @@ private struct DefinitionResource: Sendable {
 
     var list: Route {
         Route(
-            .get, "\(kind.path)/json", needs: .read, group: kind.group, summary: "List all \(kind.plural)",
+            .get, "\(kind.path)/json", needs: .read, group: kind.group, summary: "List all \(kind.noun)s",
             details: kind == .tenant ? "The number of forwarded samples by tenant name." : "An object keyed by name.",
             answer: .json(schema: #"{"type":"object","additionalProperties":\#(kind == .tenant ? #"{"type":"integer"}"# : kind.schema)}"#)
         ) { _ in
@@ -110,7 +111,7 @@ private struct DefinitionResource: Sendable {
             queryParameters: kind == .neighbor ? [DefinitionResource.keep] : [], requestSchema: kind.schema, answer: .nothing
         ) { request in
             let name = request.parameter("name"), definition = try await definition(in: request)
-            if case .neighbor(let neighbor) = definition, request.text("keep") == "true",
+            if let neighbor = definition.value as? NeighborDefinition, request.text("keep") == "true",
                 service.active.neighbors.contains(where: { key, existing in
                     // A script must not take over a neighbor with settings that only an operator makes.
                     let isOperators = request.caller.script != nil && (existing.system != nil || existing.password != nil)
@@ -127,7 +128,7 @@ private struct DefinitionResource: Sendable {
     /// Only for what has to be in force at once: a thousand rules against an attack, say.
     func several(_ method: Route.Method) -> Route {
         route(
-            method, named: false, summary: method == .put ? "Create or replace several \(kind.plural)" : "Equivalent to PUT",
+            method, named: false, summary: method == .put ? "Create or replace several \(kind.noun)s" : "Equivalent to PUT",
             details: "An object keyed by name, applied atomically. Definitions that it does not name are left unchanged.",
             requestSchema: #"{"type":"object","additionalProperties":\#(kind.schema)}"#, answer: .nothing
         ) { request in
@@ -191,7 +192,7 @@ private struct DefinitionResource: Sendable {
         let seen = warnings.contains { $0.missing != nil } ? await configuration.seen(kind == .threshold) : []
         if let refusal = warnings.refusal(knowing: seen) { throw HTTPProblem.badRequest(refusal.description) }
         for warning in warnings where !(warning.missing.map(seen.contains) ?? false) { request.warnings.add("\(warning.error)") }
-        if !kind.concernsShards, kind != .baseline, kind != .notification, !kind.isForwarding, configuration.speaker == nil {
+        if kind.needsBGP, configuration.speaker == nil {
             request.warnings.add("BGP is disabled: start the server with --bgp-start")
         }
         return definition
@@ -226,22 +227,26 @@ private struct DefinitionResource: Sendable {
         }
     }
 
+    /// Adds the member `state` for kinds whose service reports one.
     private func withState(_ definition: JSONValue, name: String, in set: DefinitionSet) async -> JSONValue {
-        if kind.isForwarding { return ForwardingRoutes.add(configuration.forwarding(), to: definition, kind, name: name) }
-        if kind == .notification, var shown = definition.object {
+        switch kind {
+        case .neighbor, .route, .rule, .source:
+            return await RoutingState(speaker: configuration.speaker).add(to: definition, kind, name: name, in: set)
+        case .forwarding, .tenant: return ForwardingRoutes.add(configuration.forwarding(), to: definition, kind, name: name)
+        case .notification:
+            var shown = definition.object ?? JSONObject()
             shown.set("state", (configuration.notifier?.statistics[name] ?? Notifier.Statistics()).json)
             return .object(shown)
+        default: return definition
         }
-        return await RoutingState(speaker: configuration.speaker).add(to: definition, kind, name: name, in: set)
     }
 
     /// All definitions of the kind by name.
     private func shownAll() async -> JSONValue {
-        let set = await service.current, all = set.json(of: kind)
-        guard !kind.concernsShards else { return all }
+        let set = await service.current
         if kind == .tenant { return ForwardingRoutes.tenants(configuration.forwarding(), in: set) }
         var shown = JSONObject()
-        for member in all.object?.members ?? [] {
+        for member in set.json(of: kind).object?.members ?? [] {
             shown.set(member.name, await withState(member.value, name: member.name, in: set))
         }
         return .object(shown)
@@ -249,17 +254,6 @@ private struct DefinitionResource: Sendable {
 
     private func json(_ value: JSONValue) -> HTTPResponse {
         .json(indent: configuration.indent) { $0.value(value) }
-    }
-}
-
-extension DefinitionKind {
-    /// Whether definitions of this kind may be longer than ordinary requests.
-    fileprivate var hasLongLists: Bool {
-        switch self {
-        case .flow, .threshold, .forwarding, .tenant, .notification: false
-        case .group, .map, .topology: true
-        case .neighbor, .route, .rule, .source, .nextHops, .protection, .baseline: false
-        }
     }
 }
 

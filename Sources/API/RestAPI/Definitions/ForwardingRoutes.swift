@@ -1,4 +1,4 @@
-// What responses about forwarding definitions and tenants contain besides the definition, and their documentation.
+// What responses about forwarding definitions and tenants contain besides the definition.
 
 internal import Definitions
 internal import JSON
@@ -37,28 +37,4 @@ enum ForwardingRoutes {
                 $0.set($1, .number(Double(ForwardingStatistics(name: $1, isTenant: true, in: reports).samples)))
             })
     }
-
-    private static let stateDetails =
-        "`state` counts the `datagrams` and `bytes` sent, and datagrams not sent: `dropped` (queue full), `failed` and `looped`. "
-        + "`unreachable` counts ICMP errors, and `error` is the latest failure."
-
-    static let forwardingDetails =
-        "Forwards each accepted datagram unchanged to `address` (or host name) and `port` over UDP. `agents` limits this to agent "
-        + "addresses or prefixes. " + stateDetails
-
-    static let tenantDetails =
-        "Forwards the samples that match any of the `filters`: `ifindex` (`AGENT_IFINDEX`) and `ifname` (`AGENT_IFNAME`) select a "
-        + "port's packet samples, drop notifications and counters; `cidr` and `mac` select packets by source or destination, except "
-        + "samples taken on links of the topology. Sequence numbers and sample pools are recalculated. " + stateDetails
-
-    static let forwardingSchema = """
-        {"type":"object","required":["address"],"properties":{"address":{"type":"string"},"port":{"type":"integer"},\
-        "agents":{"type":"array","items":{"type":"string"}},"state":{"type":"object"}},"example":{"address":"127.0.0.1","port":6344}}
-        """
-
-    static let tenantSchema = """
-        {"type":"object","required":["collectorAddress","filters"],"properties":{"collectorAddress":{"type":"string"},\
-        "collectorPort":{"type":"integer"},"filters":{"type":"object","additionalProperties":{"type":"array","items":{"type":"string"}}},\
-        "state":{"type":"object"}},"example":{"collectorAddress":"127.0.0.1","collectorPort":6345,"filters":{"cidr":["10.1.0.0/24"]}}}
-        """
 }

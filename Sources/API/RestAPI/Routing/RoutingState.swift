@@ -13,9 +13,7 @@ struct RoutingState: Sendable {
 
     /// - Parameter definition: the definition as JSON.
     func add(to definition: JSONValue, _ kind: DefinitionKind, name: String, in set: DefinitionSet) async -> JSONValue {
-        guard !kind.concernsShards, !kind.isOnlyOne, let object = definition.object else { return definition }
-        // Whoever may read is not to know the password.
-        var shown = object.without("password")
+        guard var shown = definition.object else { return definition }
         if let offer = set.offer(of: kind, name: name) {
             var states = JSONObject()
             for (neighbor, state) in await speaker?.states(of: offer).sorted(by: { $0.key < $1.key }) ?? [] {

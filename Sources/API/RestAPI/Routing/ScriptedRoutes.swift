@@ -156,8 +156,8 @@ private struct Scripted: Sendable {
 
     /// A name made of the rule's `match`, so that a later rule replaces an earlier one with the same `match`.
     private static func name(_ neighbor: String, _ rule: JSONObject) throws -> String {
-        guard case .rule(let rule) = try definition(.rule, rule) else { return neighbor }
-        return "\(neighbor)_\(rule.offer.announcement.nlri.digest)"
+        guard let offer = try definition(.rule, rule).offer else { return neighbor }
+        return "\(neighbor)_\(offer.announcement.nlri.digest)"
     }
 
     // MARK: Both
@@ -245,7 +245,7 @@ private struct Scripted: Sendable {
         try await withSession(of: neighbor) { speaker in
             let definition = try Scripted.definition(kind, body.bound(toSessionOf: neighbor))
             // Beyond the limit the new one might displace another that was accepted.
-            if let nlri = definition.announcement?.nlri, let why = await speaker.exportSet(of: neighbor)?.refusal(ofAdding: nlri) {
+            if let nlri = definition.offer?.announcement.nlri, let why = await speaker.exportSet(of: neighbor)?.refusal(ofAdding: nlri) {
                 throw HTTPProblem(403, "\(why); raise \(kind == .rule ? "maxRules" : "maxRoutes") in /bgp/neighbor/\(neighbor)/json")
             }
             let answer = try await service.change(.put(name: name, definition).by(script))
@@ -260,15 +260,5 @@ private struct Scripted: Sendable {
     private func remove(_ kind: DefinitionKind, _ name: String) async throws -> HTTPResponse {
         guard service.active.json(of: kind, name: name) != nil else { throw HTTPProblem.notFound("not found: nothing was withdrawn") }
         return try await service.change(.delete(kind, name: name))
-    }
-}
-
-extension Definition {
-    fileprivate var announcement: Announcement? {
-        switch self {
-        case .route(let route): route.offer.announcement
-        case .rule(let rule): rule.offer.announcement
-        default: nil
-        }
     }
 }

@@ -3,7 +3,7 @@
 package import Bytes
 package import JSON
 
-package struct ForwardingDefinition: Hashable, Sendable {
+package struct ForwardingDefinition: DefinitionValue, Hashable {
     package let collector: CollectorEndpoint
     /// Empty for all agents.
     package let agents: [AddressPrefix]

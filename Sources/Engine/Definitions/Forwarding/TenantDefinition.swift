@@ -4,7 +4,7 @@
 package import Bytes
 package import JSON
 
-package struct TenantDefinition: Hashable, Sendable {
+package struct TenantDefinition: DefinitionValue, Hashable {
     /// A port of an agent, by ifIndex or by name; written `AGENT_PORT`.
     package struct Port<Key: Hashable & Sendable & LosslessStringConvertible>: Hashable, Sendable, CustomStringConvertible {
         package let agent: IPAddress

@@ -6,13 +6,13 @@ package import JSON
 internal import Packets
 package import Protection
 
-extension Baseline {
+extension Baseline: DefinitionValue {
     private static let millisecondsPerHour: Int64 = 3_600_000
     fileprivate static let scopes = [("hosts", true), ("prefixes", false)]
     /// Hours of a group: more than a week.
     private static let hoursMax = 400
 
-    package init(json: JSONValue) throws(DefinitionError) {
+    package init(json: JSONValue, _: inout [DefinitionWarning]) throws(DefinitionError) {
         let groups = try MemberReader(json, at: "", what: "an object with a member for each group")
         var hours: [Int: Hour] = [:]
         for group in groups.names where group != ProtectionState.member {

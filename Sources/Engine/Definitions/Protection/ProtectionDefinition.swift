@@ -6,7 +6,7 @@ package import JSON
 internal import Packets
 package import Protection
 
-package struct ProtectionDefinition: Equatable, Sendable {
+package struct ProtectionDefinition: DefinitionValue {
     /// Nothing is protected.
     package static let none = ProtectionDefinition()
     /// The group that holds the prefixes of `--protect`.
@@ -167,6 +167,8 @@ package struct ProtectionDefinition: Equatable, Sendable {
         }
         return policy
     }
+
+    package func warnings(in scope: NameScope) -> [DefinitionWarning] { scope.set.warnings(aboutProtection: self) }
 
     package var json: JSONValue { .object(object) }
 

@@ -13,9 +13,9 @@ extension DefinitionSet {
         // Offers may name neighbors by address.
         let isReusable = neighbors == old.neighbors, old = isReusable ? old : .empty
         var plan = isReusable ? plan : RoutingPlan()
-        plan.neighbors = neighbors
+        if !isReusable { plan.neighbors = neighbors.dictionary }
         for kind in [DefinitionKind.route, .rule] {
-            for name in changedNames(of: kind, since: old) { plan.offers["\(kind.rawValue) \(name)"] = offer(of: kind, name: name) }
+            for name in changedNames(of: kind, since: old) { plan.offers["\(kind.name) \(name)"] = offer(of: kind, name: name) }
         }
         plan.sources = names(of: .source).compactMap { sources[$0].map(source) }
         plan.nextHops = nextHops.macAddresses
@@ -67,12 +67,7 @@ extension DefinitionSet {
 
     /// What is to be announced under a name; nil for what is never announced.
     package func offer(of kind: DefinitionKind, name: String) -> RoutingPlan.Offer? {
-        var offer: RoutingPlan.Offer? =
-            switch kind {
-            case .route: routes[name]?.offer
-            case .rule: rules[name]?.offer
-            default: nil
-            }
+        var offer = definition(of: kind, name: name)?.offer
         if let names = offer?.neighbors, !names.isEmpty { offer?.neighbors = names.map(neighborName) }
         return offer
     }
@@ -105,4 +100,10 @@ extension DefinitionSet {
         return routes.filter { isOver($0.value.terms) }.map { .delete(.route, name: $0.key) }
             + rules.filter { isOver($0.value.terms) }.map { .delete(.rule, name: $0.key) }
     }
+}
+
+extension Definition {
+    /// nil unless it is a route or a rule.
+    package var terms: OfferTerms? { (value as? RouteDefinition)?.terms ?? (value as? RuleDefinition)?.terms }
+    package var offer: RoutingPlan.Offer? { (value as? RouteDefinition)?.offer ?? (value as? RuleDefinition)?.offer }
 }

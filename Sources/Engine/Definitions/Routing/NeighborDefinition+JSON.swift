@@ -4,7 +4,7 @@ package import BGP
 internal import Bytes
 package import JSON
 
-extension NeighborDefinition {
+extension NeighborDefinition: DefinitionValue {
     private static let members = [
         "address", "as", "localAs", "id", "port", "holdTime", "restartTime", "families", "multipath", "password", "hops", "maxRoutes",
         "maxRules",
@@ -54,6 +54,11 @@ extension NeighborDefinition {
         guard let text = try members.text(name)?.trimmed else { return nil }
         guard let address = IPAddress(text) else { throw DefinitionError(.badValue, at: name, "expected an address, found \(shown(text))") }
         return address.unmapped
+    }
+
+    package func checkConflicts(in set: DefinitionSet, name: String) throws(DefinitionError) {
+        guard set.neighbors.contains(where: { $0.value.address == address && $0.key != name }) else { return }
+        throw DefinitionError(.badValue, at: "address", "already used by another neighbor")
     }
 
     /// With the password, which only files and stores may have.

@@ -4,14 +4,14 @@
 package import Bytes
 package import JSON
 
-package struct NextHops: Hashable, Sendable {
+package struct NextHops: DefinitionValue, Hashable {
     package private(set) var macAddresses: [IPAddress: MACAddress] = [:]
 
     static let none = NextHops()
 
     private init() {}
 
-    package init(json: JSONValue) throws(DefinitionError) {
+    package init(json: JSONValue, _: inout [DefinitionWarning]) throws(DefinitionError) {
         guard let object = json.object else {
             throw .wrongType(at: "", expected: "an object such as {\"198.51.100.1\":\"0200000000AA\"}", found: json)
         }

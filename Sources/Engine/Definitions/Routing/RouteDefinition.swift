@@ -4,7 +4,7 @@ package import BGP
 internal import Bytes
 package import JSON
 
-package struct RouteDefinition: Hashable, Sendable {
+package struct RouteDefinition: DefinitionValue, Hashable {
     package internal(set) var terms: OfferTerms
     let prefix: AddressPrefix
     private let attributes: RouteAttributes
@@ -82,6 +82,8 @@ package struct RouteDefinition: Hashable, Sendable {
         return origin
     }
 
+    package func warnings(in scope: NameScope) -> [DefinitionWarning] { scope.set.absentNeighbors(terms.neighbors) }
+
     package var json: JSONValue {
         var object = JSONObject()
         object.set("prefix", .string("\(prefix)"))
@@ -103,7 +105,8 @@ package struct RouteDefinition: Hashable, Sendable {
 extension [DefinitionWarning] {
     /// Refuses a prefix such as `203.0.113.7/3`: a typing error in the length would widen it to a large part of the internet.
     mutating func checkHostBits(of text: String, at place: String, reason: DefinitionError.Reason = .ambiguous) {
-        guard count < DefinitionWarning.countMax, let prefix = AddressPrefix(text), let address = IPAddress(String(text.prefix { $0 != "/" })),
+        guard count < DefinitionWarning.countMax, let prefix = AddressPrefix(text),
+            let address = IPAddress(String(text.prefix { $0 != "/" })),
             address != prefix.address
         else { return }
         let message = "\(shown(text)) has host bits set; write \(address) for the address, or \(prefix) for the network"

@@ -6,7 +6,7 @@ internal import Bytes
 internal import FlowLanguage
 package import JSON
 
-package struct RuleDefinition: Hashable, Sendable {
+package struct RuleDefinition: DefinitionValue, Hashable {
     package internal(set) var terms: OfferTerms
     private let announcement: Announcement
     /// As they were written.
@@ -43,7 +43,9 @@ package struct RuleDefinition: Hashable, Sendable {
         }
     }
 
-    private static func read(_ members: MemberReader, _ warnings: inout [DefinitionWarning]) throws(DefinitionError) -> (PacketMatch, [Member]) {
+    private static func read(_ members: MemberReader, _ warnings: inout [DefinitionWarning]) throws(DefinitionError) -> (
+        PacketMatch, [Member]
+    ) {
         var found: [(component: PacketMatch.Component, text: String)] = []
         for component in PacketMatch.Component.allCases {
             if let text = try members.conditionText(component.name) { found.append((component, text)) }
@@ -115,6 +117,8 @@ package struct RuleDefinition: Hashable, Sendable {
     private static func explain(_ place: String, _ body: () throws(RuleError) -> Void) throws(DefinitionError) {
         do throws(RuleError) { try body() } catch { throw DefinitionError(.badValue, at: place, error.message) }
     }
+
+    package func warnings(in scope: NameScope) -> [DefinitionWarning] { scope.set.absentNeighbors(terms.neighbors) }
 
     package var json: JSONValue {
         var object = JSONObject()

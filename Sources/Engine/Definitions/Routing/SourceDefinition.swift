@@ -4,7 +4,7 @@ package import Bytes
 package import FlowLanguage
 package import JSON
 
-package struct SourceDefinition: Hashable, Sendable {
+package struct SourceDefinition: DefinitionValue, Hashable {
     /// Empty for all agents that no other source names.
     package let agents: Set<IPAddress>
     /// Whether of all agents only the traffic at edge ports of the topology counts.
@@ -57,6 +57,8 @@ package struct SourceDefinition: Hashable, Sendable {
         return FlowDefinition(
             keys: ["or:[mask:ip\(side):0]:[mask:ip6\(side):0]"], value: value, filter: "ip\(side)prefix!=null", t: seconds)
     }
+
+    package func warnings(in scope: NameScope) -> [DefinitionWarning] { scope.set.absentNeighbors([neighbor, neighbor6]) }
 
     package var json: JSONValue {
         var object = JSONObject()
