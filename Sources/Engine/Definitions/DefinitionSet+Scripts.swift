@@ -8,7 +8,10 @@ package struct DefinitionID: Hashable, Sendable {
     package let kind: DefinitionKind
     package let name: String
 
-    package init(_ kind: DefinitionKind, name: String) { (self.kind, self.name) = (kind, name) }
+    package init(_ kind: DefinitionKind, name: String) {
+        self.kind = kind
+        self.name = name
+    }
 }
 
 extension DefinitionSet {

@@ -80,7 +80,8 @@ extension ThresholdDefinition {
                 throw DefinitionError(.badName, at: "notify", "expected names of destinations, as in /notification/NAME/json")
             }
         }
-        (duration, severity) = (try members.number("duration") ?? 0, try members.choice("severity") ?? .warning)
+        duration = try members.number("duration") ?? 0
+        severity = try members.choice("severity") ?? .warning
         guard (0...ThresholdDefinition.timeoutSecondsMax).contains(duration) else {
             throw DefinitionError(.badValue, at: "duration", "expected 0 to \(Int(ThresholdDefinition.timeoutSecondsMax)) seconds")
         }

@@ -227,7 +227,8 @@ package actor DefinitionService {
             !catalogue.columns(named: MetricName(name, in: catalogue).name).isEmpty
         }
         DefinitionStore.messages(suspect: absent.map(\.description), in: "the definitions").forEach(report)
-        (isFollower, unreplicated) = (false, [])
+        isFollower = false
+        unreplicated = []
         await putInForce(set, programs, kinds: DefinitionKind.allCases, isStart: true)
     }
 
@@ -237,7 +238,8 @@ package actor DefinitionService {
         if let refused = set.restore(document, reservedMetricNames: reservedMetricNames).first { throw refused }
         await followFiles()
         let programs = try programs.changed(from: current, to: set)
-        (isFollower, unreplicated) = (true, [])
+        isFollower = true
+        unreplicated = []
         await putInForce(set, programs, kinds: DefinitionKind.allCases.filter { !set.isSame(as: current, in: $0) })
     }
 

@@ -49,7 +49,8 @@ struct FlowPrograms: Sendable {
     /// The same environment without definitions.
     var cleared: FlowPrograms {
         var environment = environment
-        (environment.groups, environment.maps) = ([:], [:])
+        environment.groups = [:]
+        environment.maps = [:]
         return FlowPrograms(environment: environment)
     }
 

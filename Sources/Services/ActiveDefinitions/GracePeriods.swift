@@ -10,7 +10,8 @@ struct GracePeriods {
     private var starts: [String: (time: Double, isLoaded: Bool)] = [:]
 
     mutating func restart(_ script: String, owning definitions: [DefinitionID]) {
-        (unconfirmed[script], starts[script]) = (Set(definitions), nil)
+        unconfirmed[script] = Set(definitions)
+        starts[script] = nil
     }
 
     mutating func confirm(_ definition: DefinitionID, of script: String) { unconfirmed[script]?.remove(definition) }
@@ -44,6 +45,8 @@ package struct RunningScripts: Sendable {
     let graceSeconds: Double
 
     package init(loading: Set<String>, loaded: Set<String>, graceSeconds: Double) {
-        (self.loading, self.loaded, self.graceSeconds) = (loading, loaded, graceSeconds)
+        self.loading = loading
+        self.loaded = loaded
+        self.graceSeconds = graceSeconds
     }
 }

@@ -64,7 +64,8 @@ package actor ClusterDefinitions: DefinitionKeeper {
                     try? await Task.sleep(for: ClusterDefinitions.retryPause)
                     continue
                 }
-                (adopted, reported) = (document?.value, nil)
+                adopted = document?.value
+                reported = nil
                 do { try await adopt(document?.text) } catch { report(error) }
                 break
             }

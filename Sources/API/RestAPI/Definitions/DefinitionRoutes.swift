@@ -209,7 +209,8 @@ private struct DefinitionResource: Sendable {
         }
         do {
             let text = body.getBytes(at: body.readerIndex, length: body.readableBytes) ?? []
-            let (current, name) = (service.active, kind.isOnlyOne ? "" : request.parameter("name"))
+            let current = service.active
+            let name = kind.isOnlyOne ? "" : request.parameter("name")
             let read = { @Sendable [kind, responseWarnings = request.warnings] in
                 if text.count > DefinitionRoutes.quickBytes {
                     try current.checkLists(of: kind, named: name, listedCount: RelaxedJSON.listedCount(text))

@@ -10,7 +10,10 @@ package struct TenantDefinition: DefinitionValue, Hashable {
         package let agent: IPAddress
         package let key: Key
 
-        package init(agent: IPAddress, key: Key) { (self.agent, self.key) = (agent, key) }
+        package init(agent: IPAddress, key: Key) {
+            self.agent = agent
+            self.key = key
+        }
 
         init?(_ text: String) {
             let parts = text.split(separator: "_", maxSplits: 1).map(String.init)

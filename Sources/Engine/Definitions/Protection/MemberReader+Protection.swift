@@ -72,7 +72,8 @@ extension MemberReader {
             value(name) == nil ? nil : try list(name, countMax: DefinitionLimits.communities).joined(separator: ",")
         }
         var settings = Policy.RouteSettings(communities: try joined(names[2]))
-        (settings.nextHop, settings.nextHop6) = (try address(names[0], isIPv6: false), try address(names[1], isIPv6: true))
+        settings.nextHop = try address(names[0], isIPv6: false)
+        settings.nextHop6 = try address(names[1], isIPv6: true)
         settings.largeCommunities = try joined(names[3])
         return settings
     }

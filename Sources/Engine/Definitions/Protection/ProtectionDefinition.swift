@@ -28,7 +28,11 @@ package struct ProtectionDefinition: DefinitionValue {
             "redirect", "upstreams", "neighbors", "aggMode",
         ] + blackholeMembers + divertMembers
 
-    private init() { (policy, addressGroup, object) = (Policy(), nil, JSONObject()) }
+    private init() {
+        policy = Policy()
+        addressGroup = nil
+        object = JSONObject()
+    }
 
     package init(json: JSONValue, _ warnings: inout [DefinitionWarning]) throws(DefinitionError) {
         let members = try MemberReader(json, at: "", what: "an object such as {\"groups\":{\"web\":{\"prefixes\":[\"192.0.2.0/24\"]}}}")
@@ -112,9 +116,8 @@ package struct ProtectionDefinition: DefinitionValue {
             let settings = try MemberReader(value, at: named.place(of: name), what: "an object such as {\"communities\":\"64500:666\"}")
             try settings.refuseOthers(than: blackholeMembers + divertMembers)
             var upstream = Policy.Upstream(neighbor: name)
-            (upstream.blackhole, upstream.divert) = (
-                try settings.routeSettings(blackholeMembers), try settings.routeSettings(divertMembers)
-            )
+            upstream.blackhole = try settings.routeSettings(blackholeMembers)
+            upstream.divert = try settings.routeSettings(divertMembers)
             upstreams.append(upstream)
         }
         return upstreams
@@ -206,7 +209,9 @@ package struct ProtectionDefinition: DefinitionValue {
             definition = JSONObject()
             definition.set("match", .object(object(match)))
             definition.set("then", .object(object(then)))
-        case .route(let members): (definition, kind) = (object(members), .route)
+        case .route(let members):
+            definition = object(members)
+            kind = .route
         }
         if !mitigation.neighbors.isEmpty { definition.set("neighbors", .array(mitigation.neighbors.map(JSONValue.string))) }
         definition.set("ttl", .number(lifetime))

@@ -37,7 +37,8 @@ package struct OfferTerms: Hashable, Sendable {
     /// Begins the time that it has. Unit: seconds since the Unix epoch.
     mutating func begin(at now: Double) {
         guard let lifetime else { return }
-        (expires, self.lifetime) = ((now + lifetime).rounded(), nil)
+        expires = (now + lifetime).rounded()
+        self.lifetime = nil
     }
 
     func addJSON(to object: inout JSONObject) {

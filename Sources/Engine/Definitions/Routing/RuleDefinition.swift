@@ -36,7 +36,8 @@ package struct RuleDefinition: DefinitionValue, Hashable {
         guard !packets.isEverything || terms.isForced else {
             throw DefinitionError(.badValue, at: "match", "matches all packets; if that is intended, add \"force\":true")
         }
-        (self.match, self.then) = (matched, done)
+        self.match = matched
+        self.then = done
         announcement = Announcement(rule: packets, attributes)
         guard announcement.fitsMessage else {
             throw DefinitionError(.limitExceeded, at: "", "the rule is too large for one UPDATE message")
