@@ -12,9 +12,9 @@ import Transport
     }
 
     private func status(
-        _ headers: HTTPHeaderFields, method: String = "POST", cors: String? = nil, address: String? = nil
+        _ headers: HTTPHeaderFields, method: String = "POST", cors: String? = nil, address: String? = nil, externalURL: String? = nil
     ) async -> Int {
-        let pages = PageGuard(Everything(), allowedOrigin: cors, listeningOn: address)
+        let pages = PageGuard(Everything(), allowedOrigin: cors, listeningOn: address, externalURL: externalURL)
         return await pages.respond(to: HTTPRequest(method: method, path: "/flow/x/json", headers: headers)).status
     }
 
@@ -58,6 +58,13 @@ import Transport
         #expect(await status(["host": "127.0.0.1.evil.example"], method: "GET", address: address) == 421)
         #expect(await status(["host": "weir.example"], method: "GET", cors: "https://weir.example", address: address) == 204)
         #expect(await status(["host": "weir.example"], method: "GET", cors: "*", address: address) == 204)
+    }
+
+    @Test(arguments: ["https://Weir.example", "http://weir.example:4180/", "https://weir.example/a:b"])
+    func theExternalHost(url: String) async {
+        for (host, expected) in [("weir.example", 204), ("weir.example:4180", 204), ("weir.example.evil.example", 421)] {
+            #expect(await status(["host": host], address: "127.0.0.1", externalURL: url) == expected, "\(host)")
+        }
     }
 
     @Test(arguments: [nil, "10.0.0.1", "weir.example"]) func namesOfServersForAll(address: String?) async {

@@ -22,6 +22,13 @@ extension AccessPolicy {
         if configuration.adminToken != nil {
             return unauthorized("\(requirement): send the server's admin token as Authorization: Bearer TOKEN", request.http)
         }
+        if configuration.trustsLocalClients, let evidence = ProxyDetection.evidence(in: request.http) {
+            return HTTPProblem(
+                403,
+                "\(requirement), which only direct clients on this machine have without credentials. This one seems to come from a proxy, "
+                    + "webhook or script, because \(evidence): connect to localhost directly, or start the server with --users-file FILE, "
+                    + "--admin-token-file FILE or --auth-proxy ADDRESS")
+        }
         return HTTPProblem(
             403,
             "\(requirement): start the server with --users-file FILE or --admin-token-file FILE, or on loopback only "

@@ -26,6 +26,8 @@ package final class AccessPolicy: AccessControl {
 
         /// Without users, everybody may read and write, and only BGP and mitigation are guarded.
         package var hasUsers: Bool { usersPath != nil || proxy != nil }
+        /// Whether clients that connect directly are administrators without credentials.
+        var trustsLocalClients: Bool { isLoopbackOnly && !hasUsers && adminToken == nil }
     }
 
     package let configuration: Configuration
@@ -77,6 +79,9 @@ package final class AccessPolicy: AccessControl {
         if scheme == "bearer", configuration.adminToken?.matches(value) == true {
             return Caller(name: "admin-token", role: .admin, authentication: .token, address: address)
         }
+        if configuration.trustsLocalClients, ProxyDetection.evidence(in: request) == nil {
+            return .anonymous(role: .admin, address: address)
+        }
         guard let users else { return .anonymous(role: anonymousRole, address: address) }
         func caller(_ credential: Credential, _ authentication: Caller.Authentication) -> Caller {
             Caller(name: credential.name, role: credential.role, authentication: authentication, address: address)
@@ -100,7 +105,7 @@ package final class AccessPolicy: AccessControl {
 
     var anonymousRole: Role? {
         if configuration.hasUsers { return configuration.allowsAnonymousRead ? .read : nil }
-        return configuration.isLoopbackOnly && configuration.adminToken == nil ? .admin : .write
+        return .write
     }
 
     func user(_ name: String, password: String, _ request: HTTPRequest) async throws(HTTPProblem) -> Credential {

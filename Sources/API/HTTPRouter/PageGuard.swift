@@ -2,6 +2,7 @@
 // the browser of a person who can reach the port. Two headers that pages cannot forge identify such requests: Origin (Fetch Standard)
 // and Host (RFC 9110, section 7.2). Other programs send no Origin and are not affected.
 
+internal import Bytes
 package import Transport
 
 /// Refuses what pages of other sites must not do, and passes all other requests on.
@@ -12,11 +13,14 @@ package struct PageGuard: HTTPResponder {
     /// Whether the server listens on a loopback address only. A foreign host name then means that its owner has pointed it at this
     /// machine (DNS rebinding), which gives their page all answers.
     private let isLocal: Bool
+    /// The name under which users reach the server, which a reverse proxy may pass on.
+    private let externalHost: String?
 
-    package init(_ responder: any HTTPResponder, allowedOrigin: String?, listeningOn address: String?) {
+    package init(_ responder: any HTTPResponder, allowedOrigin: String?, listeningOn address: String?, externalURL: String?) {
         self.responder = responder
         self.allowedOrigin = allowedOrigin
         isLocal = address.map(PageGuard.isLoopback) ?? false
+        externalHost = externalURL.map { PageGuard.hostName(PageGuard.parts(of: $0).authority) }
     }
 
     package func respond(to request: HTTPRequest) async -> HTTPResponse {
@@ -29,8 +33,8 @@ package struct PageGuard: HTTPResponder {
         if isLocal, let host = request.headers["host"], !isOwn(host: host) {
             return HTTPProblem(
                 421,
-                "this server listens on loopback only and does not accept the host name \(host): use localhost, or allow the name "
-                    + "with --http-cors http://\(host)")
+                "this server listens on loopback only and does not accept the host name \(host): use localhost or, behind a reverse "
+                    + "proxy, set --http-external-url https://\(host)")
         }
         guard !["GET", "HEAD", "OPTIONS"].contains(request.method) else { return nil }
         return request.headers.values("origin").first { !isOwn(origin: $0, request.headers) }.map { origin in
@@ -53,10 +57,10 @@ package struct PageGuard: HTTPResponder {
     /// Addresses and names without a dot are always accepted: nobody else can point them here.
     private func isOwn(host: String) -> Bool {
         let host = host.lowercased()
-        let name = host.prefix { $0 != ":" }
+        let name = PageGuard.hostName(host)
         let last = name.split(separator: ".").last ?? ""
         return host.hasPrefix("[") || !name.contains(".") || last == "localhost" || last.allSatisfy(\.isWholeNumber)
-            || allowedOrigin.map { PageGuard.parts(of: $0).authority == host } ?? false
+            || name == externalHost || allowedOrigin.map { PageGuard.parts(of: $0).authority == host } ?? false
     }
 
     /// Scheme and authority of an origin such as `https://host:1`, both empty for `null`.
@@ -65,8 +69,14 @@ package struct PageGuard: HTTPResponder {
         return parts.count == 2 ? (String(parts[0]), String(parts[1])) : ("", "")
     }
 
-    package static func isLoopback(_ address: String) -> Bool {
-        let address = address.lowercased()
-        return address == "localhost" || address.hasPrefix("127.") || address == "::1"
+    /// The name or address in `HOST[:PORT][/PATH]`, in lower case and without brackets.
+    package static func hostName(_ authority: String) -> String {
+        let text = authority.lowercased().unicodeScalars
+        return String(text.first == "[" ? text.dropFirst().prefix { $0 != "]" } : text.prefix { $0 != ":" && $0 != "/" })
+    }
+
+    package static func isLoopback(_ host: String) -> Bool {
+        guard let address = IPAddress(host)?.description else { return host.lowercased() == "localhost" }
+        return address.hasPrefix("127.") || address == "::1"
     }
 }

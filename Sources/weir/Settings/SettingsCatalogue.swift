@@ -62,7 +62,8 @@ package final class SettingKeys: Sendable {
         help: "Local address on which to serve HTTP")
     package let httpExternalURL = SettingKey<String?>(
         "http.external.url", .optional(.text), default: nil, for: [.serve, .coordinator],
-        help: "URL at which users reach the console, for links in notifications; defaults to this machine's name and the HTTP port")
+        help: "URL at which users reach the console, for links in notifications and as an accepted host name; "
+            + "defaults to this machine's name and the HTTP port")
     package let httpLog = SettingKey<Bool>(
         "http.log", .boolean, default: false, for: [.serve, .coordinator],
         help: "Log each request")

@@ -4,7 +4,7 @@ package import NIOCore
 
 /// A complete request, the same whichever protocol brought it.
 package struct HTTPRequest: Sendable {
-    package enum Version: Sendable { case http1, http2 }
+    package enum Version: Sendable { case http10, http1, http2 }
 
     /// As sent, except that a responder sees `GET` where the client asked `HEAD` (``HTTPSemantics`` drops the body).
     package var method: String

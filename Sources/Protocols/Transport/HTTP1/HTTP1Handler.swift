@@ -117,7 +117,8 @@ final class HTTP1Handler: ChannelInboundHandler {
         case .refused(let why): return refuse(503, method: method, because: why, context)
         }
         let request = HTTPRequest(
-            method: method, path: target.path, query: target.query, headers: headers, remoteAddress: remoteAddress)
+            method: method, path: target.path, query: target.query, headers: headers,
+            version: head.version == .http1_0 ? .http10 : .http1, remoteAddress: remoteAddress)
         // NIO's decoder stops after a request that offers an upgrade. Upgrades are not supported, so this request is the
         // connection's last.
         let offersUpgrade = headers["upgrade"] != nil

@@ -90,7 +90,8 @@ final class PublicServer: Sendable {
         configuration.maxConnections = try OpenFiles.makeRoom(forConnections: settings.httpConnectionsMax)
         configuration.maxConnectionsOption = "--http-connections-max"
         configuration.tls = publicTLS(settings)
-        let guarded = PageGuard(router, allowedOrigin: settings.httpCors, listeningOn: settings.httpHostname)
+        let guarded = PageGuard(
+            router, allowedOrigin: settings.httpCors, listeningOn: settings.httpHostname, externalURL: settings.httpExternalURL)
         server = HTTPServer(configuration: configuration, responder: guarded, logger: logger)
         late.set(server)
         jobs = [memoryTrimmingJob(after: server), SecurityWarnings.loggingJob(context, logger: logger), applications.job(api: scriptRouter)]
