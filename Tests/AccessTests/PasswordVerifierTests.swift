@@ -39,9 +39,35 @@ import Testing
     @Test func tryingManyNamesIsLimitedToo() async {
         #expect(await verify("right") == .valid)
         var invalid = 0
-        for number in 0..<50 where await verify("right", of: "user\(number)") == .invalid { invalid += 1 }
+        for number in 0..<5000 where await verify("right", of: "user\(number)") == .invalid { invalid += 1 }
         #expect(invalid == LoginThrottle.failuresPerClient)
         #expect(await verify("right") == .valid, "a verified user at the same address, as behind NAT")
+    }
+
+    @Test func aThrottledClientCannotGuessAgainstTheCache() async {
+        #expect(await verify("right") == .valid)
+        for number in 0..<LoginThrottle.failuresPerClient { _ = await verify("x", of: "user\(number)") }
+        for guess in 0..<LoginThrottle.failuresPerUser { #expect(await verify("\(guess)") == .throttled(seconds: 60)) }
+        #expect(await verify("right") == .throttled(seconds: 60))
+    }
+
+    @Test func concurrentNamesCannotExceedTheLimit() async {
+        let verdicts = await withTaskGroup { group in
+            for number in 0..<1500 { group.addTask { await verify("x", of: "user\(number)") } }
+            return await group.reduce(into: []) { $0.append($1) }
+        }
+        #expect(verdicts.count { $0 == .invalid } == LoginThrottle.failuresPerClient)
+        #expect(await verify("right", from: "192.0.2.2") == .valid)
+    }
+
+    @Test func manyUsersAtOneAddressLogInAtOnce() async throws {
+        let names = (0..<LoginThrottle.attemptsPerClient).map { "user\($0)" }
+        let users = try UsersFile(Array(try names.map { try quickUser($0, password: $0).line }.joined(separator: "\n").utf8))
+        await withTaskGroup { group in
+            for name in names {
+                group.addTask { #expect(await verifier.verify(name, of: name, in: users, client: "192.0.2.1", now: 0) == .valid) }
+            }
+        }
     }
 
     @Test func aChangedPasswordIsNotServedFromTheCache() async throws {
@@ -54,7 +80,7 @@ import Testing
     @Test func aFullTableStillLimits() {
         var throttle = LoginThrottle()
         for number in 0..<LoginThrottle.clientsMax + LoginThrottle.failuresPerUser {
-            throttle.addFailures(1, client: "10.0.\(number / 256).\(number % 256)", user: "alice", now: 0)
+            throttle.addAttempts(1, client: "10.0.\(number / 256).\(number % 256)", user: "alice", now: 0)
         }
         #expect(throttle.delay(client: "192.0.2.1", user: "alice", now: 1) == 59)
         #expect(throttle.delay(client: "192.0.2.1", user: "alice", now: 60) == nil)

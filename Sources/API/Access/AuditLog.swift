@@ -43,7 +43,12 @@ package final class AuditLog: Sendable {
     /// Scripts, changes to definitions and changes to routers have a ring each, so that frequent ones cannot push out rare ones.
     private let state = Mutex((nextID: 0, rings: [Ring](repeating: Ring(), count: 3)))
 
-    init(logger: Logger) { self.logger = logger }
+    init(logger: Logger) {
+        // The log is the only durable record, so `--log-level` must not drop these lines.
+        var logger = logger
+        logger.logLevel = .info
+        self.logger = logger
+    }
 
     /// The latest first.
     var entries: [Entry] { state.withLock { $0.rings }.flatMap(\.entries).sorted { $0.id > $1.id } }

@@ -1,5 +1,6 @@
 """Users, tokens, sessions, single sign-on and the audit log."""
 
+import concurrent.futures
 import http.client
 import json
 import subprocess
@@ -89,6 +90,27 @@ def test_rate_limit_and_cache(directory):
         check("with a time to wait", 0 < int(answers[-1].headers["retry-after"]) <= 60)
         equal("tokens are not affected", server.ask("/session/json", headers=bearer(token)).status, 200)
         wait_until("the failures are logged", lambda: any("Authentication failed" in line for line in server.errors))
+
+
+def test_logins_from_one_address(directory):
+    line = subprocess.run(["htpasswd", "-nbB", "-C", "10", "user", PASSWORD], check=True, capture_output=True, text=True).stdout.strip()
+    (directory / "users").write_text("".join(f"{number}{line}\n" for number in range(40)))
+    with serving("--sflow-port", "0", "--users-file", directory / "users") as server, concurrent.futures.ThreadPoolExecutor(40) as pool:
+        def statuses(names):
+            return list(pool.map(lambda name: log_in(server, name).status, names))
+
+        users = [f"{number}user" for number in range(40)]
+        equal("simultaneous logins", statuses(users), [204] * 40)
+        invented = statuses(f"invented{number}" for number in range(1500))
+        equal("invented names are throttled", set(invented), {401, 429})
+        equal("and lock out no verified user", statuses(users), [204] * 40)
+
+
+def test_audit_ignores_the_log_level():
+    with serving("--sflow-port", "0", "--log-level", "error") as server:
+        server.ask("/flow/a/json", "PUT", body='{"value":"bytes"}')
+        server.terminate()
+        equal("the change is the only line", ["Audit" in line for line in server.errors], [True])
 
 
 def test_session_is_valid_at_every_coordinator(directory):
