@@ -210,9 +210,9 @@ let package = Package(
             [
                 "ActiveDefinitions", "Alerts", "AlertService", "BGP", "BGPSpeaker", "Bytes", "Capture", "ClusterLeadership", "Daemon",
                 "DataFiles", "Definitions", "EventLogs", "ExactStatistics", "FabricHealth", "FlowExport", "FlowLanguage", "History",
-                "HTTPRouter", "Ingest", "JSON", "Membership", "Monitors", "NetworkTopology", "Notifications", "Packets", "Protection",
-                "ProtectionService", "Queries", "QueryDistribution", "SFlow", "ShardEngine", "SNMP", "SNMPPolling", "Supervision",
-                "Timestamps", "TopologyImport", "Transport", nioCore, logging,
+                "HTTPRouter", "Ingest", "JSON", "Membership", "Monitors", "NetworkTopology", "Notifications", "OutboundHTTP", "Packets",
+                "Protection", "ProtectionService", "Queries", "QueryDistribution", "SFlow", "ShardEngine", "SNMP", "SNMPPolling",
+                "Supervision", "Timestamps", "TopologyImport", "Transport", nioCore, logging,
             ], common + requests),
         module(
             "API/Prometheus",
@@ -416,10 +416,10 @@ if isFuzzing {
         .executableTarget(
             name: "weir-fuzz",
             dependencies: [
-                "Access", "Alerts", "BGP", "Bytes", "Capture", "ClusterStore", "DataFiles", "DatagramForwarding", "Datagrams",
-                "Definitions", "ExactStatistics", "FlowLanguage", "History", "HistoryStorage", "HTTPRouter", "JSON", "NetworkTopology",
-                "Packets", "Queries", "RestAPI", "Settings", "SFlow", "ShardEngine", "Timestamps", "TopologyImport", "Transport", "Wire",
-                nioCore, logging,
+                "Access", "Alerts", "BGP", "Bytes", "Capture", "CCrypt", "ClusterStore", "COpenSSL", "CZlib", "DataFiles",
+                "DatagramForwarding", "Datagrams", "Definitions", "ExactStatistics", "FlowLanguage", "History", "HistoryStorage",
+                "HTTPRouter", "JSON", "NetworkTopology", "Packets", "Queries", "RestAPI", "Settings", "SFlow", "ShardEngine", "Timestamps",
+                "TopologyImport", "Transport", "Wire", nioCore, logging,
             ],
             path: "Tests/Fuzz",
             exclude: ["corpus", "corpus.py"] + excerpts.map(\.key),

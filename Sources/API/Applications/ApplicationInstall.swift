@@ -29,7 +29,7 @@ package struct ApplicationInstall {
         }
         try check(stage + "/" + name)
         guard let found = ApplicationFolder(directory: stage, name: name) else {
-            throw InstallError("\(source) is not an application: it has neither scripts/*.js nor html")
+            throw InstallError("\(name) is not an application: it has neither scripts/*.js nor html")
         }
         let destination = directory + "/" + name, old = stage + "/.old"
         if access(destination, F_OK) == 0, rename(destination, old) != 0 {
@@ -72,7 +72,12 @@ package struct ApplicationInstall {
         let url = isShort ? "https://github.com/" + source : source
         var name = url.lastPart
         if name.hasSuffix(".git") { name.removeLast(4) }
-        try run("git", ["clone", "--quiet", "--depth", "1", "--", url, stage + "/" + name])
+        do {
+            try run("git", ["clone", "--quiet", "--depth", "1", "--", url, stage + "/" + name])
+        } catch  where url.utf8.contains(UInt8(ascii: "@")) {
+            // git quotes the user name of a URL, which is often a token.
+            throw InstallError("\(error)".replacing(#/:\/\/[^ ]*@/#.matchingSemantics(.unicodeScalar), with: "://"))
+        }
         try run("rm", ["-rf", stage + "/" + name + "/.git"])
         return name
     }

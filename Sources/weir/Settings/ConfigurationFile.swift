@@ -55,6 +55,11 @@ struct ConfigurationFile {
         }
         if line.isEmpty { return }
         guard let equals = line.utf8.firstIndex(of: UInt8(ascii: "=")) else {
+            // Java's properties also allow a space or colon there, and the value may be a password.
+            let name = String(line.unicodeScalars.prefix { $0 != ":" && !$0.properties.isWhitespace })
+            if case .setting(let setting, _) = SettingsTable.weir.match(name), setting.isSecret(line) {
+                return fault("expected = after \(printable(name))")
+            }
             return fault("expected name = value, found: \(printable(line))")
         }
         let name = trimmed(String(line[..<equals]))

@@ -34,12 +34,12 @@ package enum Origin: Hashable, Sendable, CustomStringConvertible {
     }
 }
 
-/// Makes text from outside fit for one line of an error message: escapes control characters, and cuts the text after 80
-/// characters.
+/// Makes text from outside fit for one line of an error message: hides the secrets of URLs, escapes control characters, and
+/// cuts the text after 80 characters.
 func printable(_ text: String) -> String {
     var result = ""
     // Counts scalars, because a single character can be arbitrarily long.
-    for (count, scalar) in text.unicodeScalars.enumerated() {
+    for (count, scalar) in redacted(text).unicodeScalars.enumerated() {
         if count == 80 { return result + "…" }
         let isControl = scalar.properties.generalCategory == .control || scalar.properties.generalCategory == .format
         if isControl || scalar.value == 0x2028 || scalar.value == 0x2029 {

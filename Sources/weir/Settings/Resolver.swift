@@ -116,12 +116,15 @@ struct Resolver {
     private mutating func reportBadValue(_ assignment: Assignment, expected: String) {
         let text = assignment.value
         var name = printable(assignment.name)
+        var shown = printable(text)
         switch table.match(assignment.name) {
-        case .setting(let setting, let alias): name = alias?.name ?? setting.name
+        case .setting(let setting, let alias):
+            name = alias?.name ?? setting.name
+            if setting.isSecret(text) { shown = "the value" }
         case .member(let member, let family): name = printable(family.prefix + member)
         case .withoutEffect, .ofApplication, .unknown: break
         }
-        var message = "\(name): \(printable(text)) from \(assignment.origin): expected \(expected)"
+        var message = "\(name): \(shown) from \(assignment.origin): expected \(expected)"
         if !isPlain(text) { message += ", without control characters and at most \(maximumValueBytes) bytes long" }
         if case .file = assignment.origin, text.contains(" #") { message += "; comments must be on their own line" }
         report(.badValue, message)

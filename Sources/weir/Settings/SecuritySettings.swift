@@ -93,6 +93,9 @@ extension Command {
             conflicts.append("cluster.secret.optional requires cluster.secret.file")
         }
         if !settings.authProxyRoles.isEmpty, settings.authProxy.isEmpty { conflicts.append("auth.proxy.roles requires auth.proxy") }
+        if self == .doctor || self == .app, hasCredentials(settings.server) {
+            conflicts.append("server: the URL must not contain credentials; use --token-file FILE")
+        }
         guard self == .user || self == .token else { return conflicts }
         let action = settings.credentialAction ?? .list, command = "weir \(rawValue) \(action.rawValue)"
         if settings.usersFile == nil { conflicts.append("\(command): expected --users-file FILE") }

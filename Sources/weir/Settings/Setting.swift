@@ -17,7 +17,7 @@ package struct Setting: Sendable {
     let placeholder: String
     /// Converts a value to its canonical text; nil when it is not acceptable.
     let canonical: @Sendable (String) -> String?
-    /// Whether a value must stay out of dumps.
+    /// Whether a value must stay out of dumps and error messages. A URL with credentials always does.
     let isSecret: @Sendable (String) -> Bool
 }
 
@@ -37,7 +37,8 @@ package struct SettingKey<Value: Sendable>: Sendable {
         setting = Setting(
             name: name, help: help, defaultText: kind.format(defaultValue), commands: commands, scope: scope,
             aliases: aliases, shape: kind.shape, expected: kind.expected, placeholder: kind.placeholder,
-            canonical: { kind.parse($0).flatMap(kind.format) }, isSecret: isSecret)
+            canonical: { kind.parse($0).flatMap(kind.format) },
+            isSecret: { isSecret($0) || $0.utf8.contains("://".utf8) && hasCredentials($0) })
     }
 }
 

@@ -107,9 +107,17 @@ extension SettingKind where Value == String {
                 guard address.utf8.count <= 2048, address.utf8.allSatisfy({ (0x21...0x7E).contains($0) }), parts.count == 3,
                     ["http:", "https:"].contains(parts[0]), parts[1].isEmpty, !parts[2].isEmpty, !parts[2].hasPrefix("/")
                 else { return nil }
-                return address
+                // A password with an unencoded delimiter would end up in the port, which error messages show.
+                let host = parts[2].prefix { !"/?#".contains($0) }.split(separator: "@").last ?? ""
+                let port = host.hasSuffix("]") ? [] : host.split(separator: ":").dropFirst().suffix(1)
+                return port.allSatisfy { UInt16($0) != nil } ? address : nil
             },
             format: { $0 })
+    }
+
+    /// A URL that is shown to others, and therefore loses its credentials.
+    static var publicURL: SettingKind {
+        SettingKind(expected: "a string", placeholder: "TEXT", parse: withoutCredentials, format: { $0 })
     }
 }
 

@@ -61,7 +61,7 @@ package final class SettingKeys: Sendable {
         "http.hostname", .bindAddress, default: nil, for: [.serve, .coordinator],
         help: "Local address on which to serve HTTP")
     package let httpExternalURL = SettingKey<String?>(
-        "http.external.url", .optional(.text), default: nil, for: [.serve, .coordinator],
+        "http.external.url", .optional(.publicURL), default: nil, for: [.serve, .coordinator],
         help: "URL at which users reach the console, for links in notifications and as an accepted host name; "
             + "defaults to this machine's name and the HTTP port")
     package let httpLog = SettingKey<Bool>(
@@ -287,7 +287,7 @@ package final class SettingKeys: Sendable {
         "name", .optional(.nodeName), default: nil, for: [.coordinator, .worker, .ingest],
         help: "Name of this node in the cluster; defaults to the host name and cluster port")
     package let store = SettingKey<String>(
-        "store", .text, default: "file:weir-cluster", for: [.coordinator], isSecret: { !$0.hasPrefix("file:") && $0.contains("@") },
+        "store", .text, default: "file:weir-cluster", for: [.coordinator], isSecret: { !$0.hasPrefix("file:") && hasCredentials($0) },
         help: "Store for the shard map, definitions and leader election: file:DIR, etcd:http://HOST:2379[,…] or kubernetes")
     package let exportDefinitions = SettingKey<Bool>(
         "export.definitions", .boolean, default: false, for: [.coordinator], scope: .commandLineOnly,

@@ -64,9 +64,13 @@ def test_prometheus(directory):
     subprocess.run(["promtool", "tsdb", "create-blocks-from", "openmetrics", directory / "old.txt", directory / "tsdb"], check=True, capture_output=True)
     (directory / "prometheus.yml").write_text("{}")
     url = f"127.0.0.1:{free_port()}"
-    command = ["prometheus", f"--config.file={directory}/prometheus.yml", f"--storage.tsdb.path={directory}/tsdb", f"--web.listen-address={url}"]
+    hashed = subprocess.run(["htpasswd", "-nbB", "weir", "hunter2/@"], check=True, capture_output=True, text=True).stdout.strip()
+    (directory / "web.yml").write_text(f"basic_auth_users:\n  {hashed.replace(':', ': ')}\n")
+    option = ["--history-prometheus", f"weir:hunter2%2F%40@{url}"]
+    command = ["prometheus", f"--web.config.file={directory}/web.yml",
+               f"--config.file={directory}/prometheus.yml", f"--storage.tsdb.path={directory}/tsdb", f"--web.listen-address={url}"]
     query = f"/history/metric/10.0.0.1/ifinoctets,sum:ifinoctets/json?from={START - 400_000}&to={START + 400_000}&step=200s"
-    with replayed(capture(directory / "a.pcap", polls(500, 2)), "--history-prometheus", url) as server:
+    with replayed(capture(directory / "a.pcap", polls(500, 2)), *option) as server:
         response = server.get(query)
         check("without Prometheus the gap remains", "Prometheus" in response.headers["warning"] and response.json["gaps"], response.headers)
         with subprocess.Popen(command, stderr=subprocess.DEVNULL) as prometheus:
@@ -74,6 +78,9 @@ def test_prometheus(directory):
                 result = wait_until("Prometheus responds", lambda: (found := server.json(query)).get("prometheusUntil") and found, 30)
             finally:
                 prometheus.kill()
+        dump = subprocess.run([weir(), "serve", *option, "--dump"], check=True, capture_output=True, text=True).stdout
+        shown = [dump, str(response.headers), server.get("/analyzer/json").text, *server.errors, *server.output]
+        check("the password is not shown", not any("hunter2" in text for text in shown))
     equal("older steps come from Prometheus", {one.get("dataSource"): one["points"] for one in result["series"]}, {
         "1": [500, 500, 1e6, 1e6], "2": [1000, 1000, 2e6, 2e6], "7": [3500, 3500, None, None], None: [5000, 5000, 3e6, 3e6]})
     equal("and close the gap", (result["prometheusUntil"], result["gaps"]), (START, []))

@@ -5,14 +5,14 @@ internal import Bytes
 internal import HTTPRouter
 internal import History
 internal import JSON
-internal import NIOCore
+internal import OutboundHTTP
 internal import Queries
-internal import Transport
 
 package struct PrometheusHistory: Sendable {
+    /// May contain `USER:PASSWORD@`, which libcurl sends as Basic authentication.
     private let url: String
     private let metricPrefix: String
-    private let client: HTTPClient
+    private let client: OutboundHTTPClient
 
     private static let responseBytesMax = 16 << 20
     /// Limit for all requests of one query.
@@ -27,7 +27,11 @@ package struct PrometheusHistory: Sendable {
         let values: [Double?]
     }
 
-    package init(url: String, metricPrefix: String) throws { (self.url, self.metricPrefix, client) = (url, metricPrefix, try HTTPClient()) }
+    package init(url: String, metricPrefix: String) throws {
+        self.url = url
+        self.metricPrefix = metricPrefix
+        client = try OutboundHTTPClient()
+    }
 
     /// Leaves the result as it is if Prometheus fails.
     func complete(_ result: inout HistoryMetrics, _ query: HistoryMetricsQuery, warnings: ResponseWarnings) async {
@@ -102,11 +106,11 @@ package struct PrometheusHistory: Sendable {
         let seconds = [("start", start), ("end", start + step * Int64(count - 1)), ("step", step)].map { "\($0)=\(Double($1) / 1000)" }
         // Without nocache, VictoriaMetrics aligns the steps differently.
         let target = "/api/v1/query_range?query=\(PercentCoding.encode(expression))&\(seconds.joined(separator: "&"))&nocache=1"
+        let timeout = max(1, ContinuousClock.now.duration(to: deadline) / .seconds(1))
         let response = try await client.send(
-            HTTPClient.Request(url + target), bodyBytesMax: PrometheusHistory.responseBytesMax,
-            within: .seconds(max(1, ContinuousClock.now.duration(to: deadline).components.seconds)))
+            OutboundRequest(url + target, method: "GET", timeout: timeout, responseBytesMax: PrometheusHistory.responseBytesMax))
         guard response.status == 200 else { throw Failure(description: "HTTP status \(response.status)") }
-        let json = try? RelaxedJSON.parse(Array(buffer: response.body), sizeMax: PrometheusHistory.responseBytesMax) { _ in }
+        let json = try? RelaxedJSON.parse(response.body, sizeMax: PrometheusHistory.responseBytesMax) { _ in }
         guard case .array(let results)? = json?.object?["data"]?.object?["result"] else {
             throw Failure(description: "unexpected response")
         }
