@@ -130,14 +130,15 @@ struct Bench {
 
     @Test func namesFromAgentsCannotForgeFieldsOrMentions() throws {
         var bench = Bench(), hostile = condition(1, 1)
-        (hostile.labels["port"], hostile.summary) = ("a\nstatus=resolved", "<!channel> & more")
+        (hostile.labels["port"], hostile.summary) = ("a\nstatus=resolved", "<!channel> & more \u{600}<!here>\u{301} \u{600}&")
         bench.run([hostile], seconds: 3)
         func text(_ definition: String) throws -> String {
             let destination = try NotificationDefinition(json: RelaxedJSON.parse(Array(definition.utf8), sizeMax: 99))
             return AlertMessage(bench.sent[0].alert, .firing, to: "noc", destination, at: bench.now).text
         }
         #expect(try text("{url:'udp://h'}").contains(#" port="a\nstatus=resolved" "#))
-        #expect(try text("{url:'http://h',format:'slack'}").contains("&lt;!channel&gt; &amp; more"))
+        #expect(
+            try text("{url:'http://h',format:'slack'}").contains("&lt;!channel&gt; &amp; more \u{600}&lt;!here&gt;\u{301} \u{600}&amp;"))
     }
 
     @Test(arguments: [(0, "0"), (0.001, "0.001"), (0.5, "0.5"), (93.14, "93.1"), (999.6, "1k"), (1.254e9, "1.25G"), (-2500, "-2.5k")])

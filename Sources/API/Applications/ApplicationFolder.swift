@@ -22,7 +22,7 @@ package struct ApplicationFolder: Hashable, Sendable {
 
     /// Names that can be part of a path and of a file's name.
     package static func isName(_ text: String) -> Bool {
-        !text.isEmpty && text.utf8.count <= 100 && !text.hasPrefix(".")
+        !text.isEmpty && text.utf8.count <= 100 && text.unicodeScalars.first != "."
             && text.utf8.allSatisfy { $0 > 0x20 && $0 != 0x7F && !"/\\~%?#\"<>".utf8.contains($0) }
     }
 

@@ -93,13 +93,13 @@ package struct ApplicationInstall {
         var tops: Set<Substring> = []
         for line in listing.output.split(separator: "\n") {
             // -rw-r--r-- 0/0 12 2026-01-01 00:00 name
-            let fields = line.split(separator: " ", maxSplits: 5)
+            let fields = line.unicodeScalars.split(separator: " ", maxSplits: 5).map(Substring.init)
             guard let kind = line.first, fields.count == 6 else { throw InstallError("cannot parse the listing of \(archive): \(line)") }
             guard kind == "-" || kind == "d" else {
                 throw InstallError("\(archive) contains a link or device file, which is not allowed: \(fields[5])")
             }
-            let parts = fields[5].split(separator: "/").filter { $0 != "." }
-            guard !fields[5].hasPrefix("/"), !parts.contains("..") else {
+            let parts = fields[5].unicodeScalars.split(separator: "/").map(Substring.init).filter { $0 != "." }
+            guard fields[5].unicodeScalars.first != "/", !parts.contains("..") else {
                 throw InstallError("\(archive) contains a path outside its directory, which is not allowed: \(fields[5])")
             }
             if let top = parts.first { tops.insert(top) }

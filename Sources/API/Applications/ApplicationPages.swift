@@ -21,18 +21,20 @@ struct ApplicationPages: Sendable {
 
     func answer(_ request: RouteRequest, in folder: ApplicationFolder) async throws -> HTTPResponse {
         let missing = HTTPProblem.notFound("application \(folder.name) has no such file")
-        let parts = request.parameter("path").split(separator: "/", omittingEmptySubsequences: false).compactMap {
-            PercentCoding.decode($0)
+        let parts = request.parameter("path").unicodeScalars.split(separator: "/", omittingEmptySubsequences: false).compactMap {
+            PercentCoding.decode(Substring($0))
         }
-        guard !parts.contains(where: { $0.hasPrefix(".") || $0.contains("/") || $0.utf8.contains(0) }) else { throw missing }
+        guard !parts.map(\.unicodeScalars).contains(where: { $0.first == "." || $0.contains("/") || $0.contains("\0") }) else {
+            throw missing
+        }
         let path = parts.joined(separator: "/")
-        let file = path.isEmpty || path.hasSuffix("/") ? path + "index.html" : path
+        let file = path.isEmpty || path.unicodeScalars.last == "/" ? path + "index.html" : path
         let bytes: [UInt8]? = try await onFileThread {
             // Links are followed first, so that none leads out of the folder.
             guard let resolved = realpath(folder.path + "/html/" + file, nil) else { throw missing }
             defer { free(resolved) }
             let full = String(cString: resolved)
-            guard full.hasPrefix(folder.path + "/") else { throw missing }
+            guard full.utf8.starts(with: (folder.path + "/").utf8) else { throw missing }
             var status = stat()
             guard stat(full, &status) == 0 else { throw missing }
             guard status.st_mode & S_IFMT != S_IFDIR else { return nil }

@@ -191,7 +191,8 @@ final class ScriptHost: Sendable {
 
     private func answer(_ message: ScriptMessage) async -> ScriptMessage {
         let parts = message.head.split(separator: " ", maxSplits: 1), target = parts.last ?? "/"
-        let path = target.prefix { $0 != "?" }, query = target.dropFirst(path.count + 1)
+        let path = target.unicodeScalars.prefix { $0 != "?" }
+        let query = target.unicodeScalars[path.endIndex...].dropFirst()
         var request = HTTPRequest(
             method: String(parts.first ?? "GET"), path: String(path), query: query.isEmpty ? nil : String(query),
             body: ByteBuffer(bytes: message.body))

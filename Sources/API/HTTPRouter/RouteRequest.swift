@@ -41,11 +41,11 @@ package struct RouteRequest: Sendable {
     }
 
     private static func parse(_ text: String) throws -> [(name: String, value: String)] {
-        try text.split(separator: "&").map { pair in
-            let parts = pair.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
+        try text.unicodeScalars.split(separator: "&").map { pair in
+            let parts = pair.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(Substring.init)
             guard let name = PercentCoding.decode(parts[0], plusIsSpace: true),
                 let value = PercentCoding.decode(parts.count > 1 ? parts[1] : "", plusIsSpace: true)
-            else { throw HTTPProblem.badRequest("invalid percent-encoding in query parameter '\(pair)': encode % as %25") }
+            else { throw HTTPProblem.badRequest("invalid percent-encoding in query parameter '\(String(pair))': encode % as %25") }
             return (name, value)
         }
     }

@@ -49,7 +49,7 @@ package struct EtcdAddress: Hashable, Sendable {
             guard let (endpoint, user) = EtcdAddress.endpoint(url) else {
                 throw StoreFault(
                     .rejected,
-                    "invalid etcd endpoint \(text.contains("@") ? "number \(index + 1)" : shown(url)); expected http://HOST:2379 or "
+                    "invalid etcd endpoint \(text.unicodeScalars.contains("@") ? "number \(index + 1)" : shown(url)); expected http://HOST:2379 or "
                         + "https://HOST:2379, optionally with a percent-encoded USER:PASSWORD@ before the host")
             }
             endpoints.append(endpoint)
@@ -94,7 +94,7 @@ package struct EtcdAddress: Hashable, Sendable {
             guard parameterNames.contains(name), !value.isEmpty, parameters[name] == nil else {
                 throw StoreFault(
                     .rejected,
-                    "unknown, empty or repeated etcd parameter\(query.contains("@") ? "" : " " + shown(name)); "
+                    "unknown, empty or repeated etcd parameter\(query.unicodeScalars.contains("@") ? "" : " " + shown(name)); "
                         + "valid parameters: \(parameterNames.joined(separator: ", "))")
             }
             (parameters[name], last) = (String(value), name)

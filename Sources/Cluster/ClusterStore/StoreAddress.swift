@@ -18,7 +18,9 @@ package enum StoreAddress: Hashable, Sendable {
             self = .file(directory: directory)
         case ("etcd", let rest?): self = .etcd(try EtcdAddress(rest))
         // The text may contain a password.
-        default: throw StoreFault(.rejected, "invalid store\(text.contains("@") ? "" : " " + shown(text)); \(StoreAddress.syntax)")
+        default:
+            throw StoreFault(
+                .rejected, "invalid store\(text.unicodeScalars.contains("@") ? "" : " " + shown(text)); \(StoreAddress.syntax)")
         }
     }
 

@@ -91,9 +91,11 @@ extension Alert {
     }
 
     fileprivate func slackText(_ status: AlertStatus) -> JSONValue {
-        // Otherwise a port's name could be a link or mention a channel.
+        // Otherwise a port's name could be a link or mention a channel. `replacing` would miss a delimiter that forms one
+        // `Character` with its neighbour, as after U+0600 or before U+0301.
         func escaped(_ text: String) -> String {
-            text.replacing("&", with: "&amp;").replacing("<", with: "&lt;").replacing(">", with: "&gt;")
+            let entities: [Unicode.Scalar: String] = ["&": "&amp;", "<": "&lt;", ">": "&gt;"]
+            return text.unicodeScalars.map { entities[$0] ?? String($0) }.joined()
         }
         let title = "*[\(status.rawValue.uppercased())] \(rule.name)* (\(severity.rawValue))"
         return .string((([title, summary] + details(status)).map(escaped) + ["<\(escaped(url))|Open in Weir>"]).joined(separator: "\n"))

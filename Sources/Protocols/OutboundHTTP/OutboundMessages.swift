@@ -17,9 +17,10 @@ package struct OutboundRequest: Sendable {
 
     /// Scheme, host and port of a URL, for messages. The rest may be a secret.
     package static func origin(of url: String) -> String {
-        guard let separator = url.firstRange(of: "://") else { return "invalid URL" }
-        let authority = url[separator.upperBound...].prefix { !"/?#".contains($0) }
-        return "\(url[..<separator.upperBound])\(authority.split(separator: "@").last ?? "")"
+        let url = url.unicodeScalars
+        guard let separator = url.firstRange(of: "://".unicodeScalars) else { return "invalid URL" }
+        let authority = url[separator.upperBound...].prefix { !"/?#".unicodeScalars.contains($0) }
+        return String(url[..<separator.upperBound]) + (authority.split(separator: "@").last.map { String($0) } ?? "")
     }
 
     /// libcurl sends these as they are, so that a line break would start another header field.

@@ -37,18 +37,18 @@ struct AttackMessage: Sendable {
     /// Replaces `${target}` and so on; texts are written as inside of a JSON text.
     func filled(_ template: String) -> String {
         var text = ""
-        var rest = Substring(template)
-        while let start = rest.firstRange(of: "${") {
-            text += rest[..<start.lowerBound]
+        var rest = template.unicodeScalars[...]
+        while let start = rest.firstRange(of: "${".unicodeScalars) {
+            text.unicodeScalars += rest[..<start.lowerBound]
             rest = rest[start.upperBound...]
-            guard let end = rest.firstIndex(of: "}"), let value = values.first(where: { $0.name == rest[..<end] }) else {
+            guard let end = rest.firstIndex(of: "}"), let value = values.first(where: { $0.name == String(rest[..<end]) }) else {
                 text += "${"
                 continue
             }
-            text += JSONValue.string(value.text).text(indent: 0).dropFirst().dropLast()
+            text.unicodeScalars += JSONValue.string(value.text).text(indent: 0).unicodeScalars.dropFirst().dropLast()
             rest = rest[rest.index(after: end)...]
         }
-        return text + rest
+        return text + String(rest)
     }
 
     /// Its severity is alert while there is an attack, and notice at the end.

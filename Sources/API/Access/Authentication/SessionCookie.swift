@@ -26,7 +26,7 @@ enum SessionCookie {
 
     /// HTTP/2 may split the cookies over several fields (RFC 9113, section 8.2.3).
     static func values(in headers: HTTPHeaderFields) -> [String] {
-        let cookies = headers.values("cookie").joined(separator: ";").split { $0 == ";" || $0 == " " }
+        let cookies = headers.values("cookie").joined(separator: ";").unicodeScalars.split { $0 == ";" || $0 == " " }.map(Substring.init)
         return cookies.filter { $0.hasPrefix(prefix) }.prefix(countMax).map { String($0.dropFirst(prefix.count)) }
     }
 

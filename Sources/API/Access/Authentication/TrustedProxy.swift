@@ -44,6 +44,8 @@ package struct TrustedProxy: Sendable {
     }
 
     private func items(of header: String, in request: HTTPRequest) -> [String] {
-        request.headers.values(header).flatMap { $0.split(separator: ",") }.map { $0.split(separator: " ").joined(separator: " ") }
+        // Scalars: a client could otherwise hide the comma that the proxy appends, by ending its own value with U+0600.
+        let items = request.headers.values(header).flatMap { $0.unicodeScalars.split(separator: ",") }
+        return items.map { $0.split(separator: " ").map { String($0) }.joined(separator: " ") }
     }
 }

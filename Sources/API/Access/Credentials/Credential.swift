@@ -43,7 +43,7 @@ package struct Credential: Hashable, Sendable {
     static func hash(ofToken token: String) -> String { tokenHashPrefix + Cryptography.sha256(token).hexadecimal }
 
     static func isName(_ name: String) -> Bool {
-        (1...nameBytesMax).contains(name.utf8.count) && !name.hasPrefix("#") && !name.hasPrefix(" ") && !name.hasSuffix(" ")
+        (1...nameBytesMax).contains(name.utf8.count) && !["#", " "].contains(name.unicodeScalars.first) && name.unicodeScalars.last != " "
             && name.unicodeScalars.allSatisfy { $0 != ":" && $0.isPrintable }
     }
 

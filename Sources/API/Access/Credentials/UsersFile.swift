@@ -19,7 +19,7 @@ package struct UsersFile: Sendable {
             let line = String(decoding: bytes, as: UTF8.self)
             let content = String(line.drop(while: \.isWhitespace).reversed().drop(while: \.isWhitespace).reversed())
             entries.append((line, nil))
-            if content.isEmpty || content.hasPrefix("#") { continue }
+            if content.isEmpty || content.unicodeScalars.first == "#" { continue }
             do throws(Credential.Invalid) {
                 let credential = try Credential(line: content)
                 entries[index].credential = credential

@@ -9,15 +9,16 @@ struct RequestTarget: Equatable {
     /// Accepts the origin form (`/a?b`), the absolute form (`http://host/a?b`, as sent to proxies) and `*`; drops a fragment,
     /// which targets should not have. Nil for anything else.
     init?(_ target: String) {
-        var rest = Substring(target)
-        if !rest.utf8.starts(with: "/".utf8) && rest != "*" {
-            guard let authority = Self.afterScheme(rest) else { return nil }
-            rest = authority.drop { $0 != "/" && $0 != "?" && $0 != "#" }
+        // Scalars, because a delimiter can form one `Character` with its neighbour.
+        var rest = target.unicodeScalars[...]
+        if rest.first != "/" && target != "*" {
+            guard let authority = Self.afterScheme(target[...]) else { return nil }
+            rest = authority.unicodeScalars.drop { $0 != "/" && $0 != "?" && $0 != "#" }
         }
         rest = rest.prefix { $0 != "#" }
         let path = rest.prefix { $0 != "?" }
-        self.path = path.isEmpty ? "/" : Self.normalized(path)
-        query = path.endIndex < rest.endIndex ? Self.normalized(rest[rest.index(after: path.endIndex)...]) : nil
+        self.path = path.isEmpty ? "/" : Self.normalized(Substring(path))
+        query = path.endIndex < rest.endIndex ? Self.normalized(Substring(rest[path.endIndex...].dropFirst())) : nil
     }
 
     /// Text with a malformed escape is returned unchanged, and the router rejects it. Decoding around such an escape would

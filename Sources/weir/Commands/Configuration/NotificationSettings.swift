@@ -25,7 +25,7 @@ struct NotificationSettings {
         }
         guard settings.notifyCert != nil || settings.notifyKey == nil else { throw CommandError("--notify-key requires --notify-cert") }
         if let url = settings.httpExternalURL,
-            !url.hasPrefix("http://") && !url.hasPrefix("https://") || url.contains(where: " ?#|".contains)
+            !url.hasPrefix("http://") && !url.hasPrefix("https://") || url.utf8.contains(where: " ?#|".utf8.contains)
         {
             throw CommandError("--http-external-url: expected a URL without a query, such as https://weir.example.com")
         }
