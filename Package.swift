@@ -144,7 +144,10 @@ let package = Package(
             "Services/BGPSpeaker", ["BGP", "Bytes", "CSocket", "DataFiles", "Transport", nioCore, nioPosix, logging], common + requests),
         module(
             "Services/DatagramForwarding",
-            ["Bytes", "Clocks", "CSend", "DataFiles", "Datagrams", "Definitions", "Membership", "Packets", "Queries", "SFlow"],
+            [
+                "Bytes", "Clocks", "CSend", "DataFiles", "Datagrams", "Definitions", "Membership", "Packets", "Queries", "SFlow",
+                "ShardEngine",
+            ],
             common + busy),
         module(
             "Services/Ingest",

@@ -41,17 +41,17 @@ package final class DatagramForwarder: Sendable {
     private let isActive = Atomic<Bool>(false)
     private let hasWork = Semaphore(), hasStopped = Semaphore()
     private let isLive: Bool
-    private let nodeID: UInt32
+    private let nodeName: String?
 
     /// About a tenth of a second at 250,000 datagrams per second.
     private static let queueBytesMax = 32 << 20, queueDatagramsMax = 1 << 17
 
     /// - Parameters:
     ///   - isLive: false for a capture or the simulator, which wait for room in the queue instead of losing datagrams.
-    ///   - nodeName: distinguishes the tenant streams of different ingest nodes.
-    package init(isLive: Bool, nodeName: String = "") {
+    ///   - nodeName: distinguishes the tenant streams of different ingest nodes; nil in a single server.
+    package init(isLive: Bool, nodeName: String? = nil) {
         self.isLive = isLive
-        nodeID = nodeName.utf8.reduce(0) { $0 &* 31 &+ UInt32($1) }
+        self.nodeName = nodeName
     }
 
     /// Starts forwarding what passes through the returned sink on its way to `sink`.
@@ -162,7 +162,7 @@ package final class DatagramForwarder: Sendable {
     }
 
     private func run() {
-        var pass = ForwardingPass(nodeID: nodeID), list = DatagramList(), isStopping = false
+        var pass = ForwardingPass(nodeName: nodeName), list = DatagramList(), isStopping = false
         while !isStopping {
             hasWork.wait()
             queue.withLock { queue in

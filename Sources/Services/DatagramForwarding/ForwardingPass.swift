@@ -1,6 +1,7 @@
 // The work of the forwarding thread on one list of datagrams: filters and sending.
 
 internal import Bytes
+internal import Glibc
 internal import Membership
 internal import SFlow
 
@@ -14,10 +15,18 @@ struct ForwardingTargets: Sendable {
 
 struct ForwardingPass {
     private let nodeID: UInt32
+    private let isClustered: Bool
     private var streams: [String: TenantStream] = [:]
     private var reader = SampleReader()
 
-    init(nodeID: UInt32) { self.nodeID = nodeID }
+    /// Three times as long as an ingest node collects datagrams before it sends them to the workers. Unit: microseconds.
+    private static let headStart: UInt32 = 50_000
+
+    /// - Parameter nodeName: nil in a single server.
+    init(nodeName: String?) {
+        nodeID = nodeName?.utf8.reduce(0) { $0 &* 31 &+ UInt32($1) } ?? 0
+        isClustered = nodeName != nil
+    }
 
     /// - Parameter willSend: called with the new datagrams of each tenant.
     mutating func forward(_ list: DatagramList, to targets: ForwardingTargets, willSend: (DatagramList) -> Void) {
@@ -44,6 +53,8 @@ struct ForwardingPass {
                 }
             }
         }
+        // If a tenant leads to another ingest node, a shard recognizes the copies only once it has an original of the agent.
+        if isClustered, streams.values.contains(where: \.hasNewSubAgent) { usleep(ForwardingPass.headStart) }
         for (destination, _, stream) in tenants {
             willSend(stream.list)
             destination.send(stream.list.entries, of: stream.list, samples: stream.sampleCount)

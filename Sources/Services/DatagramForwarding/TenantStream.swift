@@ -3,6 +3,7 @@
 
 internal import Bytes
 internal import SFlow
+internal import ShardEngine
 
 final class TenantStream {
     private struct Series: Hashable {
@@ -13,6 +14,8 @@ final class TenantStream {
 
     /// The datagrams that were built since `removeAll`.
     private(set) var list = DatagramList(), sampleCount = 0
+    /// Whether one of them is the first of its sub-agent.
+    private(set) var hasNewSubAgent = false
     private var counts: [Series: (sequence: UInt32, pool: UInt32)] = [:]
     private var bytes: [UInt8] = []
     private let nodeID: UInt32
@@ -20,26 +23,24 @@ final class TenantStream {
     /// Forged agents must not exhaust memory. At this size numbering starts again, which collectors take for a restart.
     private static let seriesMax = 250_000
 
-    // The sub-agent ID of a tenant's datagram has 16 bits of this marker, 4 of hop count, and 12 that identify the original sub-agent
-    // and the forwarding node. Renumbered datagrams never repeat, so only the hop count can end a loop between tenants.
-    private static let marker: UInt32 = 0x5745, hopsMax: UInt32 = 3
+    /// Renumbered datagrams never repeat, so only the hop count can end a loop between tenants.
+    private static let hopsMax: UInt32 = 3
 
     init(nodeID: UInt32) { self.nodeID = nodeID }
 
-    static func isLooping(_ header: DatagramHeader) -> Bool { hops(of: header) >= hopsMax }
-
-    private static func hops(of header: DatagramHeader) -> UInt32 { header.subAgent >> 16 == marker ? header.subAgent >> 12 & 0xF : 0 }
+    static func isLooping(_ header: DatagramHeader) -> Bool { TenantSubAgent.hops(of: header.subAgent) >= hopsMax }
 
     func removeAll() {
         list.removeAll()
         sampleCount = 0
+        hasNewSubAgent = false
     }
 
     /// Adds a datagram with these samples of the original one.
     func add(_ samples: [SampleSummary], of original: RawSpan, _ header: DatagramHeader) {
         if counts.count > TenantStream.seriesMax { counts = [:] }
         let origin = UInt32(truncatingIfNeeded: IPAddress(v4: header.subAgent).stableHash) ^ nodeID
-        let subAgent = TenantStream.marker << 16 | (TenantStream.hops(of: header) + 1) << 12 | origin & 0xFFF
+        let subAgent = TenantSubAgent.id(hops: TenantSubAgent.hops(of: header.subAgent) + 1, origin: origin)
         let agent = header.agent
         bytes.removeAll(keepingCapacity: true)
         append(5)
@@ -47,7 +48,9 @@ final class TenantStream {
         if agent.isIPv6 { for word in [agent.high >> 32, agent.high, agent.low >> 32] { append(UInt32(truncatingIfNeeded: word)) } }
         append(UInt32(truncatingIfNeeded: agent.low))
         append(subAgent)
-        append(next(Series(agent: agent, subAgent: subAgent)).sequence)
+        let sequence = next(Series(agent: agent, subAgent: subAgent)).sequence
+        if sequence == 1 { hasNewSubAgent = true }
+        append(sequence)
         append(header.uptimeMilliseconds)
         append(UInt32(samples.count))
         for sample in samples {

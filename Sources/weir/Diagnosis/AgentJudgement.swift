@@ -136,8 +136,8 @@ package struct AgentJudgement: Sendable {
             "Datagrams from \(listed(doubled.map(\.name))) arrive twice. Duplicates are counted only once.",
             advice:
                 """
-                Check for two collectors on the device that both point to this server, or a switch that duplicates the packets. This \
-                wastes bandwidth.
+                Check for two collectors on the device that both point to this server, a switch that duplicates the packets, or a \
+                forwarding definition or tenant that leads back here. This wastes bandwidth.
                 """
         )
     }

@@ -78,6 +78,10 @@ def state(server, path):
     return server.json(f"{path}/json")["state"]
 
 
+def agent_total(server, counter):
+    return sum(agent[counter] for agent in server.json("/agents/json").values())
+
+
 def packet(sequence, source="198.51.100.1", destination="203.0.113.1", **more):
     return packet_sample(sequence, socket.inet_aton(source), socket.inet_aton(destination), **more)
 
@@ -159,7 +163,7 @@ def test_loops_end():
         own = state(first, "/forwarding/self")
         check("the server's own port gets nothing", own["datagrams"] == 0 and "loop" in own["error"], own)
         equal("they are rejected", first.analyzer()["stages"]["ingest"]["refused.forwarding_loop"], 50)
-        equal("no sample counts twice", sum(agent["sFlowFlowSamples"] for agent in first.json("/agents/json").values()), 50)
+        equal("no sample counts twice", agent_total(first, "sFlowFlowSamples"), 50)
         report = command("doctor", "--server", f"127.0.0.1:{first.http}", "--sflow-port", first.sflow).stdout
         check("weir doctor names the source", "50 datagrams from 127.0.0.1" in report, report)
         for server, other in [(first, second), (second, first)]:
@@ -167,6 +171,49 @@ def test_loops_end():
             tenant(server, "peer", other.sflow, cidr=["0.0.0.0/0"])
         send_udp(first.sflow, traffic(5, first=11))
         wait_equal("a loop between tenants ends too", lambda: state(second, "/tenant/peer")["looped"], 5)
+        wait_equal("what returns through the other server is discarded", lambda: agent_total(first, "sFlowDatagramsDuplicates"), 5)
+        equal("and is not counted", agent_total(first, "sFlowFlowSamples"), 55)
+
+
+class Translator(Collector):
+    """Passes datagrams on from another source address, as a Kubernetes NodePort does."""
+
+    def __init__(self, target):
+        self.target = target
+        super().__init__()
+
+    def run(self):
+        with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as translated:
+            translated.bind(("127.0.0.9", 0))
+            while True:
+                translated.sendto(self.socket.recv(65536), ("127.0.0.1", self.target))
+
+
+@pytest.mark.parametrize("is_translated", [False, True])
+def test_cluster_does_not_count_its_own_output(is_translated):
+    with clustered(workers=1) as cluster, serving("--sflow-port", "0") as customer:
+        ports = [int(cluster.add_ingest(f"ingest-{number}", "--sflow-port", "0").ready["sflow"]) for number in (1, 2)]
+        targets = [Translator(port).port for port in ports] if is_translated else ports
+        front = cluster.front
+        tenant(front, "customer", customer.sflow, cidr=["0.0.0.0/0"])
+        send_udp(ports[0], traffic(5))
+        wait_equal("another installation counts a tenant's samples", lambda: agent_total(customer, "sFlowFlowSamples"), 5)
+        for number, target in enumerate(targets):
+            tenant(front, f"loop{number}", target, cidr=["0.0.0.0/0"])
+        send_udp(ports[0], traffic(50, first=2))
+        # Each sample visits the second node, the first, and the second again, where its hop count ends the loop.
+        wait_equal("all copies have arrived", lambda: agent_total(front, "sFlowDatagramsReceived"), 5 + 4 * 50)
+        equal("each sample counts once", agent_total(front, "sFlowFlowSamples"), 55)
+        equal("the copies are counted as duplicates", agent_total(front, "sFlowDatagramsDuplicates"), 3 * 50)
+        report = command("doctor", "--server", f"127.0.0.1:{front.http}", "--sflow-port", ports[0]).stdout
+        check("weir doctor reports them", "arrive twice" in report, report)
+
+        for number in range(2):
+            front.ask(f"/tenant/loop{number}/json", "DELETE")
+        forward(front, "loop", targets[1])
+        send_udp(ports[0], traffic(10, first=12))
+        wait_equal("the unchanged copies have arrived", lambda: agent_total(front, "sFlowDatagramsReceived"), 205 + 2 * 10)
+        equal("they do not count either", agent_total(front, "sFlowFlowSamples"), 65)
 
 
 def samples_of(data):

@@ -65,7 +65,7 @@ struct DatagramSequence: Sendable {
             return .gap(lost: step - 1)
         }
         if step == 0, isUnnumbered(datagram) {
-            uptimeMilliseconds = datagram.uptimeMilliseconds
+            note(datagram)
             newer.arrival = datagram.arrival
             return .inOrder
         }

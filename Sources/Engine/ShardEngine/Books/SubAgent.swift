@@ -46,15 +46,16 @@ extension DatagramStamp {
 
 extension Agent {
     func observe(_ header: DatagramHeader, _ bytes: RawSpan, udpSource: IPAddress, arrival: Int64) -> SequenceCheck {
+        if isTenantCopy(header, arrival: arrival) { return SequenceCheck(verdict: .duplicate) }
         var stamp = DatagramStamp(header, arrival: arrival)
         let known = subAgents.firstIndex { $0.number == header.subAgent && $0.source == udpSource }
-        if let known {
-            if subAgents[known].sequence.needsContents { stamp.contents = DatagramStamp.digest(bytes) }
-            let verdict = subAgents[known].sequence.observe(stamp)
-            return note(verdict, at: known, arrival: arrival)
+        if known.map({ subAgents[$0].sequence.needsContents }) ?? true {
+            stamp.contents = DatagramStamp.digest(bytes)
+            if mergeIfCopy(stamp, of: header.subAgent, stream: known) { return SequenceCheck(verdict: .duplicate) }
         }
-        stamp.contents = DatagramStamp.digest(bytes)
-        return observe(stamp, of: header.subAgent, fromElsewhere: udpSource)
+        guard let known else { return observe(stamp, of: header.subAgent, fromElsewhere: udpSource) }
+        let verdict = subAgents[known].sequence.observe(stamp)
+        return note(verdict, at: known, arrival: arrival)
     }
 
     /// Finds the stream that a datagram from a new address continues, or starts one.
@@ -70,6 +71,9 @@ extension Agent {
             return note(verdict, at: place, arrival: stamp.arrival)
         }
         var new = SubAgent(number: number, source: source, firstArrival: stamp.arrival)
+        // Only the contents can show that the new stream is a copy of another.
+        new.sequence.needsContents = !devices.isEmpty
+        for device in devices { subAgents[device].sequence.needsContents = true }
         let verdict = new.sequence.observe(stamp)
         guard let oldest = devices.min(by: { subAgents[$0].lastArrival < subAgents[$1].lastArrival }) else {
             guard subAgents.count < Limits.subAgentsPerAgent else { return SequenceCheck() }
