@@ -84,6 +84,7 @@ let package = Package(
         module("Support/DataFiles", [], pure),
         module("Support/Datagrams", ["Bytes", "CSocket"], common + fuzzed),
         module("Support/JSON", ["Bytes"], pure),
+        module("Support/Resolver", ["Bytes", "DataFiles"], common + requests),
         module("Support/Secrets", ["Bytes"], common + requests),
         module("Support/Supervision", ["Clocks", logging], common + requests),
         module("Support/Timestamps", [], pure + requests),
@@ -133,7 +134,7 @@ let package = Package(
         module(
             "Services/HistoryStorage", ["Bytes", "Clocks", "CZlib", "DataFiles", "Datagrams", "History", "Wire", logging], common + requests
         ),
-        module("Services/FlowExport", ["Bytes", "DataFiles", "Datagrams", "FlowLanguage", "ShardEngine"], pure),
+        module("Services/FlowExport", ["Bytes", "DataFiles", "Datagrams", "FlowLanguage", "Resolver", "ShardEngine"], pure),
         module(
             "Services/ActiveDefinitions",
             [
@@ -145,7 +146,7 @@ let package = Package(
         module(
             "Services/DatagramForwarding",
             [
-                "Bytes", "Clocks", "CSend", "DataFiles", "Datagrams", "Definitions", "Membership", "Packets", "Queries", "SFlow",
+                "Bytes", "Clocks", "CSend", "Datagrams", "Definitions", "Membership", "Packets", "Queries", "Resolver", "SFlow",
                 "ShardEngine",
             ],
             common + busy),
@@ -204,7 +205,8 @@ let package = Package(
             common + requests),
         module("Services/CJavaScript"),
         module(
-            "Services/ScriptRuntime", ["Bytes", "CJavaScript", "Datagrams", "JSON", "OutboundHTTP"], common + requests,
+            "Services/ScriptRuntime", ["Bytes", "CJavaScript", "DataFiles", "Datagrams", "JSON", "OutboundHTTP", "Resolver"],
+            common + requests,
             exclude: ["JavaScript"]),
 
         module("API/HTTPRouter", ["Bytes", "JSON", "Transport", nioCore, logging], common + requests),
@@ -251,8 +253,8 @@ let package = Package(
                 "ClusterLeadership", "ClusterRPC", "ClusterStore", "CSocket", "DataFiles", "DatagramForwarding", "Datagrams", "Definitions",
                 "Diagnosis", "EventLogs", "FlowExport", "FlowLanguage", "History", "HistoryStorage", "HTTPRouter", "Ingest", "JSON",
                 "Membership", "Monitors", "NetworkTopology", "Notifications", "Packets", "Prometheus", "ProtectionService", "Queries",
-                "QueryDistribution", "RestAPI", "ScriptRuntime", "Secrets", "Settings", "SFlow", "ShardEngine", "Simulator", "SNMP",
-                "SNMPPolling", "Supervision", "Timestamps", "Transport", "WebUI", "Worker", nioCore, nioPosix, logging,
+                "QueryDistribution", "Resolver", "RestAPI", "ScriptRuntime", "Secrets", "Settings", "SFlow", "ShardEngine", "Simulator",
+                "SNMP", "SNMPPolling", "Supervision", "Timestamps", "Transport", "WebUI", "Worker", nioCore, nioPosix, logging,
             ]),
 
         .testTarget(

@@ -1,9 +1,10 @@
 // Calls of scripts to other servers: HTTP, names and datagrams. They are made by the script's own process, so that no answer from
 // outside reaches the server's.
 
-internal import Glibc
+internal import DataFiles
 internal import JSON
 internal import OutboundHTTP
+internal import Resolver
 internal import Synchronization
 
 final class ScriptNetwork: Sendable {
@@ -79,40 +80,25 @@ final class ScriptNetwork: Sendable {
 
     /// A JSON array of the addresses of a host.
     func addresses(of name: String) throws(ScriptEngine.NativeError) -> String {
-        let found = try lookUp(name, port: nil)
-        defer { freeaddrinfo(found) }
-        var names: [String] = []
-        var entry: UnsafeMutablePointer<addrinfo>? = found
-        while let address = entry?.pointee {
-            var text = [CChar](repeating: 0, count: Int(NI_MAXHOST))
-            if getnameinfo(address.ai_addr, address.ai_addrlen, &text, socklen_t(text.count), nil, 0, NI_NUMERICHOST) == 0 {
-                let name = String(decoding: text.prefix { $0 != 0 }.map(UInt8.init(bitPattern:)), as: UTF8.self)
-                if !names.contains(name) { names.append(name) }
-            }
-            entry = address.ai_next
+        var texts: [String] = []
+        do {
+            for address in try ResolvedAddress.all(of: name) where !texts.contains(address.text) { texts.append(address.text) }
+        } catch {
+            throw ScriptEngine.NativeError(message: error.description)
         }
-        return JSONValue.array(names.map(JSONValue.string)).text(indent: 0)
+        return JSONValue.array(texts.map(JSONValue.string)).text(indent: 0)
     }
 
     func send(_ text: String, to host: String, port: String) throws(ScriptEngine.NativeError) {
-        let found = try lookUp(host, port: port)
-        defer { freeaddrinfo(found) }
-        let descriptor = socket(found.pointee.ai_family, Int32(SOCK_DGRAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
-        defer { close(descriptor) }
-        let bytes = Array(text.utf8)
-        guard descriptor >= 0, sendto(descriptor, bytes, bytes.count, 0, found.pointee.ai_addr, found.pointee.ai_addrlen) >= 0 else {
-            throw ScriptEngine.NativeError(message: "cannot send to \(host) port \(port): \(String(cString: strerror(errno)))")
+        guard let number = UInt16(port) else { throw ScriptEngine.NativeError(message: "invalid port \(port): expected 1 to 65535") }
+        let bytes = Array(text.utf8), socket: ConnectedUDPSocket
+        do {
+            socket = try ConnectedUDPSocket(host: host, port: Int(number))
+        } catch {
+            throw ScriptEngine.NativeError(message: error.description)
         }
-    }
-
-    private func lookUp(_ name: String, port: String?) throws(ScriptEngine.NativeError) -> UnsafeMutablePointer<addrinfo> {
-        var hints = addrinfo()
-        hints.ai_socktype = Int32(SOCK_DGRAM.rawValue)
-        var found: UnsafeMutablePointer<addrinfo>?
-        let status = getaddrinfo(name, port, &hints, &found)
-        guard status == 0, let found else {
-            throw ScriptEngine.NativeError(message: "cannot resolve \(name): \(String(cString: gai_strerror(status)))")
+        if let error = socket.send(bytes.span.bytes) {
+            throw ScriptEngine.NativeError(message: "cannot send to \(host) port \(port): \(error.text)")
         }
-        return found
     }
 }

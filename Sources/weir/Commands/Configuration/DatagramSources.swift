@@ -7,6 +7,7 @@ internal import Clocks
 internal import DatagramForwarding
 internal import Ingest
 internal import Logging
+internal import Resolver
 internal import Settings
 internal import Simulator
 internal import Supervision
@@ -45,7 +46,7 @@ struct DatagramSources {
             return (try DemoSource(configuration, pastSeconds: demoPastSeconds, counters: counters), "none")
         }
         var configuration = UDPReceiver.Configuration(
-            address: try settings.sflowAddress.map(IPAddress.init(resolving:)), port: settings.sflowPort)
+            address: try settings.sflowAddress.map(listeningAddress), port: settings.sflowPort)
         configuration.sockets = settings.sflowSockets
         configuration.forwarder = collectors
         configuration.sharesPort = settings.sflowPortShared
@@ -65,6 +66,13 @@ struct DatagramSources {
     func idleTimeJobs(advance: @escaping @Sendable (Int64) async -> Void) -> [Job] {
         guard settings.replay == nil || settings.replayPace == .recorded else { return [] }
         return [Job("flow-timeouts", every: .seconds(1)) { await advance($0.now() - arrivalDelayNanoseconds) }]
+    }
+
+    private func listeningAddress(_ host: String) throws -> IPAddress {
+        guard let address = try? ResolvedAddress.preferringIPv4(host).address else {
+            throw CommandError("cannot resolve host \(host): specify a local address with --sflow-address")
+        }
+        return address
     }
 
     private func replayConfiguration(_ path: String) -> ReplaySource.Configuration {

@@ -4,6 +4,7 @@
 internal import Bytes
 internal import Capture
 internal import Ingest
+internal import Resolver
 internal import Settings
 internal import Simulator
 
@@ -100,13 +101,14 @@ struct SimulateCommand {
     }
 
     private func send(_ fabric: inout FabricSimulator, to target: Endpoint) throws {
-        let socket = try UDPSender(host: target.host, port: target.port)
+        let socket = try ConnectedUDPSocket(host: target.host, port: target.port)
         let started = Pace()
         var count = 0
         for tick in 1...max(1, ticks(settings.duration > 0 ? settings.duration : .greatestFiniteMagnitude)) {
             fabric.nextTick()
             for datagram in fabric.datagrams {
-                fabric.withPayload(of: datagram) { bytes in socket.send(bytes) }
+                // The collector need not be running yet.
+                fabric.withPayload(of: datagram) { bytes in _ = socket.send(bytes) }
                 count += 1
             }
             started.wait(until: Int64(tick) * FabricSimulator.tickNanoseconds)
