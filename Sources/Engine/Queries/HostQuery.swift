@@ -90,13 +90,11 @@ extension [HostLocation] {
 
 extension AgentView {
     fileprivate func location(of host: HostReading) -> HostLocation {
-        let place = port(host.source)
+        let port = port(host.source)
         let aggregate = aggregate(ofSource: host.source)
         var partner: String?
         if aggregate != nil, case .text(let text)? = reading(of: .partner, source: host.source)?.value { partner = text }
-        return HostLocation(
-            agent: agent.address, host: host, node: place?.node ?? nodeName,
-            port: place?.port ?? interfaceName(ofSource: host.source), aggregate: aggregate, partner: partner)
+        return HostLocation(agent: agent.address, host: host, node: port.node, port: port.name, aggregate: aggregate, partner: partner)
     }
 }
 

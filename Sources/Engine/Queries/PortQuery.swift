@@ -38,11 +38,10 @@ package struct PortQuery: GatheredQuery {
                     agents.selects(view, source: source),
                     sampled.contains(source) || view.reading(of: .ifIndex, source: source) != nil || view.hasFlows(source: source)
                 else { return nil }
-                let (place, name) = (view.port(source), view.interfaceName(ofSource: source))
+                let port = view.port(source)
                 let summary = PortSummary(
-                    agent: view.agent.address, ifIndex: ifIndex, interfaceName: name, node: place?.node ?? node,
-                    port: place?.port ?? name, link: view.link(source), portClass: portClass,
-                    isUp: view.isUp(source))
+                    agent: view.agent.address, ifIndex: ifIndex, interfaceName: view.interfaceName(ofSource: source),
+                    node: port.node ?? node, port: port.name, link: view.link(source), portClass: portClass, isUp: view.isUp(source))
                 return (summary, source)
             }
             return view.withoutRenumbered(ports)

@@ -125,7 +125,7 @@ extension RowQuery {
 
     /// The host name for labels: as the agent reports it, or else its node in the topology.
     fileprivate func hostName(_ view: AgentView) -> String? {
-        wantsLabels ? view.hostName ?? view.nodeName : nil
+        wantsLabels ? view.labelName : nil
     }
 
     /// Calls `body` with the data sources that have the value by which rows are sorted.

@@ -1,5 +1,4 @@
-// An agent during a scan: which of its entries and ports are selected, and its names. It follows the rules of the live `SampleNames`
-// and `TopologyPlace`, with the agent's profile in place of its tables.
+// An agent during a scan: which of its entries and ports are selected, and its names.
 
 internal import Bytes
 internal import FlowLanguage
@@ -12,9 +11,8 @@ final class ScannedAgent {
     let address: IPAddress
     let times: Intervals, pins: Intervals
     let profile: AgentProfile?
-    let node: String?
-    let ports: NodePorts?
-    private lazy var linksOfLAGs = ports?.links(ofLAGs: profile?.lags ?? []) { profile?.interfaceNames[$0] } ?? [:]
+    let naming: AgentNaming
+    private lazy var linksOfLAGs = naming.links(ofLAGs: profile?.lags ?? []) { profile?.interfaceNames[$0] }
     private var classes: [UInt32: PortClass] = [:]
     private var coarsestLevel: Int?
 
@@ -22,9 +20,9 @@ final class ScannedAgent {
         self.address = address
         self.times = times
         self.pins = pins
-        profile = context.profiles[address]
-        node = context.topology.node(of: address, hostName: profile?.hostName)?.name
-        ports = context.topology.ports(of: address, hostName: profile?.hostName)
+        let profile = context.profiles[address]
+        self.profile = profile
+        naming = AgentNaming(address, hostName: profile?.hostName, in: context.topology)
     }
 
     /// The coarsest level at which any of the agent's times is read from the layers, rather than from its pins.
@@ -36,17 +34,13 @@ final class ScannedAgent {
         return level
     }
 
-    func interfaceName(_ ifIndex: UInt32) -> String? {
-        ports?.place(ifIndex: ifIndex, ifName: nil)?.port ?? profile?.interfaceNames[ifIndex]
-    }
+    func interfaceName(_ ifIndex: UInt32) -> String? { naming.portName(ifIndex, reported: profile?.interfaceNames[ifIndex]) }
 
-    func link(_ ifIndex: UInt32) -> String? {
-        ports?.linkName(ifIndex: ifIndex, ifName: profile?.interfaceNames[ifIndex]) ?? linksOfLAGs[ifIndex]
-    }
+    func link(_ ifIndex: UInt32) -> String? { naming.link(ifIndex, reported: profile?.interfaceNames[ifIndex], linksOfLAGs: linksOfLAGs) }
 
     /// nil if the agent is not in the topology or the data source is not an interface.
     func portClass(_ source: DataSource) -> PortClass? {
-        guard ports != nil, source.isInterface else { return nil }
+        guard naming.node != nil, source.isInterface else { return nil }
         if let known = classes[source.index] { return known }
         let found: PortClass = link(source.index) == nil ? .edge : .core
         if classes.count < 1024 { classes[source.index] = found }
@@ -82,7 +76,7 @@ struct ScannedAgents {
             if agents.count >= ScannedAgents.countMax { agents.removeAll(keepingCapacity: true) }
             let times = selection.times[Selection.shard(of: address, count: selection.times.count)]
             let agent = ScannedAgent(address, times: times, pins: pins[address] ?? Intervals(), context)
-            let isSelected = !times.isEmpty && (agent.node != nil || ![.topology, .edge, .core].contains(selection.agents))
+            let isSelected = !times.isEmpty && (agent.naming.node != nil || ![.topology, .edge, .core].contains(selection.agents))
             agents[address] = .some(isSelected ? agent : nil)
             return isSelected ? agent : nil
         }
@@ -102,7 +96,7 @@ final class ScannedNames: TopologyNames, HostDirectory, @unchecked Sendable {
 
     func linkName(agent address: IPAddress, ifIndex: UInt32) -> String? { agent(address)?.link(ifIndex) }
 
-    func nodeName(agent address: IPAddress) -> String? { agent(address)?.node ?? topology.node(of: address, hostName: nil)?.name }
+    func nodeName(agent address: IPAddress) -> String? { agent(address)?.naming.node ?? topology.node(of: address, hostName: nil)?.name }
 
     func attribute(_ name: String, ofHostWith mac: MACAddress) -> String? { current?.profile?.host(with: mac)?[name] }
 

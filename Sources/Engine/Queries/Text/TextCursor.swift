@@ -69,7 +69,7 @@ package struct TextCursor: Sendable {
             [shards[shard]].forEachView(of: query.agents, at: instant) { view in
                 let address = view.agent.address
                 guard query.part?.contains(address) != false else { return }
-                agents.append((shard, address, AgentText(address: address.description, hostName: view.hostName ?? view.nodeName)))
+                agents.append((shard, address, AgentText(address: address.description, hostName: view.labelName)))
             }
         }
         return agents.ordered { $0.place < $1.place }

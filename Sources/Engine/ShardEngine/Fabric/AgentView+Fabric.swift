@@ -1,7 +1,6 @@
 // An agent's fabric observations as queries see them.
 
 package import Bytes
-internal import NetworkTopology
 
 package struct DeviceState: Sendable {
     package let agent: IPAddress
@@ -93,9 +92,10 @@ extension AgentView {
             var port = PortState(name: names.isEmpty ? nil : names[source], ifIndex: ifIndex)
             var link: String?, node: String?, faults: PortFaults?, series = PacketSeries()
             if state.node != nil {
-                let place = self.port(source)
-                (port.name, link) = (place?.port ?? port.name, place?.link ?? (hasLAGs ? self.link(source) : nil))
-                if place?.node != state.node { node = place?.node }
+                let named = self.port(source)
+                port.name = named.name
+                link = self.link(source)
+                if named.node != state.node { node = named.node }
             }
             let row = table.flatMap { agent.tables[$0].row(ofSource: source) }
             if let table, let row, source < agent.fabric.counters.count,

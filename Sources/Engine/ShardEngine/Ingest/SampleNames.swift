@@ -45,20 +45,20 @@ final class SampleNames: TopologyNames, HostDirectory, @unchecked Sendable {
 
     // MARK: TopologyNames
 
-    /// The name in the topology, or else the one that the agent reports.
     func interfaceName(agent address: IPAddress, ifIndex: UInt32) -> String? {
         guard let agent = agent(address) else { return nil }
-        return place(of: agent).ports?.place(ifIndex: ifIndex, ifName: nil)?.port ?? ownName(of: ifIndex, at: agent)
+        return place(of: agent).naming.portName(ifIndex, reported: ownName(of: ifIndex, at: agent))
     }
 
     func linkName(agent address: IPAddress, ifIndex: UInt32) -> String? {
-        guard let agent = agent(address), let ports = place(of: agent).ports else { return nil }
-        return ports.linkName(ifIndex: ifIndex, ifName: ownName(of: ifIndex, at: agent)) ?? agent.sampledPlace?.linksOfLAGs[ifIndex]
+        guard let agent = agent(address) else { return nil }
+        let place = place(of: agent)
+        return place.naming.link(ifIndex, reported: ownName(of: ifIndex, at: agent), linksOfLAGs: place.linksOfLAGs)
     }
 
     /// Nodes are found by address; the sample's own agent also by its host name.
     func nodeName(agent address: IPAddress) -> String? {
-        if let agent = agent(address) { return place(of: agent).node }
+        if let agent = agent(address) { return place(of: agent).naming.node }
         return shard.topology.node(of: address, hostName: nil)?.name
     }
 
@@ -96,7 +96,7 @@ final class SampleNames: TopologyNames, HostDirectory, @unchecked Sendable {
 
     /// Whether an interface of the current agent has no link, neither its own nor its LAG's; false for agents outside the topology.
     func isEdgePort(_ ifIndex: UInt32) -> Bool {
-        guard let agent, place(of: agent).ports != nil else { return false }
+        guard let agent, place(of: agent).naming.node != nil else { return false }
         if let isEdge = agent.sampledPlace?.isEdge[ifIndex] { return isEdge }
         let isEdge = linkName(agent: agent.address, ifIndex: ifIndex) == nil
         agent.sampledPlace?.isEdge[ifIndex] = isEdge
@@ -121,10 +121,9 @@ final class SampleNames: TopologyNames, HostDirectory, @unchecked Sendable {
     /// Restores a place from a snapshot; nil when the current topology has no such node.
     func place(of agent: Agent, found: Int64, node name: String?, isEdge: [UInt32: Bool], linksOfLAGs: [UInt32: String]) -> SampledPlace? {
         // If the agent's address does not lead to a node, the stored name does: it is where the host name led.
-        let node = name.flatMap { shard.topology.node(of: agent.address, nameIfNeeded: $0) }
-        guard node?.name == name else { return nil }
-        return SampledPlace(
-            topologyNumber: topologyNumber, found: found, node: node?.name, ports: node?.ports, linksOfLAGs: linksOfLAGs, isEdge: isEdge)
+        let naming = AgentNaming(agent.address, hostName: name, in: name == nil ? .empty : shard.topology)
+        guard naming.node == name else { return nil }
+        return SampledPlace(topologyNumber: topologyNumber, found: found, naming: naming, linksOfLAGs: linksOfLAGs, isEdge: isEdge)
     }
 
     private func place(of agent: Agent) -> SampledPlace {
@@ -133,12 +132,11 @@ final class SampleNames: TopologyNames, HostDirectory, @unchecked Sendable {
         {
             return place
         }
-        let topology = shard.topology
-        let node = topology.isEmpty ? nil : topology.node(of: agent.address, nameIfNeeded: view(of: agent).hostName)
+        let naming = AgentNaming(agent.address, hostName: view(of: agent).hostName, in: shard.topology)
         // Saturated: an arrival may be the largest possible number.
         let place = SampledPlace(
-            topologyNumber: topologyNumber, found: min(arrival, .max - SampleNames.placeLifetime), node: node?.name,
-            ports: node?.ports, linksOfLAGs: node.map { view(of: agent).linksOfLAGs($0.ports) } ?? [:])
+            topologyNumber: topologyNumber, found: min(arrival, .max - SampleNames.placeLifetime), naming: naming,
+            linksOfLAGs: view(of: agent).linksOfLAGs(naming))
         agent.sampledPlace = place
         return place
     }
@@ -153,22 +151,11 @@ struct SampledPlace {
     let topologyNumber: Int
     /// Arrival of the sample's datagram. Unit: nanoseconds since the Unix epoch.
     let found: Int64
-    /// The node's name; nil when the agent is not in the topology.
-    let node: String?
-    let ports: NodePorts?
+    let naming: AgentNaming
     /// The links of aggregates and their members, by ifIndex.
     let linksOfLAGs: [UInt32: String]
     /// The ports looked up since, by ifIndex.
     var isEdge: [UInt32: Bool] = [:]
-}
-
-extension Topology {
-    /// - Parameter hostName: evaluated only when the address leads to no node.
-    func node(of agent: IPAddress, nameIfNeeded hostName: @autoclosure () -> String?) -> TopologyPlace.Node? {
-        let name = node(of: agent, hostName: nil) == nil ? hostName() : nil
-        guard let node = node(of: agent, hostName: name), let ports = ports(of: agent, hostName: name) else { return nil }
-        return TopologyPlace.Node(name: node.name, ports: ports)
-    }
 }
 
 extension ActiveFlow {

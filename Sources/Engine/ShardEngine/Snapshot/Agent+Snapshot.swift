@@ -121,7 +121,7 @@ private struct SampledPlaceFields: WireCodable {
     let isEdge: [UInt32: Bool]
 
     init(_ place: SampledPlace) {
-        (found, node, isEdge) = (place.found, place.node, place.isEdge)
+        (found, node, isEdge) = (place.found, place.naming.node, place.isEdge)
     }
 
     func encode(into writer: inout WireWriter) {

@@ -1,7 +1,6 @@
 // Link aggregation groups. The members and their aggregate are one link, whichever of them the topology names.
 
 internal import Bytes
-internal import NetworkTopology
 
 extension AgentView {
     /// Open vSwitch numbers the LAGs of each bridge separately.
@@ -17,8 +16,8 @@ extension AgentView {
         return UInt32(exactly: number)
     }
 
-    func linksOfLAGs(_ ports: NodePorts) -> [UInt32: String] {
-        ports.links(ofLAGs: lags) { agent.source(ofInterface: $0).flatMap(interfaceName(ofSource:)) }
+    func linksOfLAGs(_ naming: AgentNaming) -> [UInt32: String] {
+        naming.links(ofLAGs: lags) { agent.source(ofInterface: $0).flatMap(interfaceName(ofSource:)) }
     }
 
     /// The interfaces of each LAG: the aggregate, then its members. The LAGs are in no particular order.

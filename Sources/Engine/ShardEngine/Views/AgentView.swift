@@ -23,7 +23,7 @@ package struct AgentView {
         self.instant = instant
         self.shard = shard
         expiry = shard.expiry
-        place = shard.hasTopology ? TopologyPlace(shard.topology) : nil
+        place = shard.hasTopology ? TopologyPlace() : nil
     }
 
     /// Computed, not stored: the catalogue consists of many objects that all threads share, and copying it would change all

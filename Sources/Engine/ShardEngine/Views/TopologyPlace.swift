@@ -1,7 +1,7 @@
 // The place of an agent and its ports in the topology, computed for each query from what is known at its instant.
 
 internal import SFlow
-package import NetworkTopology
+internal import NetworkTopology
 
 /// Whether a port faces hosts or other switches.
 package enum PortClass: Hashable, Sendable {
@@ -13,28 +13,31 @@ package enum PortClass: Hashable, Sendable {
 
 extension AgentView {
     /// The agent's node; nil when the agent is not in the topology.
-    package var nodeName: String? { place?.node(of: self)?.name }
+    package var nodeName: String? { place?.naming(of: self).node }
+
+    /// The agent's name in metric labels and threshold alerts.
+    package var labelName: String? { hostName ?? nodeName }
 
     /// All nodes of the agent: the bridges of an Open vSwitch host share its address.
     package var nodeNames: [String] { place == nil ? [] : shard.topology.nodeNames(of: agent.address, hostName: hostName) }
 
     /// nil when the agent is not in the topology, or when the data source is not an interface.
     package func portClass(_ source: Int) -> PortClass? {
-        guard ifIndex(ofSource: source) != nil, place?.node(of: self) != nil else { return nil }
+        guard ifIndex(ofSource: source) != nil, nodeName != nil else { return nil }
         return link(source) == nil ? .edge : .core
     }
 
     /// The link that ends at the interface, or at its LAG.
     package func link(_ source: Int) -> String? {
-        guard let place, let ifIndex = ifIndex(ofSource: source), let node = place.node(of: self) else { return nil }
-        return node.ports.linkName(ifIndex: ifIndex, ifName: interfaceName(ofSource: source))
-            ?? place.linksOfLAGs(of: self, node.ports)[ifIndex]
+        guard let place, let ifIndex = ifIndex(ofSource: source) else { return nil }
+        return place.naming(of: self).link(ifIndex, reported: interfaceName(ofSource: source), linksOfLAGs: place.linksOfLAGs(of: self))
     }
 
-    /// The interface's port in the topology; nil when the topology does not mention it.
-    package func port(_ source: Int) -> NodePorts.Place? {
-        guard let place, let ifIndex = ifIndex(ofSource: source), let node = place.node(of: self) else { return nil }
-        return node.ports.place(ifIndex: ifIndex, ifName: interfaceName(ofSource: source))
+    /// The interface's node, and its name in the topology or else the one that the agent reports.
+    package func port(_ source: Int) -> (node: String?, name: String?) {
+        let reported = interfaceName(ofSource: source)
+        guard let naming = place?.naming(of: self), let ifIndex = ifIndex(ofSource: source) else { return (nodeName, reported) }
+        return (naming.node(ofPort: ifIndex, reported: reported), naming.portName(ifIndex, reported: reported))
     }
 
     /// The names of all interfaces, by data source; empty if there are none.
@@ -63,27 +66,17 @@ extension AgentView {
 /// The agent's place, looked up on first use, since most queries do not need it. A class, so that copies of a view share the
 /// result.
 final class TopologyPlace {
-    struct Node {
-        let name: String
-        let ports: NodePorts
-    }
-
-    private let topology: Topology
-    /// nil: not looked up yet. `.some(nil)`: not in the topology.
-    private var node: Node??
+    private var naming: AgentNaming?
     private var lagLinks: [UInt32: String]?
 
-    init(_ topology: Topology) { self.topology = topology }
-
-    func node(of view: AgentView) -> Node? {
-        if let node { return node }
-        let found = topology.node(of: view.agent.address, nameIfNeeded: view.hostName)
-        node = .some(found)
+    func naming(of view: AgentView) -> AgentNaming {
+        let found = naming ?? AgentNaming(view.agent.address, hostName: view.hostName, in: view.shard.topology)
+        naming = found
         return found
     }
 
-    func linksOfLAGs(of view: AgentView, _ ports: NodePorts) -> [UInt32: String] {
-        let found = lagLinks ?? view.linksOfLAGs(ports)
+    func linksOfLAGs(of view: AgentView) -> [UInt32: String] {
+        let found = lagLinks ?? view.linksOfLAGs(naming(of: view))
         lagLinks = found
         return found
     }

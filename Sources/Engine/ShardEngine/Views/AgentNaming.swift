@@ -1,0 +1,39 @@
+// The rules that name an agent's node, ports and links, from the topology and from what the agent reports. Queries (`AgentView`), flow
+// keys (`SampleNames`) and history scans differ only in where they find the reported names.
+
+package import Bytes
+package import NetworkTopology
+
+package struct AgentNaming: Sendable {
+    /// nil when the agent is not in the topology.
+    package let node: String?
+    private let ports: NodePorts?
+
+    /// - Parameter hostName: evaluated only when the address leads to no node.
+    package init(_ agent: IPAddress, hostName: @autoclosure () -> String?, in topology: Topology) {
+        let name = !topology.isEmpty && topology.node(of: agent, hostName: nil) == nil ? hostName() : nil
+        node = topology.node(of: agent, hostName: name)?.name
+        ports = topology.ports(of: agent, hostName: name)
+    }
+
+    /// The name in the topology, or else the one that the agent reports.
+    package func portName(_ ifIndex: UInt32, reported: @autoclosure () -> String?) -> String? {
+        ports?.place(ifIndex: ifIndex, ifName: nil)?.port ?? reported()
+    }
+
+    /// Differs from `node` where several nodes share the agent's address, as the bridges of an Open vSwitch host do.
+    func node(ofPort ifIndex: UInt32, reported: String?) -> String? { ports?.place(ifIndex: ifIndex, ifName: reported)?.node ?? node }
+
+    /// The link that ends at the interface, or else at its LAG.
+    package func link(_ ifIndex: UInt32, reported: @autoclosure () -> String?, linksOfLAGs: @autoclosure () -> [UInt32: String]) -> String?
+    {
+        guard let ports else { return nil }
+        return ports.linkName(ifIndex: ifIndex, ifName: reported()) ?? linksOfLAGs()[ifIndex]
+    }
+
+    /// The links of aggregates and their members, by ifIndex.
+    package func links(ofLAGs lags: @autoclosure () -> [[UInt32]], reported: (_ ifIndex: UInt32) -> String?) -> [UInt32: String] {
+        guard let ports else { return [:] }
+        return ports.links(ofLAGs: lags(), name: reported)
+    }
+}
