@@ -8,8 +8,9 @@ extension AccessPolicy {
         let caller = request.caller
         let cause = role == .protect ? route.permission.protectCondition.map { " because \($0)" } ?? "" : ""
         let requirement = "this request needs the role \(role.rawValue)\(cause)"
-        if caller.authentication == .script || request.http.headers[Caller.roleLimitHeader] != nil, role >= .protect {
-            return HTTPProblem(403, "\(requirement), which scripts lack with --apps-bgp no and while they serve a user without it")
+        if caller.authentication == .script || role > Caller.roleLimit(request.http.headers.values(Caller.roleLimitHeader)) {
+            let when = role == .protect ? " with --apps-bgp no and while they serve a user without it" : ""
+            return HTTPProblem(403, "\(requirement), which notifications lack, and which scripts lack\(when)")
         }
         guard caller.authentication == .anonymous else {
             return HTTPProblem(403, "\(requirement); \(caller.name) has \(caller.role.map { "the role \($0.rawValue)" } ?? "no role")")

@@ -67,8 +67,7 @@ package final class AccessPolicy: AccessControl {
 
     package func identify(_ request: HTTPRequest, for route: Route) async throws(HTTPProblem) -> Caller {
         let caller = try await authenticate(request, for: route)
-        // Scripts without the right to use BGP send this with every request, so that calling the server's own URL gains them nothing.
-        return request.headers[Caller.roleLimitHeader] == nil ? caller : caller.limited(to: .write)
+        return caller.limited(to: Caller.roleLimit(request.headers.values(Caller.roleLimitHeader)))
     }
 
     private func authenticate(_ request: HTTPRequest, for route: Route) async throws(HTTPProblem) -> Caller {

@@ -5,7 +5,7 @@ package struct Caller: Hashable, Sendable {
         case anonymous, password, token, session, proxy, script
     }
 
-    /// A request with this header field gets at most the role `write`, whatever its credentials.
+    /// Weir sends this header field with every request that it makes on someone's behalf.
     package static let roleLimitHeader = "weir-role-limit"
 
     package var name: String
@@ -27,6 +27,9 @@ package struct Caller: Hashable, Sendable {
     package var script: String? { authentication == .script ? name : nil }
 
     package func has(_ needed: Role) -> Bool { role.map { $0 >= needed } ?? false }
+
+    /// The highest role of a request with these values of `roleLimitHeader`, whatever its credentials.
+    package static func roleLimit(_ values: [String]) -> Role { values.map { $0 == "protect" ? .protect : .write }.min() ?? .admin }
 
     package func limited(to highest: Role) -> Caller {
         var caller = self

@@ -45,7 +45,7 @@ package final class OutboundHTTPClient: Sendable {
             OutboundError(description: "request to \(OutboundRequest.origin(of: request.url)) failed: \(cause)")
         }
         guard request.url.contains("://") else { throw failure("expected http://… or https://…") }
-        guard request.hasValidHead else { throw failure("the method or a header field contains an invalid character") }
+        guard request.hasValidHead else { throw failure("invalid method or header field") }
         prepare(session.handle, for: request)
         let reader = ResponseReader(bytesMax: request.responseBytesMax)
         let error = ccurl_perform(session.handle, ResponseReader.receive, Unmanaged.passUnretained(reader).toOpaque())
@@ -62,7 +62,7 @@ package final class OutboundHTTPClient: Sendable {
         ccurl_begin(handle, request.url, max(1, Int(request.timeout * 1000)), OutboundHTTPClient.noProxy)
         ccurl_set_method(handle, request.method, request.body, request.body.count)
         // For libcurl, `NAME;` is an empty field, and `NAME:` suppresses one of its own.
-        for (name, value) in request.headers { ccurl_add_header(handle, value.isEmpty ? "\(name);" : "\(name): \(value)") }
+        for (name, value) in request.sentHeaders { ccurl_add_header(handle, value.isEmpty ? "\(name);" : "\(name): \(value)") }
         for name in ["content-type", "expect"] where !request.headers.contains(where: { $0.name.lowercased() == name }) {
             ccurl_add_header(handle, "\(name):")
         }

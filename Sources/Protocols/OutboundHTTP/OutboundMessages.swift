@@ -1,6 +1,10 @@
 // Requests to other people's servers, their responses and errors.
 
 package struct OutboundRequest: Sendable {
+    /// The highest role that a Weir server grants the request, whatever its credentials and source address. Any URL may lead back to
+    /// this server: under another name, through a proxy or by a redirect.
+    package enum RoleLimit: String, Sendable { case write, protect }
+
     /// May contain `USER:PASSWORD@`.
     package var url: String
     package var method: String
@@ -10,6 +14,13 @@ package struct OutboundRequest: Sendable {
     package var timeout: Double
     /// A longer response is an error. With nil, the response's body is not read.
     package var responseBytesMax: Int?
+    package var roleLimit = RoleLimit.write
+
+    /// `Caller.roleLimitHeader` of the API.
+    private static let roleLimitHeader = "weir-role-limit"
+    /// With a wrong length, the body would be read as a second request, which has no role limit. Proxies remove the fields that
+    /// `Connection` names.
+    private static let reservedHeaders: Set = [roleLimitHeader, "content-length", "transfer-encoding", "connection", "upgrade"]
 
     package init(_ url: String, method: String, timeout: Double, responseBytesMax: Int?) {
         (self.url, self.method, self.timeout, self.responseBytesMax) = (url, method, timeout, responseBytesMax)
@@ -23,10 +34,16 @@ package struct OutboundRequest: Sendable {
         return String(url[..<separator.upperBound]) + (authority.split(separator: "@").last.map { String($0) } ?? "")
     }
 
-    /// libcurl sends these as they are, so that a line break would start another header field.
+    var sentHeaders: [(name: String, value: String)] {
+        [(OutboundRequest.roleLimitHeader, roleLimit.rawValue)]
+            + headers.filter { !OutboundRequest.reservedHeaders.contains($0.name.lowercased()) }
+    }
+
+    /// libcurl sends these as they are, so that a line break would start another header field. The body of a CONNECT is not HTTP.
     var hasValidHead: Bool {
         func isToken(_ text: String) -> Bool { !text.isEmpty && text.utf8.allSatisfy { (0x21...0x7E).contains($0) && $0 != 0x3A } }
-        return isToken(method) && headers.allSatisfy { isToken($0.name) && $0.value.utf8.allSatisfy { $0 >= 0x20 || $0 == 0x09 } }
+        return isToken(method) && method.uppercased() != "CONNECT"
+            && headers.allSatisfy { isToken($0.name) && $0.value.utf8.allSatisfy { $0 >= 0x20 || $0 == 0x09 } }
     }
 }
 

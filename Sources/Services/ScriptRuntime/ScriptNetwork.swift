@@ -13,8 +13,6 @@ final class ScriptNetwork: Sendable {
 
     private static let bodyBytesMax = 64 << 20
     private static let defaultTimeoutSeconds = 60.0
-    /// `Caller.roleLimitHeader` of the API.
-    private static let roleLimitHeader = "weir-role-limit"
 
     init(_ inbox: AsyncInbox) { self.inbox = inbox }
 
@@ -54,8 +52,7 @@ final class ScriptNetwork: Sendable {
         for header in members["headers"]?.object?.members ?? [] {
             if case .string(let value) = header.value { request.headers.append((header.name.lowercased(), value)) }
         }
-        // The URL may be this server's own under any name. The script cannot remove this field, and redirects keep it.
-        if isRestricted { request.headers.append((ScriptNetwork.roleLimitHeader, "write")) }
+        request.roleLimit = isRestricted ? .write : .protect
         request.body = Array((string("body") ?? "").utf8)
         if case .number(let given)? = members["timeout"], given > 0 { request.timeout = min(given, 3600) }
         return request
