@@ -95,7 +95,7 @@ let package = Package(
         module("Protocols/AddressDatabases", ["Bytes", "CAres", "CMaxMindDB", "DataFiles"], pure),
         module("Protocols/BGP", ["Bytes"], pure + busy),
         module("Protocols/Capture", ["Bytes", "DataFiles"], pure),
-        module("Protocols/OutboundHTTP", ["CCurl", "Datagrams"], common + requests),
+        module("Protocols/OutboundHTTP", ["CCurl", "COpenSSL", "DataFiles", "Datagrams"], common + requests),
         module("Protocols/Packets", ["Bytes"], pure + busy),
         module("Protocols/SFlow", ["Bytes"], pure + busy),
         module("Protocols/SNMP", ["Bytes", "Clocks", "CSNMP"], common + requests),
@@ -129,7 +129,7 @@ let package = Package(
                 "Wire", nioCore, logging,
             ], common),
         module(
-            "Cluster/ClusterStore", ["COpenSSL", "CSocket", "DataFiles", "JSON", "Timestamps", "Transport", nioCore], common + requests),
+            "Cluster/ClusterStore", ["COpenSSL", "CSocket", "CZlib", "DataFiles", "JSON", "OutboundHTTP", "Timestamps"], common + requests),
 
         module(
             "Services/HistoryStorage", ["Bytes", "Clocks", "CZlib", "DataFiles", "Datagrams", "History", "Wire", logging], common + requests
@@ -252,9 +252,9 @@ let package = Package(
                 "Access", "ActiveDefinitions", "AlertService", "Applications", "BGP", "BGPSpeaker", "Bytes", "Capture", "Clocks",
                 "ClusterLeadership", "ClusterRPC", "ClusterStore", "CSocket", "DataFiles", "DatagramForwarding", "Datagrams", "Definitions",
                 "Diagnosis", "EventLogs", "FlowExport", "FlowLanguage", "History", "HistoryStorage", "HTTPRouter", "Ingest", "JSON",
-                "Membership", "Monitors", "NetworkTopology", "Notifications", "Packets", "Prometheus", "ProtectionService", "Queries",
-                "QueryDistribution", "Resolver", "RestAPI", "ScriptRuntime", "Secrets", "Settings", "SFlow", "ShardEngine", "Simulator",
-                "SNMP", "SNMPPolling", "Supervision", "Timestamps", "Transport", "WebUI", "Worker", nioCore, nioPosix, logging,
+                "Membership", "Monitors", "NetworkTopology", "Notifications", "OutboundHTTP", "Packets", "Prometheus", "ProtectionService",
+                "Queries", "QueryDistribution", "Resolver", "RestAPI", "ScriptRuntime", "Secrets", "Settings", "SFlow", "ShardEngine",
+                "Simulator", "SNMP", "SNMPPolling", "Supervision", "Timestamps", "Transport", "WebUI", "Worker", nioCore, nioPosix, logging,
             ]),
 
         .testTarget(
@@ -337,7 +337,9 @@ let package = Package(
         .testTarget(name: "SFlowTests", dependencies: ["Bytes", "DatagramBuilding", "SeededRandom", "SFlow"], swiftSettings: common),
         .testTarget(
             name: "TransportTests",
-            dependencies: ["COpenSSL", "FairWaiting", "SeededRandom", "Transport", nioCore, nioEmbedded, nioPosix, logging],
+            dependencies: [
+                "COpenSSL", "FairWaiting", "OutboundHTTP", "SeededRandom", "Transport", nioCore, nioEmbedded, nioPosix, logging,
+            ],
             swiftSettings: common),
         // Code shared by several test targets: waiting, reproducible random numbers, packets and datagrams built field by
         // field, and the location of the captures.
@@ -385,7 +387,7 @@ let package = Package(
             swiftSettings: common),
         .testTarget(
             name: "ClusterStoreTests",
-            dependencies: ["ClusterStore", "FairWaiting", "SeededRandom", "Timestamps", "Transport", nioCore, nioPosix],
+            dependencies: ["ClusterStore", "FairWaiting", "SeededRandom", "Timestamps", nioCore, nioPosix],
             exclude: ["fake_kubernetes.py"], swiftSettings: common),
         .testTarget(name: "ScriptRuntimeTests", dependencies: ["ScriptRuntime", "SeededRandom"], swiftSettings: common),
         .testTarget(name: "SettingsTests", dependencies: ["SeededRandom", "Settings"], swiftSettings: common),

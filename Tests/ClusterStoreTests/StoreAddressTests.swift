@@ -2,7 +2,6 @@
 import Foundation
 import SeededRandom
 import Testing
-import Transport
 
 @Suite struct StoreAddressTests {
     @Test func addressesAreRead() throws {
@@ -22,7 +21,7 @@ import Transport
         #expect(inline.endpoints == ["https://a:1", "https://b:1"])
         #expect(inline.user == .init(name: "weir", password: .text("p,%:@x")))
         #expect(inline.authoritiesFile == "r&d.pem")
-        #expect(inline.certificate?.certificatePath == "c.pem")
+        #expect(inline.certificate?.path == "c.pem")
         #expect(inline.certificate?.keyPath == "k.pem")
         #expect(try EtcdAddress("http://a:1?user=weir&password-file=p").user == .init(name: "weir", password: .file("p")))
     }

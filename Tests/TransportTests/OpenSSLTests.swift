@@ -4,6 +4,7 @@ import FairWaiting
 import Foundation
 import NIOCore
 import NIOPosix
+import OutboundHTTP
 import Testing
 @testable import Transport
 
@@ -37,12 +38,11 @@ private func withOpenSSLServer(
             let certificates = try await TestCertificates(in: directory)
             let files = try await certificates.sign("server")
             try await withOpenSSLServer(files, ["-tls" + version.replacing(".", with: "_")], in: directory) { port in
-                let client = try HTTPClient(authoritiesFile: certificates.authority)
+                let client = try OutboundHTTPClient(authoritiesFile: certificates.authority, isDirect: true)
                 for host in ["127.0.0.1", "localhost"] {
-                    let answer = try await client.send(.init("https://\(host):\(port)/"), bodyBytesMax: 1 << 20)
-                    #expect(String(buffer: answer.body).contains("New, TLSv\(version)"))
+                    let response = try await client.send("https://\(host):\(port)/")
+                    #expect(response.text.contains("New, TLSv\(version)"))
                 }
-                await client.close()
             }
         }
     }
@@ -50,25 +50,17 @@ private func withOpenSSLServer(
     @Test func serversThatAreNotTrusted() async throws {
         try await withTemporaryDirectory { directory in
             let certificates = try await TestCertificates(in: directory)
-            func error(_ files: PeerTLS, authorities: String?) async throws -> HTTPClientError? {
-                var error: HTTPClientError?
+            func expectFailure(_ files: PeerTLS, authorities: String?, _ cause: String) async throws {
                 try await withOpenSSLServer(files, in: directory) { port in
-                    let client = try HTTPClient(authoritiesFile: authorities)
-                    do throws(HTTPClientError) {
-                        _ = try await client.send(.init("https://127.0.0.1:\(port)/"), bodyBytesMax: 1 << 20)
-                    } catch let failure {
-                        error = failure
-                    }
-                    await client.close()
+                    let client = try OutboundHTTPClient(authoritiesFile: authorities, isDirect: true)
+                    let error = await #expect(throws: OutboundError.self) { try await client.send("https://127.0.0.1:\(port)/") }
+                    #expect(error?.reason == .tls && error?.description.contains(cause) == true, "\(error as Any)")
                 }
-                return error
             }
-            let elsewhere = try await error(certificates.sign("elsewhere", names: "DNS:localhost"), authorities: certificates.authority)
-            #expect(elsewhere?.reason == .tls && elsewhere?.message.contains("IP address mismatch") == true, "\(elsewhere as Any)")
-            let expired = try await error(certificates.sign("expired", days: -1), authorities: certificates.authority)
-            #expect(expired?.reason == .tls && expired?.message.contains("certificate has expired") == true, "\(expired as Any)")
-            let stranger = try await error(certificates.sign("stranger"), authorities: nil)
-            #expect(stranger?.reason == .tls && stranger?.message.contains("CERTIFICATE_VERIFY_FAILED") == true, "\(stranger as Any)")
+            try await expectFailure(
+                certificates.sign("elsewhere", names: "DNS:localhost"), authorities: certificates.authority, "subject name")
+            try await expectFailure(certificates.sign("expired", days: -1), authorities: certificates.authority, "certificate has expired")
+            try await expectFailure(certificates.sign("stranger"), authorities: nil, "unable to get local issuer certificate")
         }
     }
 

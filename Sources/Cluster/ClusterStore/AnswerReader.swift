@@ -8,7 +8,7 @@ struct AnswerReader {
     private let source: String
 
     /// - Parameter sizeMax: in bytes.
-    init(_ bytes: [UInt8], source: String, sizeMax: Int = WebClient.answerBytesMax) throws(StoreFault) {
+    init(_ bytes: [UInt8], source: String, sizeMax: Int = StoreClient.responseBytesMax) throws(StoreFault) {
         let value: JSONValue
         do throws(JSONSyntaxError) {
             value = try RelaxedJSON.parse(bytes, sizeMax: sizeMax)

@@ -1,33 +1,52 @@
-// gzip of complete values.
+// gzip (RFC 1952) of complete values.
 
-internal import NIOCore
-internal import Transport
+private import CZlib
 
 enum Compression {
     static let signature: [UInt8] = [0x1f, 0x8b]
+    /// zlib's option for a window of 32 KiB with a gzip header and trailer.
+    private static let windowBits: Int32 = 15 + 16
 
     /// - Parameter name: of the value, for errors.
     static func compress(_ bytes: [UInt8], name: String) throws(StoreFault) -> [UInt8] {
-        var output = ByteBuffer()
-        do throws(GzipError) {
-            var compressor = try GzipCompressor(level: 6)
-            compressor.compress(ByteBuffer(bytes: bytes), flush: .finish, into: &output)
-        } catch {
-            throw StoreFault(.rejected, "\(name) cannot be compressed: \(error.reason.rawValue)")
+        let output = convert(bytes, bytesMax: .max, begin: { weir_deflate_init($0, 6, windowBits, 8) }, end: deflateEnd) {
+            deflate($0, Z_FINISH)
         }
-        return Array(buffer: output)
+        guard let output else { throw StoreFault(.rejected, "\(name) cannot be compressed: out of memory") }
+        return output
     }
 
     static func decompress(_ bytes: [UInt8], name: String, bytesMax: Int) throws(StoreFault) -> [UInt8] {
-        var output = ByteBuffer()
-        var problem = "the data is truncated"
-        do throws(GzipError) {
-            var decompressor = try GzipDecompressor(maxOutputBytes: bytesMax)
-            try decompressor.decompress(ByteBuffer(bytes: bytes), into: &output)
-            if decompressor.isFinished { return Array(buffer: output) }
-        } catch {
-            problem = error.reason.rawValue
+        let output = convert(bytes, bytesMax: bytesMax, begin: { weir_inflate_init($0, windowBits) }, end: inflateEnd) {
+            inflate($0, Z_NO_FLUSH)
         }
-        throw StoreFault(.damaged, "\(name) is corrupt: \(problem)")
+        guard let output else { throw StoreFault(.damaged, "\(name) is corrupt: expected gzip data of at most \(bytesMax) bytes") }
+        return output
+    }
+
+    /// nil unless zlib consumes all input, reaches the end of the stream, and produces at most `bytesMax`.
+    private static func convert(
+        _ input: [UInt8], bytesMax: Int, begin: (z_streamp?) -> Int32, end: (z_streamp?) -> Int32, step: (z_streamp?) -> Int32
+    ) -> [UInt8]? {
+        // zlib retains the address of the stream.
+        let stream = z_streamp.allocate(capacity: 1), buffer = UnsafeMutableBufferPointer<UInt8>.allocate(capacity: 64 << 10)
+        stream.initialize(to: z_stream())
+        defer {
+            _ = end(stream)
+            stream.deallocate()
+            buffer.deallocate()
+        }
+        return input.withUnsafeBufferPointer { input in
+            var output: [UInt8] = [], code = begin(stream)
+            stream.pointee.next_in = UnsafeMutablePointer(mutating: input.baseAddress)
+            stream.pointee.avail_in = UInt32(input.count)
+            while code == Z_OK, output.count <= bytesMax {
+                stream.pointee.next_out = buffer.baseAddress
+                stream.pointee.avail_out = UInt32(buffer.count)
+                code = step(stream)
+                output += buffer.dropLast(Int(stream.pointee.avail_out))
+            }
+            return code == Z_STREAM_END && stream.pointee.avail_in == 0 && output.count <= bytesMax ? output : nil
+        }
     }
 }

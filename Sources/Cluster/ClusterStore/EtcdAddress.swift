@@ -1,7 +1,16 @@
 // The endpoints, credentials and options of an etcd store: `https://[USER:PASSWORD@]HOST:PORT[,…][?NAME=VALUE[&…]]`.
 // Error messages never quote text that may be part of a password.
 
-package import Transport
+/// The PEM files of a client certificate and its private key.
+package struct CertificateFiles: Hashable, Sendable {
+    let path: String
+    let keyPath: String
+
+    package init(path: String, keyPath: String) {
+        self.path = path
+        self.keyPath = keyPath
+    }
+}
 
 package struct EtcdAddress: Hashable, Sendable {
     package struct User: Hashable, Sendable {
@@ -26,7 +35,7 @@ package struct EtcdAddress: Hashable, Sendable {
     package var endpoints: [String]
     /// PEM certificates to check https endpoints against; nil: those of the system.
     package var authoritiesFile: String?
-    package var certificate: ClientCertificate?
+    package var certificate: CertificateFiles?
     package var user: User?
     package var compaction = Compaction.auto
 
@@ -78,7 +87,7 @@ package struct EtcdAddress: Hashable, Sendable {
         }
         self.compaction = compaction
         authoritiesFile = parameters["ca"]
-        certificate = try pair("cert", "key").map { ClientCertificate(certificatePath: $0, keyPath: $1) }
+        certificate = try pair("cert", "key").map { CertificateFiles(path: $0, keyPath: $1) }
         if let (name, path) = try pair("user", "password-file") { try set(User(name: name, password: .file(path))) }
     }
 

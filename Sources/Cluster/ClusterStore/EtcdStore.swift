@@ -24,7 +24,8 @@ package final class EtcdStore: ClusterStore {
     /// - Parameter prefix: prefix of all keys, `/weir/CLUSTER/`.
     package init(_ address: EtcdAddress, prefix: String, time: StoreTime = .real) throws(StoreFault) {
         guard !address.endpoints.isEmpty else { throw StoreFault(.rejected, "an etcd store needs at least one endpoint") }
-        web = try StoreClient(authoritiesFile: address.authoritiesFile, certificate: address.certificate, time: time)
+        web = try StoreClient(
+            authoritiesFile: address.authoritiesFile, certificate: address.certificate.map { ($0.path, $0.keyPath) }, time: time)
         if let user = address.user { login = try EtcdLogin(user, web: web, time: time) } else { login = nil }
         endpoints = Endpoints(address.endpoints)
         compaction = address.compaction
@@ -34,7 +35,7 @@ package final class EtcdStore: ClusterStore {
 
     package func close() async {
         await lastCampaign.end()
-        await web.close()
+        web.close()
     }
 
     package func read(_ key: String) async throws(StoreFault) -> StoredValue? {

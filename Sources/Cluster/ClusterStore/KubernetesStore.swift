@@ -31,7 +31,7 @@ package final class KubernetesStore: ClusterStore {
 
     package func close() async {
         await lastCampaign.end()
-        await web.close()
+        web.close()
     }
 
     package func read(_ key: String) async throws(StoreFault) -> StoredValue? {

@@ -1,7 +1,5 @@
 // The value of `--store`.
 
-package import Transport
-
 package enum StoreAddress: Hashable, Sendable {
     case file(directory: String)
     case etcd(EtcdAddress)
@@ -29,7 +27,7 @@ package enum StoreAddress: Hashable, Sendable {
     ///   - environment: of this process; contains the address of the Kubernetes API.
     ///   - nodeCertificate: presented to an etcd that requests a client certificate, unless the address names another one.
     package func open(
-        cluster: String, environment: [String: String], nodeCertificate: ClientCertificate? = nil, time: StoreTime = .real
+        cluster: String, environment: [String: String], nodeCertificate: CertificateFiles? = nil, time: StoreTime = .real
     ) throws(StoreFault) -> any ClusterStore {
         try StoreKey.check(cluster)
         switch self {

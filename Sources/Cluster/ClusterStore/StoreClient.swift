@@ -1,57 +1,73 @@
-// The HTTP client of a store. Its own and its trusted certificates may be replaced by Kubernetes or an operator at any time: when
-// their files change, a new client replaces the old one.
+// HTTP requests to a store, and the meaning of their failures. Responses are limited in size and time.
 
-internal import DataFiles
-internal import Synchronization
-internal import Transport
+internal import OutboundHTTP
 
-final class StoreClient: Sendable {
-    private struct Current {
-        var client: WebClient
-        /// Contents of the certificate and key files when the client was created; nil for one that could not be read.
-        var contents: [[UInt8]?]
-    }
+struct WebRequest: Sendable {
+    enum Method: String, Sendable { case get, post, put, delete }
 
-    private static let fileBytesMax = 1 << 20
+    let method: Method
+    /// `http://HOST:PORT` or `https://HOST:PORT`; also used in messages.
+    let server: String
+    let path: String
+    var headers: [(name: String, value: String)] = []
+    var body: [UInt8] = []
+}
 
-    private let paths: [String]
-    private let makeClient: @Sendable () throws(StoreFault) -> WebClient
-    private let current: Mutex<Current>
+struct WebAnswer: Sendable {
+    let status: Int
+    let body: [UInt8]
+}
+
+struct StoreClient: Sendable {
+    /// Room for one value of the largest size in Base64 and what surrounds it.
+    static let responseBytesMax = 3 << 20
+    /// Size limit for a stream that only announces changes.
+    private static let noticeBytesMax = 64 << 10
+    /// Deadlines are measured by the store's clock and end a request by cancellation; libcurl's own is never reached.
+    private static let timeoutSeconds = 3600.0
+
+    private let client: OutboundHTTPClient
+    private let time: StoreTime
 
     /// - Parameter authoritiesFile: PEM certificates that servers are checked against; nil: those of the system.
-    init(authoritiesFile: String?, certificate: ClientCertificate? = nil, time: StoreTime) throws(StoreFault) {
-        paths = [authoritiesFile, certificate?.certificatePath, certificate?.keyPath].compactMap(\.self)
-        makeClient = { () throws(StoreFault) in try WebClient(authoritiesFile: authoritiesFile, certificate: certificate, time: time) }
-        let contents = paths.map(StoreClient.contents)
-        current = Mutex(Current(client: try makeClient(), contents: contents))
+    init(authoritiesFile: String?, certificate: (path: String, keyPath: String)? = nil, time: StoreTime) throws(StoreFault) {
+        do throws(OutboundError) {
+            client = try OutboundHTTPClient(authoritiesFile: authoritiesFile, certificate: certificate, isDirect: true)
+        } catch {
+            throw StoreFault(.rejected, error.description)
+        }
+        self.time = time
     }
 
-    func close() async { await current.withLock { $0.client }.close() }
+    func close() { client.close() }
 
-    /// The whole answer, whatever its status.
+    /// The complete response, whatever its status.
     func send(_ request: WebRequest, within deadline: Duration) async throws(StoreFault) -> WebAnswer {
-        try await client().send(request, within: deadline)
+        try await time.limit(request.server, to: deadline) { () throws(StoreFault) in try await send(request, until: nil) }
     }
 
     /// Returns when the received data is sufficient, exceeds the size of any notification, or the stream ends.
     func receive(_ request: WebRequest, until isEnough: @escaping @Sendable ([UInt8]) -> Bool) async throws(StoreFault) {
-        try await client().receive(request, until: isEnough)
+        let status = try await send(request) { $0.count >= StoreClient.noticeBytesMax || isEnough($0) }.status
+        guard status == 200 else { throw StoreFault(.unreachable, "\(request.server) returned status \(status) for a watch request") }
     }
 
-    /// Retains the current client if the files cannot be used: they may be half written. A replaced client ends with its last
-    /// request.
-    private func client() async -> WebClient {
-        guard !paths.isEmpty else { return current.withLock { $0.client } }
-        let contents = await onFileThread { [paths] () throws(Never) in paths.map(StoreClient.contents) }
-        return current.withLock { current in
-            guard contents != current.contents else { return current.client }
-            current.contents = contents
-            if let client = try? makeClient() { current.client = client }
-            return current.client
+    private func send(_ request: WebRequest, until isSufficient: (@Sendable ([UInt8]) -> Bool)?) async throws(StoreFault) -> WebAnswer {
+        var outbound = OutboundRequest(
+            request.server + request.path, method: request.method.rawValue.uppercased(), timeout: StoreClient.timeoutSeconds,
+            responseBytesMax: StoreClient.responseBytesMax)
+        outbound.headers = request.headers + (request.body.isEmpty ? [] : [("content-type", "application/json")])
+        outbound.body = request.body
+        outbound.isSufficient = isSufficient
+        do throws(OutboundError) {
+            let response = try await client.send(outbound)
+            return WebAnswer(status: response.status, body: response.body)
+        } catch {
+            switch error.reason {
+            case .tooLarge: throw StoreFault(.damaged, error.description)
+            case .timeout, .cancelled: throw StoreFault(.timeout, error.description)
+            case .tls, .other: throw StoreFault(.unreachable, "\(request.server) is unreachable: \(shown(error.description))")
+            }
         }
-    }
-
-    private static func contents(_ path: String) -> [UInt8]? {
-        try? Descriptor.file(path: path).readAll(sizeMax: fileBytesMax)
     }
 }

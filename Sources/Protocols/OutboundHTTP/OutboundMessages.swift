@@ -1,4 +1,4 @@
-// Requests to other people's servers, their responses and errors.
+// Requests to other servers, their responses and errors.
 
 package struct OutboundRequest: Sendable {
     /// The highest role that a Weir server grants the request, whatever its credentials and source address. Any URL may lead back to
@@ -15,6 +15,8 @@ package struct OutboundRequest: Sendable {
     /// A longer response is an error. With nil, the response's body is not read.
     package var responseBytesMax: Int?
     package var roleLimit = RoleLimit.write
+    /// For endless responses: called with the body so far, whenever it has grown. True ends the request successfully.
+    package var isSufficient: (@Sendable ([UInt8]) -> Bool)?
 
     /// `Caller.roleLimitHeader` of the API.
     private static let roleLimitHeader = "weir-role-limit"
@@ -57,5 +59,17 @@ package struct OutboundResponse: Sendable {
 
 /// Names only the origin of the URL.
 package struct OutboundError: Error, CustomStringConvertible {
+    package enum Reason: Sendable { case timeout, cancelled, tls, tooLarge, other }
+
+    package let reason: Reason
     package let description: String
+
+    init(_ reason: Reason, _ description: String) {
+        self.reason = reason
+        self.description = description
+    }
+
+    init(_ reason: Reason, _ cause: String, of request: OutboundRequest) {
+        self.init(reason, "request to \(OutboundRequest.origin(of: request.url)) failed: \(cause)")
+    }
 }

@@ -35,12 +35,10 @@ package final class NotificationTransport: Sendable {
     /// - Parameters:
     ///   - authoritiesFile: certificates that servers are checked against; nil for those of the system.
     ///   - certificate: presented to servers that request one.
-    /// - Throws: ``HTTPClientError`` when one of these files is unusable.
+    /// - Throws: when one of these files is unusable.
     package init(authoritiesFile: String?, certificate: ClientCertificate?, hostName: String) throws {
         (self.authoritiesFile, self.certificate, self.hostName) = (authoritiesFile, certificate, hostName)
-        if authoritiesFile != nil || certificate != nil {
-            _ = try MessageSender(authoritiesFile: authoritiesFile, certificate: certificate)
-        }
+        _ = try MessageSender(authoritiesFile: authoritiesFile, certificate: certificate)
     }
 
     /// Throws if nothing can ever be sent to this kind of address.

@@ -12,13 +12,15 @@
 #define DECLARE(name) static __typeof__(curl_##name) *name;
 FUNCTIONS(DECLARE)
 
-enum { redirects_max = 5 };
+// Common servers close an idle connection after a minute; closing first avoids sending a request at that moment.
+enum { redirects_max = 5, idle_seconds_max = 30 };
 
 struct ccurl_session {
     CURL *handle;
     struct curl_slist *headers;
     ccurl_receiver receiver;
     void *owner;
+    CURLcode code;
     char error[CURL_ERROR_SIZE];
 };
 
@@ -82,6 +84,12 @@ void ccurl_set_method(ccurl_session *session, const char *method, const void *bo
     }
 }
 
+void ccurl_set_direct(ccurl_session *session) {
+    easy_setopt(session->handle, CURLOPT_FOLLOWLOCATION, 0L);
+    easy_setopt(session->handle, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+    easy_setopt(session->handle, CURLOPT_MAXAGE_CONN, (long)idle_seconds_max);
+}
+
 void ccurl_add_header(ccurl_session *session, const char *line) {
     if (!(session->headers = slist_append(session->headers, line))) abort();
 }
@@ -91,36 +99,70 @@ void ccurl_set_trust(ccurl_session *session, const char *file, const char *direc
     if (file || directory) easy_setopt(session->handle, CURLOPT_CAPATH, directory);
 }
 
-void ccurl_set_certificate(ccurl_session *session, const char *certificate, const char *key) {
-    easy_setopt(session->handle, CURLOPT_SSLCERT, certificate);
-    easy_setopt(session->handle, CURLOPT_SSLKEY, key);
+static void set_blob(ccurl_session *session, CURLoption option, const void *bytes, size_t count) {
+    struct curl_blob blob = {(void *)bytes, count, CURL_BLOB_COPY};
+    easy_setopt(session->handle, option, &blob);
 }
 
-static size_t on_header(char *bytes, size_t size, size_t count, void *argument) {
-    ccurl_session *session = argument;
-    return session->receiver(session->owner, false, bytes, size * count) ? size * count : 0;
+void ccurl_set_authorities(ccurl_session *session, const void *pem, size_t count) {
+    easy_setopt(session->handle, CURLOPT_CAINFO, (char *)NULL);
+    easy_setopt(session->handle, CURLOPT_CAPATH, (char *)NULL);
+    set_blob(session, CURLOPT_CAINFO_BLOB, pem, count);
 }
 
-static size_t on_body(char *bytes, size_t size, size_t count, void *argument) {
-    ccurl_session *session = argument;
-    return session->receiver(session->owner, true, bytes, size * count) ? size * count : 0;
+void ccurl_set_certificate(ccurl_session *session, const void *certificate, size_t count, const void *key, size_t key_count) {
+    set_blob(session, CURLOPT_SSLCERT_BLOB, certificate, count);
+    set_blob(session, CURLOPT_SSLKEY_BLOB, key, key_count);
 }
 
-const char *ccurl_perform(ccurl_session *session, ccurl_receiver receiver, void *owner) {
+static bool report(ccurl_session *session, ccurl_event event, const char *bytes, size_t count) {
+    return session->receiver(session->owner, event, bytes, count);
+}
+
+static int on_sending(void *session, char *remote, char *local, int remote_port, int local_port) {
+    return report(session, ccurl_sending, NULL, 0) ? CURL_PREREQFUNC_OK : CURL_PREREQFUNC_ABORT;
+}
+
+static size_t on_header(char *bytes, size_t size, size_t count, void *session) {
+    return report(session, ccurl_header_line, bytes, size * count) ? size * count : 0;
+}
+
+static size_t on_body(char *bytes, size_t size, size_t count, void *session) {
+    return report(session, ccurl_body_part, bytes, size * count) ? size * count : 0;
+}
+
+static int on_progress(void *session, curl_off_t to_receive, curl_off_t received, curl_off_t to_send, curl_off_t sent) {
+    return !report(session, ccurl_progress, NULL, 0);
+}
+
+ccurl_outcome ccurl_perform(ccurl_session *session, ccurl_receiver receiver, void *owner) {
     CURL *handle = session->handle;
     session->receiver = receiver;
     session->owner = owner;
     session->error[0] = 0;
     easy_setopt(handle, CURLOPT_HTTPHEADER, session->headers);
     easy_setopt(handle, CURLOPT_ERRORBUFFER, session->error);
+    easy_setopt(handle, CURLOPT_PREREQFUNCTION, on_sending);
+    easy_setopt(handle, CURLOPT_PREREQDATA, session);
     easy_setopt(handle, CURLOPT_HEADERFUNCTION, on_header);
     easy_setopt(handle, CURLOPT_HEADERDATA, session);
     easy_setopt(handle, CURLOPT_WRITEFUNCTION, on_body);
     easy_setopt(handle, CURLOPT_WRITEDATA, session);
-    CURLcode code = easy_perform(handle);
-    if (!code) return NULL;
+    easy_setopt(handle, CURLOPT_XFERINFOFUNCTION, on_progress);
+    easy_setopt(handle, CURLOPT_XFERINFODATA, session);
+    easy_setopt(handle, CURLOPT_NOPROGRESS, 0L);
+    switch (session->code = easy_perform(handle)) {
+    case CURLE_OK: return ccurl_done;
+    case CURLE_OPERATION_TIMEDOUT: return ccurl_timed_out;
+    case CURLE_PEER_FAILED_VERIFICATION:
+    case CURLE_SSL_CONNECT_ERROR: return ccurl_tls_failed;
+    default: return ccurl_failed;
+    }
+}
+
+const char *ccurl_error(ccurl_session *session) {
     // The details of an invalid URL may quote it, and it may be a secret.
-    return session->error[0] && code != CURLE_URL_MALFORMAT ? session->error : easy_strerror(code);
+    return session->error[0] && session->code != CURLE_URL_MALFORMAT ? session->error : easy_strerror(session->code);
 }
 
 long ccurl_status(ccurl_session *session) {

@@ -30,7 +30,7 @@ package struct PrometheusHistory: Sendable {
     package init(url: String, metricPrefix: String) throws {
         self.url = url
         self.metricPrefix = metricPrefix
-        client = try OutboundHTTPClient()
+        client = try OutboundHTTPClient(isDirect: true)
     }
 
     /// Leaves the result as it is if Prometheus fails.

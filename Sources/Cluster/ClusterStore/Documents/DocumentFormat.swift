@@ -9,8 +9,6 @@
 
 private import COpenSSL
 internal import JSON
-internal import NIOCore
-internal import Transport
 
 /// A piece of a document. A write stores only the parts that the previous document did not have.
 package struct DocumentPart: Equatable, Sendable {

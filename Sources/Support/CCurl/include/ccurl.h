@@ -1,5 +1,5 @@
-// libcurl, loaded at the first request: it brings about thirty libraries, which a process without web hooks does not need. Its
-// options are set through a variadic function, which Swift cannot call.
+// libcurl, loaded at the first request: it brings about thirty libraries, which a process that sends no requests does not need.
+// Its options are set through a variadic function, which Swift cannot call.
 #ifndef CCURL_H
 #define CCURL_H
 
@@ -9,8 +9,19 @@
 /// One request at a time; it keeps its connections open for the next.
 typedef struct ccurl_session ccurl_session;
 
-/// Receives a line of the response's head, or a part of its body. Returning false ends the transfer.
-typedef bool (*ccurl_receiver)(void *owner, bool is_body, const char *bytes, size_t count);
+typedef enum {
+    /// The request is about to be sent: once, and again after a redirect or when a reused connection was closed without a response.
+    ccurl_sending,
+    ccurl_header_line,
+    ccurl_body_part,
+    /// At least once per second.
+    ccurl_progress,
+} ccurl_event;
+
+typedef enum { ccurl_done, ccurl_timed_out, ccurl_tls_failed, ccurl_failed } ccurl_outcome;
+
+/// Returning false ends the transfer.
+typedef bool (*ccurl_receiver)(void *owner, ccurl_event event, const char *bytes, size_t count);
 
 /// Returns NULL if the library was loaded, else the reason why not. Call it once, before the other functions.
 const char *ccurl_load(void);
@@ -22,12 +33,18 @@ void ccurl_free(ccurl_session *session);
 void ccurl_begin(ccurl_session *session, const char *url, long timeout_milliseconds, const char *no_proxy);
 void ccurl_set_method(ccurl_session *session, const char *method, const void *body, size_t count);
 void ccurl_add_header(ccurl_session *session, const char *line);
+/// No redirects, and HTTP/1.1, in which a request that times out takes its connection with it. Call it after `ccurl_set_method`.
+void ccurl_set_direct(ccurl_session *session);
 /// NULL for both selects the system's trust store.
 void ccurl_set_trust(ccurl_session *session, const char *file, const char *directory);
-void ccurl_set_certificate(ccurl_session *session, const char *certificate, const char *key);
+/// These take the contents of PEM files. A connection is reused only with the contents that it was opened with.
+void ccurl_set_authorities(ccurl_session *session, const void *pem, size_t count);
+void ccurl_set_certificate(ccurl_session *session, const void *certificate, size_t count, const void *key, size_t key_count);
 
-/// Blocks until the transfer has ended. Returns NULL or the error, which is valid until the next request.
-const char *ccurl_perform(ccurl_session *session, ccurl_receiver receiver, void *owner);
+/// Blocks until the transfer has ended.
+ccurl_outcome ccurl_perform(ccurl_session *session, ccurl_receiver receiver, void *owner);
+/// Why the last transfer failed; valid until the next request.
+const char *ccurl_error(ccurl_session *session);
 /// Status and URL of the last response.
 long ccurl_status(ccurl_session *session);
 const char *ccurl_url(ccurl_session *session);

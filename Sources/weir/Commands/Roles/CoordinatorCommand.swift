@@ -141,7 +141,7 @@ struct CoordinatorCommand {
 
 /// Reads the store's credentials and certificates. etcd and Kubernetes are not contacted before the first request.
 func clusterStore(_ settings: Settings) throws -> any ClusterStore {
-    let certificate = peerTLS(settings).map { ClientCertificate(certificatePath: $0.certificatePath, keyPath: $0.keyPath) }
+    let certificate = peerTLS(settings).map { CertificateFiles(path: $0.certificatePath, keyPath: $0.keyPath) }
     return try StoreAddress(settings.store).open(cluster: "weir", environment: Weir.environment(), nodeCertificate: certificate)
 }
 

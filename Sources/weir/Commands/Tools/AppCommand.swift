@@ -71,12 +71,11 @@ struct AppCommand {
     /// What the server says of its scripts; nil without a server.
     private func scriptStates() async -> JSONObject? {
         guard let client = try? ServerClient(settings) else { return nil }
-        let answer = try? await client.get("/scripts/json", within: .seconds(5))
-        await client.close()
+        let answer = try? await client.get("/scripts/json", seconds: 5)
         if answer?.status == 401 {
             complain("\(settings.server) requires a valid token to show the state of scripts: use --token-file FILE")
         }
         guard let answer, answer.status == 200 else { return nil }
-        return (try? RelaxedJSON.parse(Array(buffer: answer.body), sizeMax: 64 << 20))?.object
+        return (try? RelaxedJSON.parse(answer.body, sizeMax: 64 << 20))?.object
     }
 }

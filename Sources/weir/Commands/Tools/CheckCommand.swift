@@ -44,7 +44,7 @@ struct CheckCommand {
             _ = try BenchDefinitions(settings.define)
             try checkDatagramSource()
         case .simulate: try SimulateCommand(settings).configuration().validate()
-        case .app, .doctor: try await ServerClient(settings).close()
+        case .app, .doctor: _ = try ServerClient(settings)
         case .user, .token: if let path = settings.usersFile, settings.credentialAction != .add { _ = try UsersFile.read(path: path) }
         case .dns: break
         }

@@ -4,9 +4,8 @@
 internal import Definitions
 internal import Diagnosis
 internal import JSON
-internal import NIOCore
+internal import OutboundHTTP
 internal import Settings
-internal import Transport
 
 struct DoctorCommand {
     private let settings: Settings
@@ -32,7 +31,6 @@ struct DoctorCommand {
         } catch let problem as ServerProblem {
             findings.append(problem.finding)
         }
-        await client.close()
 
         if let (before, now) = looks {
             findings += ServerJudgement(before: before, now: now).findings() + ServerJudgement.securityFindings(before: before, now: now)
@@ -80,15 +78,15 @@ struct DoctorCommand {
     /// The answer to a query; nil when the server has no such path.
     private func ask(_ client: ServerClient, _ path: String) async throws -> JSONValue? {
         do {
-            let answer = try await client.get(path, within: .seconds(10))
+            let answer = try await client.get(path, seconds: 10)
             guard ![401, 403].contains(answer.status) else {
                 throw ServerProblem(finding: .denied(settings.server, hasToken: settings.tokenFile != nil))
             }
             guard answer.status != 503 else { throw ServerProblem(finding: .notReady(settings.server, path)) }
             guard answer.status == 200 else { return nil }
-            return try RelaxedJSON.parse(Array(buffer: answer.body), sizeMax: 64 << 20)
-        } catch let error as HTTPClientError {
-            if error.reason == .tls { throw ServerProblem(finding: .untrusted(settings.server, why: error.message)) }
+            return try RelaxedJSON.parse(answer.body, sizeMax: 64 << 20)
+        } catch let error as OutboundError {
+            if error.reason == .tls { throw ServerProblem(finding: .untrusted(settings.server, why: error.description)) }
             throw ServerProblem(
                 finding: .unreachable(settings.server, why: error.reason == .timeout ? "timed out" : "connection failed"))
         } catch is JSONSyntaxError {

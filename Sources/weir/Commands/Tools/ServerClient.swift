@@ -1,27 +1,25 @@
 // Requests of `weir doctor` and `weir app` to a running server, with the token and CA certificates of the settings.
 
 internal import ClusterRPC
-internal import NIOCore
-internal import Secrets
+internal import OutboundHTTP
 internal import Settings
-internal import Transport
 
 struct ServerClient {
     static let bodyBytesMax = 64 << 20
 
-    private let client: HTTPClient
+    private let client: OutboundHTTPClient
     private let server: String
-    private let headers: HTTPHeaderFields
+    private let headers: [(name: String, value: String)]
 
     init(_ settings: Settings) throws {
         server = settings.server
-        headers = try settings.tokenFile.map { ["authorization": "Bearer \(try token(at: $0, "token").text)"] } ?? [:]
-        client = try HTTPClient(authoritiesFile: settings.serverCA)
+        headers = try settings.tokenFile.map { [("authorization", "Bearer \(try token(at: $0, "token").text)")] } ?? []
+        client = try OutboundHTTPClient(authoritiesFile: settings.serverCA, isDirect: true)
     }
 
-    func get(_ path: String, within time: TimeAmount) async throws(HTTPClientError) -> HTTPClient.Answer {
-        try await client.send(.init(server + path, headers: headers), bodyBytesMax: ServerClient.bodyBytesMax, within: time)
+    func get(_ path: String, seconds: Double) async throws(OutboundError) -> OutboundResponse {
+        var request = OutboundRequest(server + path, method: "GET", timeout: seconds, responseBytesMax: ServerClient.bodyBytesMax)
+        request.headers = headers
+        return try await client.send(request)
     }
-
-    func close() async { await client.close() }
 }

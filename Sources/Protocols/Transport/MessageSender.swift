@@ -5,6 +5,10 @@ package import NIOCore
 private import NIOPosix
 private import Synchronization
 
+package struct MessageSendError: Error, CustomStringConvertible {
+    package let description: String
+}
+
 package final class MessageSender: Sendable {
     package enum Way: String, Sendable { case udp, tcp, tls }
 
@@ -18,19 +22,26 @@ package final class MessageSender: Sendable {
     private let authoritiesFile: String?
     private let certificate: ClientCertificate?
     /// The TLS context is created anew after each interval and after a failure, so that renewed certificates are read.
-    private let accepted = Mutex<(trust: ServerTrust, until: ContinuousClock.Instant)?>(nil)
+    private let accepted = Mutex<(trust: TLSContext, until: ContinuousClock.Instant)?>(nil)
 
     /// - Parameter authoritiesFile: certificates in PEM that servers are checked against; nil: those of the system.
-    /// - Throws: ``HTTPClientError`` `tls` when a file is unusable.
-    package init(authoritiesFile: String?, certificate: ClientCertificate? = nil) throws(HTTPClientError) {
+    /// - Throws: when a file is unusable.
+    package init(authoritiesFile: String?, certificate: ClientCertificate? = nil) throws {
         (self.authoritiesFile, self.certificate) = (authoritiesFile, certificate)
-        _ = try loadTrust()
+        // Reading the system's certificates takes time.
+        if authoritiesFile != nil || certificate != nil { _ = try loadTrust() }
     }
 
-    private func loadTrust() throws(HTTPClientError) -> ServerTrust {
-        let trust = try ServerTrust(authoritiesFile: authoritiesFile)
-        if let certificate { try trust.present(certificate) }
-        return trust
+    private func loadTrust() throws -> TLSContext {
+        var step = "cannot read CA certificates from"
+        do {
+            let trust = try TLSContext(authoritiesFile: authoritiesFile)
+            step = "cannot load the client certificate:"
+            if let certificate { try trust.present(certificate) }
+            return trust
+        } catch {
+            throw MessageSendError(description: "\(step) \(error)")
+        }
     }
 
     /// Returns when the message has left this machine. TCP and TLS may still lose it.
@@ -45,7 +56,7 @@ package final class MessageSender: Sendable {
     private func sendOverTLS(_ message: ByteBuffer, _ host: String, _ port: Int) async throws {
         let recent = accepted.withLock { $0.take() }.flatMap { $0.until > .now ? $0 : nil }
         let trust = try recent?.trust ?? loadTrust(), alerts = TLSAlerts()
-        let channel = try await connection(host, port) { try $0.addHandlers(trust.handler(host: host), alerts) }
+        let channel = try await connection(host, port) { try $0.addHandlers(TLSHandler(trust, serverName: host), alerts) }
         try await closing(channel) { channel in
             do {
                 // TLS holds back a write until the handshake is complete.
@@ -61,9 +72,10 @@ package final class MessageSender: Sendable {
         accepted.withLock { $0 = recent ?? (trust, .now + .seconds(60)) }
     }
 
-    private func rejection(_ alert: TLSError?) -> HTTPClientError {
+    private func rejection(_ alert: TLSError?) -> MessageSendError {
         let advice = certificate == nil ? "it may require a client certificate" : "it may not accept the client certificate"
-        return HTTPClientError(.tls, "the server closed the connection after the TLS handshake\(alert.map { " (\($0))" } ?? ""); \(advice)")
+        return MessageSendError(
+            description: "the server closed the connection after the TLS handshake\(alert.map { " (\($0))" } ?? ""); \(advice)")
     }
 
     private func closing(_ channel: any Channel, after send: (any Channel) async throws -> Void) async throws {
@@ -75,7 +87,7 @@ package final class MessageSender: Sendable {
         } catch {
             let isLate = NIODeadline.now() >= deadline
             try? await channel.close()
-            throw isLate ? HTTPClientError(.timeout, "timed out in the TLS handshake or while sending") : error
+            throw isLate ? MessageSendError(description: "timed out in the TLS handshake or while sending") : error
         }
         try? await channel.close()
     }
