@@ -9,8 +9,7 @@ private let tree = ["/bgp/route/{name}/json", "/group/{name}/json", "/group/json
 func fuzzPath(_ input: [UInt8]) {
     let text = "/" + String(decoding: input, as: UTF8.self)
     guard let target = RequestTarget(text) else { return check(false, "a target that begins with a slash is accepted") }
-    // The transport compares characters, so a combining mark can hide a delimiter from it. It then stays part of the path.
-    let raw = String(text.prefix { $0 != "#" }.prefix { $0 != "?" })
+    let raw = String(text.unicodeScalars.prefix { $0 != "#" && $0 != "?" })
     let expected = reference(raw)
     // Clients come through the transport; scripts and other coordinators do not.
     for path in [target.path, raw] {
