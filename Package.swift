@@ -40,6 +40,13 @@ let nioHTTP1: Target.Dependency = .product(name: "NIOHTTP1", package: "swift-nio
 let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
 /// Captures log messages in tests.
 let memoryLog: Target.Dependency = .product(name: "InMemoryLogging", package: "swift-log")
+/// NIO's own dependencies are listed only to pin their versions. The package manager warns about a package that no target names, so
+/// one target names these, for a platform on which Weir is never built.
+let pinned: [Target.Dependency] = [
+    .product(name: "Atomics", package: "swift-atomics", condition: .when(platforms: [.windows])),
+    .product(name: "DequeModule", package: "swift-collections", condition: .when(platforms: [.windows])),
+    .product(name: "SystemPackage", package: "swift-system", condition: .when(platforms: [.windows])),
+]
 
 /// A module in `Sources`, named after its folder. The path is `TIER/MODULE`; Sources/ARCHITECTURE.md describes the tiers.
 func module(_ path: String, _ dependencies: [Target.Dependency] = [], _ settings: [SwiftSetting]? = nil, exclude: [String] = []) -> Target {
@@ -62,8 +69,11 @@ func moduleName(_ path: String) -> String { String(path.drop { $0 != "/" }.dropF
 let package = Package(
     name: "weir",
     dependencies: [
-        .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
-        .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
+        .package(url: "https://github.com/apple/swift-log", exact: "1.16.2"),
+        .package(url: "https://github.com/apple/swift-nio", exact: "2.101.2"),
+        .package(url: "https://github.com/apple/swift-atomics.git", exact: "1.3.0"),
+        .package(url: "https://github.com/apple/swift-collections.git", exact: "1.6.0"),
+        .package(url: "https://github.com/apple/swift-system.git", exact: "1.8.1"),
     ],
     targets: [
         .target(name: "CCurl", path: "Sources/Support/CCurl", linkerSettings: [.linkedLibrary("ssl")]),
