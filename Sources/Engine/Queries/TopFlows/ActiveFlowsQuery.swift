@@ -2,7 +2,7 @@
 
 internal import Bytes
 internal import ExactStatistics
-package import ShardEngine
+internal import ShardEngine
 
 package struct ActiveFlowsQuery: Hashable, Sendable {
     /// How a flow's rates at several data sources are combined.
