@@ -41,7 +41,9 @@ package final class AccessPolicy: AccessControl {
     /// Throws if the users file is unreadable or has a malformed line. After a reload such a line is only logged and ignored: the
     /// rest of the file, revocations included, must still take effect.
     package init(_ configuration: Configuration, sessionKey: SessionKey, logger: Logger) throws {
-        (self.configuration, self.sessionKey, self.logger) = (configuration, sessionKey, logger)
+        self.configuration = configuration
+        self.sessionKey = sessionKey
+        self.logger = logger
         audit = AuditLog(logger: logger)
         file = try configuration.usersPath.map { path in
             if let problem = try UsersFile.read(path: path).problems.first { throw Credential.Invalid(description: "\(path): \(problem)") }

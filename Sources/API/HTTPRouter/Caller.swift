@@ -16,7 +16,10 @@ package struct Caller: Hashable, Sendable {
     package var address: String?
 
     package init(name: String, role: Role?, authentication: Authentication, address: String? = nil) {
-        (self.name, self.role, self.authentication, self.address) = (name, role, authentication, address)
+        self.name = name
+        self.role = role
+        self.authentication = authentication
+        self.address = address
     }
 
     package static func anonymous(role: Role?, address: String?) -> Caller {

@@ -21,7 +21,9 @@ package struct Permission: Sendable {
     }
 
     private init(_ role: Role?, _ condition: String? = nil, _ test: @escaping @Sendable (RouteRequest) -> Bool = { _ in false }) {
-        (self.role, protectCondition, needsProtect) = (role, condition, test)
+        self.role = role
+        protectCondition = condition
+        needsProtect = test
     }
 
     func role(for request: RouteRequest) -> Role? { needsProtect(request) ? .protect : role }

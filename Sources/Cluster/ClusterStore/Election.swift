@@ -112,7 +112,10 @@ private final class Campaign<Part: Election>: Sendable {
     private let tenure = Mutex(Tenure())
 
     init(election: Part, time: StoreTime, lease: LeaderLease, yield: @escaping @Sendable (Leadership) -> Void) {
-        (self.election, self.time, self.lease, self.yield) = (election, time, lease, yield)
+        self.election = election
+        self.time = time
+        self.lease = lease
+        self.yield = yield
     }
 
     func run() async {

@@ -23,7 +23,9 @@ actor EtcdLogin {
     /// - Throws: when the password file is unusable.
     init(_ user: EtcdAddress.User, web: StoreClient, time: StoreTime) throws(StoreFault) {
         _ = try EtcdLogin.password(of: user)
-        (self.user, self.web, self.time) = (user, web, time)
+        self.user = user
+        self.web = web
+        self.time = time
     }
 
     /// Whether etcd rejected a request because its token is missing, has expired, or predates a change of users or roles.

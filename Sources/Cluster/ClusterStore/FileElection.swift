@@ -29,7 +29,10 @@ actor FileElection: Election {
     }
 
     init(_ candidate: Candidate, in directory: DataDirectory, time: StoreTime, pause: Duration) {
-        (self.candidate, self.directory, self.time, self.pause) = (candidate, directory, time, pause)
+        self.candidate = candidate
+        self.directory = directory
+        self.time = time
+        self.pause = pause
     }
 
     func turn() async throws(StoreFault) -> ElectionTurn {
@@ -39,7 +42,9 @@ actor FileElection: Election {
             return mine(held)
         }
         held = nil
-        let (directory, candidate, lost) = (directory, candidate, lostLease)
+        let directory = directory
+        let candidate = candidate
+        let lost = lostLease
         let begin = time.now()
         let (mine, last, lease) = try await onFileThread { () throws(StoreFault) in
             let change = try asFault { () throws(StoreError) in try directory.lock(FileElection.changeName) }

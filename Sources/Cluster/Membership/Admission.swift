@@ -14,7 +14,10 @@ package struct Admission: Hashable, Sendable {
         package var datagrams: UInt64
 
         package init(source: String, agent: String, reason: Reason, datagrams: UInt64) {
-            (self.source, self.agent, self.reason, self.datagrams) = (source, agent, reason, datagrams)
+            self.source = source
+            self.agent = agent
+            self.reason = reason
+            self.datagrams = datagrams
         }
     }
 
@@ -61,7 +64,9 @@ extension Admission: WireCodable {
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
-        (isOpen, rejectedBySource, rejectedByAgent) = (try reader.value(), try reader.value(), try reader.value())
+        isOpen = try reader.value()
+        rejectedBySource = try reader.value()
+        rejectedByAgent = try reader.value()
         (rejectedAsLoop, isReplay) = (try reader.value(), try reader.value())
         rejections = try reader.value()
         guard rejections.count <= Admission.rejectionsMax else { throw reader.fault(.badValue) }

@@ -19,7 +19,9 @@ package struct AlertCondition: Equatable, Sendable {
     package var isExpiring = false
 
     package init(id: String, scope: String, severity: AlertSeverity, labels: [String: String]) {
-        (hash, self.scope, self.severity) = (stableHash(id), scope, severity)
+        hash = stableHash(id)
+        self.scope = scope
+        self.severity = severity
         // Agents choose names and flow keys.
         self.labels = labels.mapValues { $0.shortened(to: 256) }
     }

@@ -20,7 +20,9 @@ package struct AlertMessage: Equatable, Sendable {
     private static let validity = 5 * refreshInterval
 
     package init(text: String, severity: Int = 5, identifier: String = "alert") {
-        (self.text, self.severity, self.identifier) = (text, severity, identifier)
+        self.text = text
+        self.severity = severity
+        self.identifier = identifier
     }
 
     /// - Parameter now: by the machine's clock, also during a replay.

@@ -108,7 +108,9 @@ package struct AlertTracker: Sendable {
             guard now - since >= rule.duration else { continue }
             if state.ready.isEmpty { state.firstReady = now }
             condition.since = since
-            (state.waiting[hash], state.ready[hash], state.lastReady) = (nil, condition, now)
+            state.waiting[hash] = nil
+            state.ready[hash] = condition
+            state.lastReady = now
         }
         if !state.waiting.isEmpty || !state.ready.isEmpty { candidates[rule.key] = state }
     }
@@ -144,7 +146,9 @@ package struct AlertTracker: Sendable {
 
     private mutating func resolve(_ index: Int, at now: Int64) {
         let alert = alerts[index]
-        (alerts[index].end, alerts[index].open, unseen[alert.id]) = (now, [], nil)
+        alerts[index].end = now
+        alerts[index].open = []
+        unseen[alert.id] = nil
         alerts[index].unsent += alert.recipients.keys.map { Alert.Delivery(alert: alert.id, destination: $0, status: .resolved) }
     }
 }

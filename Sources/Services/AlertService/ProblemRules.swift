@@ -23,7 +23,9 @@ extension FabricProblem {
     fileprivate var condition: AlertCondition {
         var labels = ["node": location.node]
         (labels["agent"], labels["dataSource"]) = (location.agent?.description, location.ifIndex?.description)
-        (labels["port"], labels["peer"], labels["link"]) = (location.port, peer?.description, link)
+        labels["port"] = location.port
+        labels["peer"] = peer?.description
+        labels["link"] = link
         labels["direction"] = ["in", "out"].first { id.hasSuffix(":\($0)") }
         let severity: AlertSeverity =
             switch severity {

@@ -205,7 +205,10 @@ private actor RemoteTextSource: TextSource {
 
     func next() async throws -> TextPage? {
         if rows != nil { return try await nextOfRows() }
-        let (host, query, instant, known) = (host, query, instant, stream)
+        let host = host
+        let query = query
+        let instant = instant
+        let known = stream
         let (stream, page): (MessageStream?, TextPage?) = try await host.inTime {
             if let known { return (known, try await host.receive(from: known)) }
             let stream = try await host.openStream()

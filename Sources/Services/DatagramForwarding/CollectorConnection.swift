@@ -61,7 +61,9 @@ final class CollectorConnection: Sendable {
                     let count = counts[message..<message + Int(result)].reduce(0, +)
                     statistics.datagrams += UInt64(count)
                     statistics.bytes += UInt64(vectors[vector..<vector + count].reduce(0) { $0 + $1.iov_len })
-                    (message, vector, isRetry) = (message + Int(result), vector + count, false)
+                    message = message + Int(result)
+                    vector = vector + count
+                    isRetry = false
                 } else if counts[message] > 1, [EINVAL, EIO, EMSGSIZE].contains(-result) {
                     canSegment.store(false, ordering: .relaxed)
                     counts.replaceSubrange(message..., with: repeatElement(1, count: vectors.count - vector))

@@ -104,7 +104,9 @@ package final class DatagramForwarder: Sendable {
         configuration.withLock { configuration in
             change(&configuration)
             guard configuration.hasStarted else { return }
-            let (old, listener, ports) = (configuration.targets, configuration.listener, configuration.ports)
+            let old = configuration.targets
+            let listener = configuration.listener
+            let ports = configuration.ports
             func destination(_ name: String, _ collector: CollectorEndpoint, isTenant: Bool) -> Destination {
                 let existing = isTenant ? old.tenants[name]?.destination : old.collectors[name]?.destination
                 if let existing, existing.collector == collector { return existing }

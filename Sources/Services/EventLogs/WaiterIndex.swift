@@ -44,7 +44,9 @@ struct WaiterIndex<Question> {
         if called.isEmpty {
             var ids = areAllCalled ? aboutAll : []
             for subject in calledSubjects { ids.formUnion(bySubject[subject] ?? []) }
-            (called, calledSubjects, areAllCalled) = (Array(ids), [], false)
+            called = Array(ids)
+            calledSubjects = []
+            areAllCalled = false
         }
         var taken: [(id: UInt64, question: Question)] = []
         while taken.count < limit, let id = called.popLast() {

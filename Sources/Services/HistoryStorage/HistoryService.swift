@@ -16,7 +16,10 @@ package final class HistoryService: Sendable {
         package var executors: Int
 
         package init(memoryMax: Int, directory: String? = nil, diskMax: Int = 0, executors: Int) {
-            (self.memoryMax, self.directory, self.diskMax, self.executors) = (memoryMax, directory, diskMax, executors)
+            self.memoryMax = memoryMax
+            self.directory = directory
+            self.diskMax = diskMax
+            self.executors = executors
         }
     }
 

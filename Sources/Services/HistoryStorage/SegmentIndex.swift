@@ -91,7 +91,9 @@ extension Segment: WireCodable {
 
     init(from reader: inout WireReader) throws(WireError) {
         extent = Extent(interval: try reader.interval(), bytes: try reader.quantity(), rarity: try reader.quantity())
-        (number, fileBytes, batchCount) = (try reader.quantity(), try reader.quantity(), try reader.quantity())
+        number = try reader.quantity()
+        fileBytes = try reader.quantity()
+        batchCount = try reader.quantity()
     }
 }
 
@@ -104,7 +106,10 @@ extension SegmentIndex: WireCodable {
     }
 
     init(from reader: inout WireReader) throws(WireError) {
-        (segments, missing, until, metadata) = (try reader.value(), try reader.value(), try reader.value(), try reader.value())
+        segments = try reader.value()
+        missing = try reader.value()
+        until = try reader.value()
+        metadata = try reader.value()
         guard segments.count == Layer.count, missing.count == Layer.count, (0...historyTimeMax).contains(until) else {
             throw reader.fault(.badValue)
         }

@@ -26,7 +26,9 @@ final class SegmentWriter {
 
     /// Continues the history that the directory has. Throws if the directory cannot be used at all.
     init(path: String, bytesMax: Int, store: HistoryStore, logger: Logger) throws {
-        (self.bytesMax, self.store, self.logger) = (bytesMax, store, logger)
+        self.bytesMax = bytesMax
+        self.store = store
+        self.logger = logger
         directory = try DataDirectory(path: path)
         index = try SegmentIndex.read(in: directory, logger: logger)
         let listed = Set(index.segments.joined().map(\.name))

@@ -51,7 +51,10 @@ struct ReceiveLoop {
     }
 
     init(socket: UDPSocket, sink: any DatagramSink, pool: BatchPool, counters: IngestCounters) {
-        (self.socket, self.sink, self.pool, self.counters) = (socket, sink, pool, counters)
+        self.socket = socket
+        self.sink = sink
+        self.pool = pool
+        self.counters = counters
         guard let slots = csocket_batch_new(ReceiveLoop.headBytes, ReceiveLoop.slotBytes, UInt32(ReceiveLoop.slots)) else {
             fatalError("BUG: no memory for \(ReceiveLoop.slots) receive slots")
         }

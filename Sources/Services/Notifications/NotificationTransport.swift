@@ -37,7 +37,9 @@ package final class NotificationTransport: Sendable {
     ///   - certificate: presented to servers that request one.
     /// - Throws: when one of these files is unusable.
     package init(authoritiesFile: String?, certificate: ClientCertificate?, hostName: String) throws {
-        (self.authoritiesFile, self.certificate, self.hostName) = (authoritiesFile, certificate, hostName)
+        self.authoritiesFile = authoritiesFile
+        self.certificate = certificate
+        self.hostName = hostName
         _ = try MessageSender(authoritiesFile: authoritiesFile, certificate: certificate)
     }
 

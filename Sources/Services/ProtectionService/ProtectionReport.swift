@@ -96,7 +96,9 @@ extension Protector {
                 let ports = Array((profile?.ports ?? []).prefix(Protector.listedMax))
                 report.attacks.append(.init(attack: attack, status: await status(of: attack, detector), sources: sources, ports: ports))
             }
-            (report.past, report.begunCounts, report.stale) = (detector.past.reversed(), detector.begunCounts, staleRoutes.current)
+            report.past = detector.past.reversed()
+            report.begunCounts = detector.begunCounts
+            report.stale = staleRoutes.current
             (report.isDetecting, report.blindSpot) = (!detector.policy.groups.allSatisfy(\.prefixes.isEmpty), blindSpot)
             return report
         }

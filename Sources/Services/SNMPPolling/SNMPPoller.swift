@@ -28,7 +28,10 @@ package actor SNMPPoller {
         package init(
             client: Result<SNMPClient, SNMPError>?, allowed: [AddressPrefix], refresh: Duration, isReplaying: @escaping @Sendable () -> Bool
         ) {
-            (self.client, self.allowed, self.refresh, self.isReplaying) = (client, allowed, refresh, isReplaying)
+            self.client = client
+            self.allowed = allowed
+            self.refresh = refresh
+            self.isReplaying = isReplaying
         }
     }
 
@@ -132,7 +135,9 @@ package actor SNMPPoller {
             agent.neighbors.map { remote in
                 var neighbor = LLDPNeighbor(seen: agent.neighborsSeen)
                 (neighbor.systemName, neighbor.chassisMAC) = (remote.systemName, remote.chassisMAC)
-                (neighbor.portName, neighbor.portMAC, neighbor.portDescription) = (remote.portName, remote.portMAC, remote.portDescription)
+                neighbor.portName = remote.portName
+                neighbor.portMAC = remote.portMAC
+                neighbor.portDescription = remote.portDescription
                 return ReportedNeighbor(agent: address, ifIndex: remote.ifIndex, neighbor: neighbor)
             }
         }

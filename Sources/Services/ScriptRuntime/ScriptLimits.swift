@@ -29,7 +29,9 @@ final class ScriptLimits: Sendable {
 
     /// Call this on the thread that runs the script.
     init(secondsMax: Double, bytesMax: Int, _ output: ScriptOutput) {
-        (self.secondsMax, self.bytesMax, self.output) = (secondsMax, bytesMax, output)
+        self.secondsMax = secondsMax
+        self.bytesMax = bytesMax
+        self.output = output
         var clock = clockid_t()
         pthread_getcpuclockid(pthread_self(), &clock)
         cpuClock = clock

@@ -74,9 +74,9 @@ private struct CableColumns {
         guard let ends = CableColumns.sides.lazy.map({ [end($0), end($1)].compactMap(\.self) }).first(where: { $0.count == 2 }) else {
             return nil
         }
-        (self.ends, status, isNetBox) = (
-            ends, names.firstIndex(of: "status"), names.contains("terminationa") || names.contains("interfacea")
-        )
+        self.ends = ends
+        status = names.firstIndex(of: "status")
+        isNetBox = names.contains("terminationa") || names.contains("interfacea")
     }
 }
 

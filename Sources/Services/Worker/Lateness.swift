@@ -25,7 +25,11 @@ struct Lateness {
             (self.newest, begin) = (newest, newest)
         }
         self.newest = max(self.newest, newest)
-        if self.newest - begin > Shard.latenessMax { (before, latest, begin) = (latest, 0, self.newest) }
+        if self.newest - begin > Shard.latenessMax {
+            before = latest
+            latest = 0
+            begin = self.newest
+        }
         if oldest < self.newest { latest = max(latest, min(self.newest - max(0, oldest), Shard.latenessMax)) }
     }
 }

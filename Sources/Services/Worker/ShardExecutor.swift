@@ -77,7 +77,9 @@ package final class ShardExecutor: Sendable {
 
         /// Called when the clock was set back: starts again from there.
         fileprivate func goBack(to instant: Int64) {
-            (lastAdvance, lastSweep, swept) = (instant, instant, min(swept, instant - Shard.latenessMax))
+            lastAdvance = instant
+            lastSweep = instant
+            swept = min(swept, instant - Shard.latenessMax)
             shards.first?.memory.recorder?.restart()
         }
     }

@@ -15,7 +15,9 @@ package struct TrustedProxy: Sendable {
     package init(
         addresses: [AddressPrefix], userHeader: String, groupsHeader: String, groupRoles: [(group: String, role: Role)], defaultRole: Role?
     ) {
-        (self.addresses, self.userHeader, self.groupsHeader) = (addresses, userHeader, groupsHeader)
+        self.addresses = addresses
+        self.userHeader = userHeader
+        self.groupsHeader = groupsHeader
         (self.groupRoles, self.defaultRole) = (groupRoles, defaultRole)
     }
 

@@ -47,7 +47,9 @@ enum TimeText {
             return nil
         }
         var parts = tm()
-        (parts.tm_year, parts.tm_mon, parts.tm_mday) = (number(at: 0, 4) - 1900, number(at: 5) - 1, number(at: 8))
+        parts.tm_year = number(at: 0, 4) - 1900
+        parts.tm_mon = number(at: 5) - 1
+        parts.tm_mday = number(at: 8)
         (parts.tm_hour, parts.tm_min) = (number(at: 11), number(at: 14))
         let written = parts, seconds = timegm(&parts)
         // timegm normalizes a date such as February 30.

@@ -48,7 +48,9 @@ struct PrefixTraffic {
         }
         var found: [AddressPrefix?: Throughput] = [:], all = Throughput()
         for traffic in context.definitions().traffic(of: neighbor.name, isIPv6: isIPv6, bySource: bySource) {
-            let (byPrefix, total, instant) = (try await flow(traffic.flow), try await flow(traffic.total), context.queries.now)
+            let byPrefix = try await flow(traffic.flow)
+            let total = try await flow(traffic.total)
+            let instant = context.queries.now
             // The total first: samples that arrive between the two queries then do not count as uncovered.
             try await measure(total, traffic, at: instant) { _, tally, factor in all.add(tally.throughput, times: factor) }
             try await measure(byPrefix, traffic, at: instant) { prefix, tally, factor in

@@ -29,7 +29,10 @@ package actor RouteFollower {
     private static let pause = Duration.seconds(1), longPause = Duration.seconds(5)
 
     package init(_ node: WorkerNode, coordinators: [PeerAddress], peers: PeerDialer, logger: Logger) {
-        (self.node, self.coordinators, self.peers, self.logger) = (node, coordinators, peers, logger)
+        self.node = node
+        self.coordinators = coordinators
+        self.peers = peers
+        self.logger = logger
     }
 
     /// Follows while routes are wanted, until the task is cancelled.
@@ -68,7 +71,9 @@ package actor RouteFollower {
     }
 
     private func forget() async {
-        (outline, copies, isChanged) = (AgentRoutes.Outline(), [:], true)
+        outline = AgentRoutes.Outline()
+        copies = [:]
+        isChanged = true
         if let running = node.running { await deliver(to: running) }
     }
 

@@ -53,7 +53,9 @@ struct SimulateCommand {
         configuration.faults = try settings.fault.map { text in
             do { return try SimulatedFault(text) } catch { throw CommandError("--fault \(text): \(error)") }
         }
-        (configuration.lagMembers, configuration.hasOptics, configuration.hasRoCE) = (settings.lag, settings.optics, settings.roce)
+        configuration.lagMembers = settings.lag
+        configuration.hasOptics = settings.optics
+        configuration.hasRoCE = settings.roce
         return configuration
     }
 
