@@ -139,7 +139,8 @@ let package = Package(
                 "Wire", nioCore, logging,
             ], common),
         module(
-            "Cluster/ClusterStore", ["COpenSSL", "CSocket", "CZlib", "DataFiles", "JSON", "OutboundHTTP", "Timestamps"], common + requests),
+            "Cluster/ClusterStore", ["Clocks", "COpenSSL", "CSocket", "CZlib", "DataFiles", "JSON", "OutboundHTTP", "Timestamps"],
+            common + requests),
 
         module(
             "Services/HistoryStorage", ["Bytes", "Clocks", "CZlib", "DataFiles", "Datagrams", "History", "Wire", logging], common + requests
@@ -397,7 +398,7 @@ let package = Package(
             swiftSettings: common),
         .testTarget(
             name: "ClusterStoreTests",
-            dependencies: ["ClusterStore", "FairWaiting", "SeededRandom", "Timestamps", nioCore, nioPosix],
+            dependencies: ["Clocks", "ClusterStore", "FairWaiting", "SeededRandom", "Timestamps", nioCore, nioPosix],
             exclude: ["fake_kubernetes.py"], swiftSettings: common),
         .testTarget(name: "ScriptRuntimeTests", dependencies: ["ScriptRuntime", "SeededRandom"], swiftSettings: common),
         .testTarget(name: "SettingsTests", dependencies: ["SeededRandom", "Settings"], swiftSettings: common),
@@ -410,7 +411,7 @@ if isFuzzing {
     // module, which saves building the rest and NIO's networking.
     let excerpts: KeyValuePairs<String, [Target.Dependency]> = [
         "Access": ["Bytes", "CCrypt", "COpenSSL", "HTTPRouter"],
-        "ClusterStore": ["COpenSSL", "CZlib", "DataFiles", "JSON", "Transport", nioCore],
+        "ClusterStore": ["COpenSSL", "CZlib", "DataFiles", "JSON"],
         "DatagramForwarding": ["Bytes", "Definitions", "Packets", "Queries", "SFlow", "ShardEngine"],
         "HTTPRouter": [],
         "RestAPI": ["History"],
@@ -433,7 +434,7 @@ if isFuzzing {
         .executableTarget(
             name: "weir-fuzz",
             dependencies: [
-                "Access", "Alerts", "BGP", "Bytes", "Capture", "CCrypt", "ClusterStore", "COpenSSL", "CZlib", "DataFiles",
+                "Access", "Alerts", "BGP", "Bytes", "Capture", "ClusterStore", "DataFiles",
                 "DatagramForwarding", "Datagrams", "Definitions", "ExactStatistics", "FlowLanguage", "History", "HistoryStorage",
                 "HTTPRouter", "JSON", "NetworkTopology", "Packets", "Queries", "RestAPI", "Settings", "SFlow", "ShardEngine", "Timestamps",
                 "TopologyImport", "Transport", "Wire", nioCore, logging,

@@ -1,5 +1,6 @@
 // When a leader renews its lease, with a clock that only its requests advance.
 
+import Clocks
 import Synchronization
 import Testing
 
@@ -23,8 +24,8 @@ import Testing
 
     @Test func aSlowRenewalIsFollowedByTheNextAtOnce() async throws {
         let election = SlowElection()
-        let time = StoreTime(
-            now: { election.state.withLock { $0.now } }, sleep: { if $0 > .zero { try? await Task.sleep(for: .seconds(86_400)) } })
+        let time = JobClock(
+            elapsed: { election.state.withLock { $0.now } }, sleep: { if $0 > .zero { try? await Task.sleep(for: .seconds(86_400)) } })
         let last = LastCampaign(), updates = election.leadership(time: time, lease: LeaderLease(), last: last)
         try await eventually("the second renewal") { election.state.withLock { $0.turns } == 2 }
         await last.end()

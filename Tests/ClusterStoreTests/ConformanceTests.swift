@@ -1,5 +1,6 @@
 // The guarantees of every store, tested with each kind: a directory, a real etcd, and a simulated Kubernetes API.
 
+import Clocks
 import ClusterStore
 import FairWaiting
 import Foundation
@@ -9,7 +10,7 @@ import Testing
 @Suite(.serialized) struct ConformanceTests {
     @Test(arguments: StoreKind.testable) func writesHappenOnlyAtTheExpectedRevision(kind: StoreKind) async throws {
         let plant = try await kind.plant()
-        let (one, other) = (try plant.store(time: .real), try plant.store(time: .real))
+        let (one, other) = (try plant.store(time: .machine), try plant.store(time: .machine))
         #expect(try await one.read("map") == nil)
         let first = try await one.write("map", Array("first".utf8), expecting: nil)
         #expect(try await other.read("map") == StoredValue(bytes: Array("first".utf8), revision: first))
@@ -34,7 +35,7 @@ import Testing
 
     @Test(arguments: StoreKind.testable) func keysAreListedAndDeleted(kind: StoreKind) async throws {
         let plant = try await kind.plant()
-        let store = try plant.store(time: .real)
+        let store = try plant.store(time: .machine)
         let keys = (0..<12).map { "a-\($0)" }
         for key in keys + ["a", "ab", "b-1"] { _ = try await store.write(key, [1], expecting: nil) }
         #expect(try await store.keys(withPrefix: "a-").sorted() == keys.sorted())
@@ -46,7 +47,7 @@ import Testing
 
     @Test(arguments: StoreKind.testable) func documentsMayExceedTheLimitOfAValue(kind: StoreKind) async throws {
         let plant = try await kind.plant()
-        let store = try plant.store(time: .real)
+        let store = try plant.store(time: .machine)
         var random = SeededGenerator(seed: 1)
         let noise = random.bytes(DocumentPart.bytesMax)
         _ = try await store.write("largest", Array((noise + noise).prefix(store.valueBytesMax)), expecting: nil)
@@ -63,7 +64,7 @@ import Testing
 
     @Test(arguments: StoreKind.testable) func manyWritersLoseNothing(kind: StoreKind) async throws {
         let plant = try await kind.plant()
-        let stores = try (0..<2).map { _ in try plant.store(time: .real) }
+        let stores = try (0..<2).map { _ in try plant.store(time: .machine) }
         let (writers, rounds) = (4, 8)
         try await withThrowingTaskGroup(of: Void.self) { group in
             for writer in 0..<writers {
@@ -95,7 +96,7 @@ import Testing
 
     @Test(arguments: StoreKind.testable) func watchersSeeTheLastValue(kind: StoreKind) async throws {
         let plant = try await kind.plant()
-        let (writer, reader) = (try plant.store(time: .real), try plant.store(time: .onNotice))
+        let (writer, reader) = (try plant.store(time: .machine), try plant.store(time: .onNotice))
         let seen = Collected<StoreUpdate>()
         let watch = Task { for await update in reader.watch("map") { seen.append(update) } }
         try await eventually("the watch starts") { seen.all == [.value(nil)] }
@@ -103,7 +104,7 @@ import Testing
         for round in 1...3 {
             for number in 1...10 { revision = try await writer.write("map", [UInt8(round), UInt8(number)], expecting: revision) }
             let last = StoreUpdate.value(StoredValue(bytes: [UInt8(round), 10], revision: try #require(revision)))
-            try await eventually("the last value of round \(round)", seconds: StoreTime.noticeSeconds) { seen.all.last == last }
+            try await eventually("the last value of round \(round)", seconds: JobClock.noticeSeconds) { seen.all.last == last }
         }
         // Each number appears once, in the order in which they were written.
         let numbers = seen.all.compactMap { update -> Int? in

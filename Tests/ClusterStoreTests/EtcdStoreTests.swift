@@ -1,6 +1,7 @@
 // A real etcd that is paused, killed, disconnected and compacted.
 
 @testable import ClusterStore
+import Clocks
 import FairWaiting
 import Foundation
 import Testing
@@ -10,7 +11,7 @@ struct EtcdStoreTests {
     @Test func aPausedStoreEndsTheTenureInTime() async throws {
         let plant = try await EtcdPlant(memberCount: 1)
         let contest = Contest()
-        let stores = try (0..<2).map { _ in try plant.store(time: .real) }
+        let stores = try (0..<2).map { _ in try plant.store(time: .machine) }
         let tasks = [contest.join("ada", stores[0]), contest.join("bob", stores[1])]
         let seen = Collected<StoreUpdate>()
         let watch = Task { for await update in stores[0].watch("map") { seen.append(update) } }
@@ -43,9 +44,9 @@ struct EtcdStoreTests {
 
     @Test func theDeathOfEtcdsLeaderLosesNoWrite() async throws {
         let plant = try await EtcdPlant(memberCount: 3)
-        let store = try plant.store(time: .real)
+        let store = try plant.store(time: .machine)
         let contest = Contest()
-        let candidates = try ["ada", "bob"].map { name in contest.join(name, try plant.store(time: .real)) }
+        let candidates = try ["ada", "bob"].map { name in contest.join(name, try plant.store(time: .machine)) }
         _ = try await contest.agreement("the first")
         let statuses = try await plant.endpoints.asyncMap { try await plant.call("/v3/maintenance/status", "{}", endpoint: $0) }
         let chief = try #require(
@@ -76,10 +77,10 @@ struct EtcdStoreTests {
     @Test func aLeaderThatIsCutOffStopsBeforeAnotherStarts() async throws {
         let plant = try await EtcdPlant(memberCount: 3)
         let contest = Contest()
-        let lonely = try plant.store(time: .real, endpoints: [plant.endpoints[0]])
+        let lonely = try plant.store(time: .machine, endpoints: [plant.endpoints[0]])
         let ada = contest.join("ada", lonely)
         _ = try await contest.agreement("ada alone")
-        let bob = contest.join("bob", try plant.store(time: .real, endpoints: Array(plant.endpoints[1...])))
+        let bob = contest.join("bob", try plant.store(time: .machine, endpoints: Array(plant.endpoints[1...])))
         _ = try await contest.agreement("ada with bob")
         plant.members[0].signal(SIGSTOP)
         let cut = FairTime.now
@@ -98,17 +99,17 @@ struct EtcdStoreTests {
 
     @Test func aWatchSurvivesCompaction() async throws {
         let plant = try await EtcdPlant(memberCount: 1)
-        let store = try plant.store(time: .real)
+        let store = try plant.store(time: .machine)
         var revision: Revision?
         for number in 0..<20 { revision = try await store.write("map", [UInt8(number)], expecting: revision) }
         let last = try #require(revision)
         _ = try await plant.call("/v3/kv/compaction", #"{"revision":"\#(last)","physical":true}"#)
         // A watch from a revision that has been compacted reports a change at once, instead of waiting for one.
-        let web = try StoreClient(authoritiesFile: nil, time: .real)
+        let web = try StoreClient(authoritiesFile: nil, time: .machine)
         let gateway = EtcdGateway(
             web: web, login: nil, endpoints: Endpoints(plant.endpoints), deadline: .seconds(1),
-            repeated: Persistence(patience: .zero, pause: .zero, time: .real))
-        try await StoreTime.real.limit("the notice", to: .seconds(60)) { () throws(StoreFault) in
+            repeated: Persistence(patience: .zero, pause: .zero, time: .machine))
+        try await JobClock.machine.limit("the notice", to: .seconds(60)) { () throws(StoreFault) in
             try await gateway.awaitChange("/weir/test/map", after: 2)
         }
         await web.close()
@@ -117,7 +118,7 @@ struct EtcdStoreTests {
 
     @Test func withoutQuorumNothingIsSaidToBeWritten() async throws {
         let plant = try await EtcdPlant(memberCount: 3)
-        let store = try plant.store(time: .real)
+        let store = try plant.store(time: .machine)
         let revision = try await store.write("map", [1], expecting: nil)
         for member in plant.members.prefix(2) { member.signal(SIGSTOP) }
         do throws(StoreFault) {
@@ -133,7 +134,7 @@ struct EtcdStoreTests {
 
     @Test func certificatesAreChecked() async throws {
         let plant = try await EtcdPlant(memberCount: 1, isSecure: true)
-        let store = try plant.store(time: .real)
+        let store = try plant.store(time: .machine)
         let revision = try await store.write("map", [1], expecting: nil)
         #expect(try await store.read("map")?.revision == revision)
         await store.close()
@@ -149,7 +150,7 @@ struct EtcdStoreTests {
 
     @Test func tooLargeIsTold() async throws {
         let plant = try await EtcdPlant(memberCount: 1)
-        let store = try plant.store(time: .real)
+        let store = try plant.store(time: .machine)
         let mostBytes = [UInt8](repeating: 7, count: 1 << 20)
         _ = try await store.write("map", mostBytes, expecting: nil)
         #expect(try await store.read("map")?.bytes == mostBytes)

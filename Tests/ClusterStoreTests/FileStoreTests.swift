@@ -1,3 +1,4 @@
+import Clocks
 import ClusterStore
 import Foundation
 import Testing
@@ -18,7 +19,7 @@ import Testing
         let process = try Child("python3", ["-c", FileStoreTests.leader, plant.scratch.path], readsLine: true)
         #expect(process.firstLine == "leading")
         let contest = Contest()
-        let task = contest.join("ada", try plant.store(time: .real))
+        let task = contest.join("ada", try plant.store(time: .machine))
         let snake = Candidate(name: "snake", address: "snake:1")
         try await eventually("ada follows") { contest.latest("ada") == .following(leader: snake, term: 41) }
         process.end()
@@ -40,7 +41,7 @@ import Testing
 
     @Test func damageIsToldAndNeverOverwritten() async throws {
         let plant = try FilePlant()
-        let store = try plant.store(time: .real)
+        let store = try plant.store(time: .machine)
         for text in [
             "", "weir-store 1 7 5\nfour", "weir-store 2 7 4\nfour", "weir-store 1 -1 4\nfour", "\u{0}\n\n",
             "weir-store 1 9223372036854775807 0\n",

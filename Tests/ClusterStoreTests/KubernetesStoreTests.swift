@@ -1,6 +1,7 @@
 // Properties of Kubernetes: service accounts, expired versions, lost answers, and the limits of its objects.
 
 @testable import ClusterStore
+import Clocks
 import Foundation
 import Testing
 import Timestamps
@@ -8,7 +9,7 @@ import Timestamps
 @Suite(.serialized) struct KubernetesStoreTests {
     @Test func theTokenIsReadAgain() async throws {
         let plant = try FakeKubernetes()
-        let store = try plant.store(time: .real, token: "account")
+        let store = try plant.store(time: .machine, token: "account")
         _ = try await store.write("map", [1], expecting: nil)
         try plant.control(#"{"tokens":["fresh"]}"#)
         await expectFault(.notPermitted) { () throws(StoreFault) in try await store.read("map") }
@@ -38,7 +39,7 @@ import Timestamps
     /// After `kubectl delete configmap`, the leader writes what it knows again.
     @Test func aValueThatSomebodyDeletedIsWrittenAnew() async throws {
         let plant = try FakeKubernetes()
-        let store = try plant.store(time: .real)
+        let store = try plant.store(time: .machine)
         let revision = try await store.write("map", [1], expecting: nil)
         let own = OwnValue("map", in: store, kept: StoredValue(bytes: [1], revision: revision))
         try plant.control(#"{"delete":true}"#)
@@ -50,7 +51,7 @@ import Timestamps
 
     @Test func aWriteWhoseAnswerIsLostHappensOnce() async throws {
         let plant = try FakeKubernetes()
-        let store = try plant.store(time: .real)
+        let store = try plant.store(time: .machine)
         try plant.control(#"{"lost":1}"#)
         let first = try await store.write("map", [1], expecting: nil)
         #expect(try await store.read("map") == StoredValue(bytes: [1], revision: first))
@@ -62,7 +63,7 @@ import Timestamps
 
     @Test func aWatchSurvivesVersionsThatAreGone() async throws {
         let plant = try FakeKubernetes()
-        let (store, reader) = (try plant.store(time: .real), try plant.store(time: .onNotice))
+        let (store, reader) = (try plant.store(time: .machine), try plant.store(time: .onNotice))
         let seen = Collected<StoreUpdate>()
         let watch = Task { for await update in reader.watch("map") { seen.append(update) } }
         try await eventually("the watch starts") { seen.all == [.value(nil)] }
@@ -73,7 +74,7 @@ import Timestamps
             try plant.control(#"{"compact":true}"#)
             let written = try await store.write("map", [UInt8(number)], expecting: revision)
             revision = written
-            try await eventually("value \(number)", seconds: StoreTime.noticeSeconds) {
+            try await eventually("value \(number)", seconds: JobClock.noticeSeconds) {
                 seen.all.last == .value(StoredValue(bytes: [UInt8(number)], revision: written))
             }
         }
@@ -120,7 +121,7 @@ import Timestamps
 
     @Test func tooLargeNamesTheLimit() async throws {
         let plant = try FakeKubernetes()
-        let store = try plant.store(time: .real)
+        let store = try plant.store(time: .machine)
         _ = try await store.write("map", [UInt8](repeating: 7, count: 5 << 20), expecting: nil)
         #expect(try await store.read("map")?.bytes.count == 5 << 20)
         var random = SystemRandomNumberGenerator()

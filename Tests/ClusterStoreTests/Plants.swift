@@ -1,5 +1,6 @@
 // The environment in which each kind of store is tested, and the stores in it.
 
+import Clocks
 import ClusterStore
 import Foundation
 import Synchronization
@@ -31,7 +32,7 @@ enum StoreKind: String, CaseIterable, Sendable {
 
 protocol Plant: AnyObject, Sendable {
     /// Opens a store. There may be any number, as in different processes.
-    func store(time: StoreTime) throws -> any ClusterStore
+    func store(time: JobClock) throws -> any ClusterStore
     /// The factor by which the stores' time may run faster than real time.
     var haste: Double { get }
     /// Longest time from the death of a leader to the next leader, in the stores' time.
@@ -45,7 +46,7 @@ final class FilePlant: Plant {
 
     init() throws { scratch = try Scratch() }
 
-    func store(time: StoreTime) throws -> any ClusterStore { try FileStore(directory: scratch.path, time: time) }
+    func store(time: JobClock) throws -> any ClusterStore { try FileStore(directory: scratch.path, time: time) }
 }
 
 /// Members of a real etcd.
@@ -76,14 +77,14 @@ final class EtcdPlant: Plant {
                     "--initial-cluster", cluster, "--unsafe-no-fsync",
                 ] + secrets)
         }
-        let store = try store(time: .real)
+        let store = try store(time: .machine)
         try await eventually("etcd answers", seconds: 30) { (try? await store.write("ready", [], expecting: nil)) != nil }
         await store.close()
     }
 
-    func store(time: StoreTime) throws -> any ClusterStore { try store(time: time, endpoints: endpoints) }
+    func store(time: JobClock) throws -> any ClusterStore { try store(time: time, endpoints: endpoints) }
 
-    func store(time: StoreTime, endpoints: [String]) throws -> any ClusterStore {
+    func store(time: JobClock, endpoints: [String]) throws -> any ClusterStore {
         let authoritiesFile = endpoints[0].hasPrefix("https") ? scratch.path + "/certificate.pem" : nil
         return try EtcdStore(EtcdAddress(endpoints: endpoints, authoritiesFile: authoritiesFile), prefix: "/weir/test/", time: time)
     }
@@ -118,9 +119,9 @@ final class FakeKubernetes: Plant {
         url = "\(isSecure ? "https" : "http")://127.0.0.1:\(server.firstLine)"
     }
 
-    func store(time: StoreTime) throws -> any ClusterStore { try store(time: time, token: UUID().uuidString) }
+    func store(time: JobClock) throws -> any ClusterStore { try store(time: time, token: UUID().uuidString) }
 
-    func store(time: StoreTime, token: String) throws -> KubernetesStore {
+    func store(time: JobClock, token: String) throws -> KubernetesStore {
         try scratch.write(token, token + "\n")
         return try KubernetesStore(
             access: KubernetesAccess(
@@ -139,7 +140,7 @@ final class RealKubernetes: Plant {
     let haste = 1.0
     let failoverMax = Duration.seconds(8)
 
-    func store(time: StoreTime) throws -> any ClusterStore {
+    func store(time: JobClock) throws -> any ClusterStore {
         let access = try KubernetesAccess(
             environment: ProcessInfo.processInfo.environment, accountDirectory: StoreKind.accountDirectory ?? "")
         return try KubernetesStore(access: access, prefix: prefix, time: time)
@@ -157,9 +158,9 @@ final class ProcessTime: Sendable {
 
     func kill() { killed.raise() }
 
-    var time: StoreTime {
-        StoreTime(
-            now: { (ContinuousClock.now - self.start) * self.haste },
+    var time: JobClock {
+        JobClock(
+            elapsed: { (ContinuousClock.now - self.start) * self.haste },
             sleep: { duration in
                 try? await Task.sleep(for: duration / self.haste)
                 while self.killed.isRaised, !Task.isCancelled { try? await Task.sleep(for: .seconds(3600)) }
@@ -167,18 +168,18 @@ final class ProcessTime: Sendable {
     }
 }
 
-extension StoreTime {
+extension JobClock {
     /// For a reader that must be notified of changes: by itself it checks again after 50 s at the earliest.
-    static var onNotice: StoreTime { ProcessTime(haste: 0.1).time }
+    static var onNotice: JobClock { ProcessTime(haste: 0.1).time }
     /// Within this time, such a reader sees only changes that it was notified of. `fake_kubernetes.py` ends a watch after 30 s,
     /// which also makes the reader check.
     static let noticeSeconds = 25.0
 
     /// Pauses take no time, and no answer is too late: for tests of the answers, however busy the machine is.
-    static var lenient: StoreTime {
+    static var lenient: JobClock {
         let passed = Mutex(Duration.zero)
-        return StoreTime(
-            now: { passed.withLock { $0 } },
+        return JobClock(
+            elapsed: { passed.withLock { $0 } },
             sleep: { duration in
                 // The stores' pauses last for tenths of a second, their timeouts for longer.
                 if duration > .milliseconds(500) { try? await Task.sleep(for: .seconds(60)) }

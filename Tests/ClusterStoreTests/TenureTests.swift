@@ -1,6 +1,7 @@
 // The rule of leases, with simulated time: requests and answers are delayed or lost, candidates stall, and at most one ever
 // believes that it leads.
 
+import Clocks
 import SeededRandom
 import Synchronization
 @testable import ClusterStore
@@ -122,7 +123,7 @@ import Testing
 
     @Test func aLeaseEndsByTheClockAlone() {
         let clock = Mutex(Duration.zero)
-        let time = StoreTime(now: { clock.withLock { $0 } }, sleep: { _ in })
+        let time = JobClock(elapsed: { clock.withLock { $0 } }, sleep: { _ in })
         let lease = LeaderLease()
         #expect(!lease.isOver, "before the first term nothing is known to be over")
         lease.renew(until: .seconds(3), time)

@@ -8,7 +8,7 @@ import Testing
 
 /// An agent whose polls take no time, and happen when they are due.
 private struct PolledAgent {
-    private var schedule = PollSchedule(PolledAgent.summary(), now: .now)
+    private var schedule = PollSchedule(PolledAgent.summary(), now: .zero)
 
     private static func summary(restarts: UInt64 = 0, interfaces: Int = 1, unpolled: Int = 0) -> NamingSummary {
         NamingSummary(

@@ -5,6 +5,7 @@
 // have started counting earlier. An independent watchdog ends a tenure in time, even while a request hangs.
 // (Gray and Cheriton, "Leases", SOSP 1989, section 3.)
 
+internal import Clocks
 internal import Synchronization
 
 /// One candidate's access to an election. Turns never overlap.
@@ -85,7 +86,7 @@ final class LastCampaign: Sendable {
 
 extension Election {
     /// - Parameter last: keeps the campaign's task, if resigning needs a request.
-    func leadership(time: StoreTime, lease: LeaderLease, last: LastCampaign? = nil) -> AsyncStream<Leadership> {
+    func leadership(time: JobClock, lease: LeaderLease, last: LastCampaign? = nil) -> AsyncStream<Leadership> {
         AsyncStream(bufferingPolicy: .bufferingNewest(1)) { continuation in
             let task = Task {
                 let campaign = Campaign(election: self, time: time, lease: lease) { continuation.yield($0) }
@@ -106,12 +107,12 @@ private final class Campaign<Part: Election>: Sendable {
     private static var watchPause: Duration { .milliseconds(200) }
 
     private let election: Part
-    private let time: StoreTime
+    private let time: JobClock
     private let lease: LeaderLease
     private let yield: @Sendable (Leadership) -> Void
     private let tenure = Mutex(Tenure())
 
-    init(election: Part, time: StoreTime, lease: LeaderLease, yield: @escaping @Sendable (Leadership) -> Void) {
+    init(election: Part, time: JobClock, lease: LeaderLease, yield: @escaping @Sendable (Leadership) -> Void) {
         self.election = election
         self.time = time
         self.lease = lease
@@ -128,12 +129,12 @@ private final class Campaign<Part: Election>: Sendable {
     private func takeTurns() async {
         while !Task.isCancelled {
             do throws(StoreFault) {
-                let begin = time.now(), turn = try await election.turn()
+                let begin = time.elapsed(), turn = try await election.turn()
                 var pause = turn.pause
                 if case .mine(_, let end) = turn.standing {
                     lease.renew(until: end, time)
                     // A slow renewal has used up part of the lease; a full pause could outlast the rest.
-                    pause = max(.zero, begin + pause - time.now())
+                    pause = max(.zero, begin + pause - time.elapsed())
                 }
                 tell { $0.take(turn.standing, now: $1) }
                 await time.sleep(pause)
@@ -148,7 +149,7 @@ private final class Campaign<Part: Election>: Sendable {
     private func watch() async {
         while !Task.isCancelled {
             let end = tenure.withLock { $0.end }
-            let pause = end.map { $0 - time.now() } ?? Campaign.watchPause
+            let pause = end.map { $0 - time.elapsed() } ?? Campaign.watchPause
             await time.sleep(max(pause, .zero))
             tell { $0.expire(now: $1) }
         }
@@ -157,7 +158,7 @@ private final class Campaign<Part: Election>: Sendable {
     /// Yields under the lock, so that updates have the right order.
     private func tell(_ change: (inout Tenure, Duration) -> Leadership?) {
         tenure.withLock { tenure in
-            if let news = change(&tenure, time.now()) { yield(news) }
+            if let news = change(&tenure, time.elapsed()) { yield(news) }
         }
     }
 }

@@ -1,6 +1,7 @@
 // The authentication token of an etcd user, shared by all requests of a store (etcd documentation, "gRPC gateway",
 // "Authentication"). etcd does not say when a token expires, so it is replaced when a request is rejected because of it.
 
+internal import Clocks
 internal import DataFiles
 internal import JSON
 
@@ -13,7 +14,7 @@ actor EtcdLogin {
 
     private let user: EtcdAddress.User
     private let web: StoreClient
-    private let time: StoreTime
+    private let time: JobClock
     /// nil before the first login. No login happens while etcd has authentication disabled.
     private(set) var token: String?
     /// The login in progress, which concurrent requests share.
@@ -21,7 +22,7 @@ actor EtcdLogin {
     private var rejection: (fault: StoreFault, until: Duration)?
 
     /// - Throws: when the password file is unusable.
-    init(_ user: EtcdAddress.User, web: StoreClient, time: StoreTime) throws(StoreFault) {
+    init(_ user: EtcdAddress.User, web: StoreClient, time: JobClock) throws(StoreFault) {
         _ = try EtcdLogin.password(of: user)
         self.user = user
         self.web = web
@@ -40,14 +41,14 @@ actor EtcdLogin {
     func token(replacing rejected: String?, at server: String) async throws(StoreFault) -> String? {
         if let pending { return try await pending.value.get() }
         guard token == rejected else { return token }
-        if let rejection, time.now() < rejection.until { throw rejection.fault }
+        if let rejection, time.elapsed() < rejection.until { throw rejection.fault }
         let login = Task { () async -> Result<String?, StoreFault> in
             defer { pending = nil }
             do throws(StoreFault) {
                 token = try await authenticate(at: server)
                 return .success(token)
             } catch {
-                if error.reason == .notPermitted { rejection = (error, time.now() + EtcdLogin.rejectionTime) }
+                if error.reason == .notPermitted { rejection = (error, time.elapsed() + EtcdLogin.rejectionTime) }
                 return .failure(error)
             }
         }

@@ -1,5 +1,6 @@
 // The store for clusters outside Kubernetes: etcd 3.4 and later, through its JSON gateway.
 
+package import Clocks
 internal import JSON
 
 package final class EtcdStore: ClusterStore {
@@ -19,10 +20,10 @@ package final class EtcdStore: ClusterStore {
     private let login: EtcdLogin?
     private let lastCampaign = LastCampaign()
     private let endpoints: Endpoints
-    private let time: StoreTime
+    private let time: JobClock
 
     /// - Parameter prefix: prefix of all keys, `/weir/CLUSTER/`.
-    package init(_ address: EtcdAddress, prefix: String, time: StoreTime = .real) throws(StoreFault) {
+    package init(_ address: EtcdAddress, prefix: String, time: JobClock = .machine) throws(StoreFault) {
         guard !address.endpoints.isEmpty else { throw StoreFault(.rejected, "an etcd store needs at least one endpoint") }
         web = try StoreClient(
             authoritiesFile: address.authoritiesFile, certificate: address.certificate.map { ($0.path, $0.keyPath) }, time: time)
@@ -128,22 +129,22 @@ actor EtcdElection: Election {
     private let candidate: Candidate
     private let key: String
     private let gateway: EtcdGateway
-    private let time: StoreTime
+    private let time: JobClock
     private var lease: Int64?
 
-    init(_ candidate: Candidate, key: String, gateway: EtcdGateway, time: StoreTime) {
+    init(_ candidate: Candidate, key: String, gateway: EtcdGateway, time: JobClock) {
         (self.candidate, self.key, self.gateway, self.time) = (candidate, key, gateway, time)
     }
 
     func turn() async throws(StoreFault) -> ElectionTurn {
-        var sentAt = time.now()
+        var sentAt = time.elapsed()
         if let held = lease, try await !gateway.keepAlive(held) { lease = nil }
         if let entry = try await gateway.range(key).entry { return standing(entry, sentAt) }
         let held: Int64
         if let lease {
             held = lease
         } else {
-            sentAt = time.now()
+            sentAt = time.elapsed()
             held = try await gateway.grant(time: EtcdElection.leaseSeconds)
             // Store the lease before using it: a write that seems to fail may still create the key with it.
             lease = held

@@ -1,6 +1,7 @@
 // Election among the processes of one machine: whoever holds the lock leads. A process that hangs keeps its lock, so it also writes a
 // lease into the locked file, again and again. When others see the same lease for too long, one of them replaces the file.
 
+internal import Clocks
 internal import DataFiles
 internal import JSON
 
@@ -14,7 +15,7 @@ actor FileElection: Election {
 
     private let candidate: Candidate
     private let directory: DataDirectory
-    private let time: StoreTime
+    private let time: JobClock
     private let pause: Duration
     private var held: Held?
     /// The leader's lease as it was seen last, and since when it is the same.
@@ -28,7 +29,7 @@ actor FileElection: Election {
         var until: Duration?
     }
 
-    init(_ candidate: Candidate, in directory: DataDirectory, time: StoreTime, pause: Duration) {
+    init(_ candidate: Candidate, in directory: DataDirectory, time: JobClock, pause: Duration) {
         self.candidate = candidate
         self.directory = directory
         self.time = time
@@ -36,8 +37,8 @@ actor FileElection: Election {
     }
 
     func turn() async throws(StoreFault) -> ElectionTurn {
-        if var held, held.lock.isInPlace, held.until.map({ time.now() < $0 }) ?? true {
-            held.renew(at: time.now())
+        if var held, held.lock.isInPlace, held.until.map({ time.elapsed() < $0 }) ?? true {
+            held.renew(at: time.elapsed())
             self.held = held
             return mine(held)
         }
@@ -45,7 +46,7 @@ actor FileElection: Election {
         let directory = directory
         let candidate = candidate
         let lost = lostLease
-        let begin = time.now()
+        let begin = time.elapsed()
         let (mine, last, lease) = try await onFileThread { () throws(StoreFault) in
             let change = try asFault { () throws(StoreError) in try directory.lock(FileElection.changeName) }
             return try withExtendedLifetime(change) { () throws(StoreFault) in
@@ -102,11 +103,11 @@ actor FileElection: Election {
 
     private func note(_ lease: Lease?, of reign: Reign) {
         guard let lease, lease.term == reign.term else { return seen = nil }
-        if seen?.lease != lease { seen = (lease, time.now()) }
+        if seen?.lease != lease { seen = (lease, time.elapsed()) }
     }
 
     /// The lease of a leader that hangs.
-    private var lostLease: Lease? { seen.flatMap { time.now() - $0.since >= FileElection.patience ? $0.lease : nil } }
+    private var lostLease: Lease? { seen.flatMap { time.elapsed() - $0.since >= FileElection.patience ? $0.lease : nil } }
 
     private struct Reign {
         let leader: Candidate?

@@ -12,6 +12,7 @@
 // leaves out what comes while its queue is full, so that polling would be needed all the same; a read of an unchanged
 // small file each 200 ms costs a few microseconds.
 
+package import Clocks
 internal import DataFiles
 private import Glibc
 
@@ -23,10 +24,10 @@ package final class FileStore: ClusterStore {
 
     package var valueBytesMax: Int { FileStore.valueBytesMax }
     private let directory: DataDirectory
-    private let time: StoreTime
+    private let time: JobClock
 
     /// Creates the directory if it is missing.
-    package init(directory path: String, time: StoreTime = .real) throws(StoreFault) {
+    package init(directory path: String, time: JobClock = .machine) throws(StoreFault) {
         directory = try asFault { () throws(StoreError) in try DataDirectory(path: path, shared: true) }
         self.time = time
     }
@@ -45,13 +46,13 @@ package final class FileStore: ClusterStore {
             throw StoreFault(.tooLarge, "\(key) is \(value.count) bytes; the limit is \(FileStore.valueBytesMax)")
         }
         let directory = directory
-        let end = time.now() + FileStore.writerPatience
+        let end = time.elapsed() + FileStore.writerPatience
         while true {
             let written = try await onFileThread { () throws(StoreFault) in
                 try StoredFile.replace(key, with: value, expecting: expected, in: directory)
             }
             if let written { return written }
-            guard time.now() < end else {
+            guard time.elapsed() < end else {
                 throw StoreFault(.timeout, "\(directory.path)/\(StoredFile.writerLock) is locked by another process")
             }
             await time.sleep(FileStore.writerPause)

@@ -2,6 +2,8 @@
 // last value is never missed, whatever a notification says and however it is lost, and no store needs an event parser or rules
 // for gaps.
 
+internal import Clocks
+
 /// A key as it was read, and the position from which to wait for its next change.
 struct Sighting: Sendable {
     let value: StoredValue?
@@ -13,7 +15,7 @@ struct Following: Sendable {
     let recheckInterval: Duration
     /// Pause after a notification without a new value, so that a faulty store is not read in a tight loop.
     let vainPause: Duration
-    let time: StoreTime
+    let time: JobClock
     let read: @Sendable () async throws(StoreFault) -> Sighting
     /// Returns when the key may have changed since the sighting.
     let change: @Sendable (Sighting) async throws(StoreFault) -> Void

@@ -3,6 +3,7 @@
 // changed for the lease's duration since this candidate first saw it in that state.
 
 internal import CSocket
+internal import Clocks
 internal import JSON
 internal import Timestamps
 
@@ -19,10 +20,10 @@ actor KubernetesElection: Election {
     private let run = String(UInt64.random(in: .min ... .max), radix: 16)
     private let name: String
     private let api: KubernetesAPI
-    private let time: StoreTime
+    private let time: JobClock
     private var seen: (resourceVersion: String, at: Duration)?
 
-    init(_ candidate: Candidate, name: String, api: KubernetesAPI, time: StoreTime) {
+    init(_ candidate: Candidate, name: String, api: KubernetesAPI, time: JobClock) {
         (self.candidate, self.name, self.api, self.time) = (candidate, name, api, time)
     }
 
@@ -34,7 +35,7 @@ actor KubernetesElection: Election {
         if lease.run == run, lease.holder != nil {
             return try await hold(at: lease.resourceVersion, term: lease.term, acquireTime: lease.acquireTime)
         }
-        let now = time.now()
+        let now = time.elapsed()
         if seen?.resourceVersion != lease.resourceVersion { seen = (lease.resourceVersion, now) }
         let end = (seen?.at ?? now) + .seconds(min(max(lease.seconds, 1), KubernetesElection.leaseSecondsMax))
         guard lease.holder == nil || end <= now else {
@@ -48,7 +49,7 @@ actor KubernetesElection: Election {
 
     /// On a conflict another candidate was faster; the next turn shows which.
     private func hold(at resourceVersion: String?, term: Int64, acquireTime: String) async throws(StoreFault) -> ElectionTurn {
-        let sentAt = time.now()
+        let sentAt = time.elapsed()
         let spec = JSONValue.object([
             "holderIdentity": .string(candidate.name), "leaseDurationSeconds": .number(Double(KubernetesElection.leaseSeconds)),
             "acquireTime": .string(acquireTime), "renewTime": .string(KubernetesElection.now),

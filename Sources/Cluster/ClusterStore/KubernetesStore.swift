@@ -2,6 +2,7 @@
 // object's resourceVersion. The service account may list, watch, create, update and delete ConfigMaps, and list,
 // create and update Leases, in its namespace.
 
+package import Clocks
 internal import JSON
 
 package final class KubernetesStore: ClusterStore {
@@ -19,10 +20,10 @@ package final class KubernetesStore: ClusterStore {
     private let web: StoreClient
     private let lastCampaign = LastCampaign()
     private let access: KubernetesAccess
-    private let time: StoreTime
+    private let time: JobClock
 
     /// - Parameter prefix: prefix of all object names, `weir-CLUSTER-`.
-    package init(access: KubernetesAccess, prefix: String, time: StoreTime = .real) throws(StoreFault) {
+    package init(access: KubernetesAccess, prefix: String, time: JobClock = .machine) throws(StoreFault) {
         web = try StoreClient(authoritiesFile: access.authoritiesFile, time: time)
         self.access = access
         self.prefix = prefix

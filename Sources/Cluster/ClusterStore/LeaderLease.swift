@@ -1,12 +1,13 @@
 // Whether a leader may still act as one, by the clock alone. A process that was suspended goes on before it hears that another has
 // taken over, and would answer from what it knew.
 
+internal import Clocks
 internal import Synchronization
 
 package final class LeaderLease: Sendable {
     private struct Term {
         let end: Duration
-        let time: StoreTime
+        let time: JobClock
     }
 
     /// nil while only the end of the process ends its lead.
@@ -14,7 +15,7 @@ package final class LeaderLease: Sendable {
 
     package init() {}
 
-    package var isOver: Bool { term.withLock { $0.map { $0.end <= $0.time.now() } ?? false } }
+    package var isOver: Bool { term.withLock { $0.map { $0.end <= $0.time.elapsed() } ?? false } }
 
-    func renew(until end: Duration?, _ time: StoreTime) { term.withLock { $0 = end.map { Term(end: $0, time: time) } } }
+    func renew(until end: Duration?, _ time: JobClock) { term.withLock { $0 = end.map { Term(end: $0, time: time) } } }
 }

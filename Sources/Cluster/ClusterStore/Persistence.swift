@@ -1,6 +1,7 @@
 // Repeats requests. A request without an answer may have been executed or not. With compare-and-swap repeating a write is
 // harmless: it takes effect once, and a conflict with one's own value shows that it did.
 
+internal import Clocks
 internal import Synchronization
 
 struct Persistence: Sendable {
@@ -8,13 +9,13 @@ struct Persistence: Sendable {
     let patience: Duration
     /// Pause after an attempt that failed immediately.
     let pause: Duration
-    let time: StoreTime
+    let time: JobClock
 
     /// Calls `attempt` with 0, 1, 2 … until the result is known.
     func callAsFunction<Value>(
         _ attempt: (Int) async throws(StoreFault) -> Value
     ) async throws(StoreFault) -> Value {
-        let end = time.now() + patience
+        let end = time.elapsed() + patience
         var number = 0
         while true {
             do throws(StoreFault) {
@@ -22,7 +23,7 @@ struct Persistence: Sendable {
             } catch {
                 number += 1
                 if error.isWorthAnotherTry, error.reason != .timeout { await time.sleep(pause) }
-                guard error.isWorthAnotherTry, time.now() < end, !Task.isCancelled else { throw error }
+                guard error.isWorthAnotherTry, time.elapsed() < end, !Task.isCancelled else { throw error }
             }
         }
     }

@@ -1,5 +1,7 @@
 // The value of `--store`.
 
+package import Clocks
+
 package enum StoreAddress: Hashable, Sendable {
     case file(directory: String)
     case etcd(EtcdAddress)
@@ -27,7 +29,7 @@ package enum StoreAddress: Hashable, Sendable {
     ///   - environment: of this process; contains the address of the Kubernetes API.
     ///   - nodeCertificate: presented to an etcd that requests a client certificate, unless the address names another one.
     package func open(
-        cluster: String, environment: [String: String], nodeCertificate: CertificateFiles? = nil, time: StoreTime = .real
+        cluster: String, environment: [String: String], nodeCertificate: CertificateFiles? = nil, time: JobClock = .machine
     ) throws(StoreFault) -> any ClusterStore {
         try StoreKey.check(cluster)
         switch self {

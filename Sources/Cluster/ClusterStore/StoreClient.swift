@@ -1,5 +1,6 @@
 // HTTP requests to a store, and the meaning of their failures. Responses are limited in size and time.
 
+internal import Clocks
 internal import OutboundHTTP
 
 struct WebRequest: Sendable {
@@ -27,10 +28,10 @@ struct StoreClient: Sendable {
     private static let timeoutSeconds = 3600.0
 
     private let client: OutboundHTTPClient
-    private let time: StoreTime
+    private let time: JobClock
 
     /// - Parameter authoritiesFile: PEM certificates that servers are checked against; nil: those of the system.
-    init(authoritiesFile: String?, certificate: (path: String, keyPath: String)? = nil, time: StoreTime) throws(StoreFault) {
+    init(authoritiesFile: String?, certificate: (path: String, keyPath: String)? = nil, time: JobClock) throws(StoreFault) {
         do throws(OutboundError) {
             client = try OutboundHTTPClient(authoritiesFile: authoritiesFile, certificate: certificate, isDirect: true)
         } catch {

@@ -2,10 +2,6 @@
 
 package final class LeaderLease: Sendable {}
 
-enum WebClient {
-    static let answerBytesMax = 0
-}
-
 enum StoreClient {
     static let responseBytesMax = 0
 }

@@ -1,22 +1,8 @@
-// Clock and sleep of the stores, as parameters, so that tests can simulate hours in moments.
+// Deadlines for requests to a store.
 
-package struct StoreTime: Sendable {
-    /// A monotonic clock that continues while the machine sleeps, as leases do.
-    let now: @Sendable () -> Duration
-    /// Returns early when the task is cancelled.
-    let sleep: @Sendable (Duration) async -> Void
+internal import Clocks
 
-    package init(now: @escaping @Sendable () -> Duration, sleep: @escaping @Sendable (Duration) async -> Void) {
-        self.now = now
-        self.sleep = sleep
-    }
-
-    package static let real = {
-        let clock = ContinuousClock()
-        let start = clock.now
-        return StoreTime(now: { clock.now - start }, sleep: { try? await clock.sleep(for: $0) })
-    }()
-
+extension JobClock {
     /// The result of `body`, or `.timeout`. After a timeout the body is cancelled and waited for, so it must end when
     /// cancelled.
     func limit<Value: Sendable>(
