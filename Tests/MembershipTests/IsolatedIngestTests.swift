@@ -17,7 +17,7 @@ import Testing
         members = Membership(Self.configuration, map: nil, now: 0)
         for name in ["a", "b", "c"] { try join(name) }
         let first = members.nextMap(now: 0)
-        members = Membership(Self.configuration, map: first), now: 0
+        members = Membership(Self.configuration, map: first, now: 0)
         for name in ["a", "b"] {
             try join(name)
             members.heard(name, connection: 1, ingestNodes: [9: "ingest"])

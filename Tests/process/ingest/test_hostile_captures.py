@@ -1,10 +1,13 @@
 """No capture ends the process: damaged copies of real captures are replayed to their end, and every frame is counted."""
 
+import json
+import pathlib
 import random
+import struct
 
 import pytest
 from weirtest import *
-from weirtest.captures import simulated
+from weirtest.captures import replay, simulated
 
 pytestmark = pytest.mark.timeout(240)
 
@@ -141,3 +144,40 @@ def test_hostile_captures():
                     pathlib.Path(keep, path.name).write_bytes(path.read_bytes())
             path.unlink()
         check(f"{COPIES} damaged copies are replayed to their end with balanced books", not wrong, wrong[:5])
+
+
+def dated(capture, start):
+    """A pcap file in microseconds as pcapng, whose time stamps have 64 bits, moved to begin at `start` seconds."""
+    def block(kind, body):
+        body += bytes(-len(body) % 4)
+        return struct.pack("<II", kind, len(body) + 12) + body + struct.pack("<I", len(body) + 12)
+
+    data, at = capture.read_bytes(), 24
+    unit = 1000 if data[0] == 0x4D else 1
+    blocks = [block(0x0A0D0D0A, struct.pack("<IHHq", 0x1A2B3C4D, 1, 0, -1)), block(1, struct.pack("<HHI", 1, 0, 0))]
+    first = struct.unpack_from("<I", data, at)[0]
+    while at < len(data):
+        seconds, fraction, length, _ = struct.unpack_from("<IIII", data, at)
+        stamp = (seconds - first + start) * 10**6 + fraction // unit
+        blocks.append(block(6, struct.pack("<IIIII", 0, stamp >> 32, stamp & 0xFFFFFFFF, length, length) + data[at + 16:at + 16 + length]))
+        at += 16 + length
+    return b"".join(blocks)
+
+
+@pytest.mark.parametrize("start", [7_580_000_000, 2**63 // 10**9 - 30], ids=["2210", "end-of-nanoseconds"])
+def test_distant_dates(directory, start):
+    """The background jobs run on the capture's time, and continue after its end."""
+    path, definitions = pathlib.Path(directory, "late.pcapng"), pathlib.Path(directory, "definitions.json")
+    path.write_bytes(dated(simulated(directory).path, start))
+    definitions.write_text(json.dumps({
+        "flows": {"total": {"value": "bytes", "aggMode": "edge"}, "pair": {"keys": "ipsource,ipdestination", "value": "bytes", "log": True}},
+        "thresholds": {"busy": {"metric": "ifinutilization", "value": 1, "notify": ["noc"]}, "any": {"metric": "total", "value": 1}},
+        "notifications": {"noc": {"url": "udp://127.0.0.1:9", "problems": True, "attacks": True}}}))
+    with serving(*replay(path, "--define", definitions, "--protect", "10.0.0.0/8")) as server:
+        server.wait_line("replayed ", 100)
+        runs = server.json("/analyzer/json")["jobs"]["alerts"]["runs"]
+        wait_until("alerts are still evaluated", lambda: server.json("/analyzer/json")["jobs"]["alerts"]["runs"] > runs + 2)
+        jobs = server.json("/analyzer/json")["jobs"]
+        equal("no job has failed", {name: job["error"] for name, job in jobs.items() if job["failures"]}, {})
+        for route in ["/alerts/json", "/fabric/problems/json", "/events/json", "/protection/attacks/json"]:
+            equal(route, server.ask(route).status, 200)
