@@ -93,7 +93,8 @@ struct SimulatedServer {
         self.environment = environment
         let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }, events = EventLog(eventsMax: 100, flowsMax: 1)
         let pool = ExecutorPool(
-            executors: 1, shards: 1, expiry: Expiry(minimum: 60_000_000_000, maximum: 600_000_000_000), catalogue: .standard, events: events)
+            executors: 1, shards: 1, expiry: Expiry(minimum: 60_000_000_000, maximum: 600_000_000_000), catalogue: .standard, events: events
+        )
         self.pool = pool
         let thresholds = ActiveThresholds(catalogue: .standard)
         let definitions = DefinitionService(

@@ -45,6 +45,11 @@ import Transport
         #expect(search.connectTimeoutSeconds == 0.2)
     }
 
+    @Test mutating func aSlowReferralLengthensTheFirstAttemptAtTheLeader() {
+        refer(after: 0.6)
+        #expect(search.address == Self.leader && search.connectTimeoutSeconds == 0.75)
+    }
+
     /// - Parameter latency: time to connect to either coordinator, in seconds.
     @Test(arguments: [0.3, 1, 2.9]) mutating func aDistantLeaderIsReached(latency: Double) {
         for _ in 0..<100 where search.address != Self.leader || search.connectTimeoutSeconds < latency {

@@ -83,6 +83,12 @@ import Testing
         #expect(mayMove)
     }
 
+    @Test mutating func aReplacedProcessIsNotAwaited() throws {
+        try joinIngest(settledEpoch: members.map.epoch)
+        members.heard("a", connection: 1, ingestNodes: [8: "ingest"])
+        #expect(mayMove)
+    }
+
     @Test mutating func aDrainingWorkerDoesNotWait() {
         advance(seconds: 1, workers: ["a"], isDraining: true)
         #expect(mayMove)

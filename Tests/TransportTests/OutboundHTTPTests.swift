@@ -78,7 +78,8 @@ extension OutboundHTTPClient {
             }
             #expect(try await comesTrue { silent.connections == 32 + 40 })
             try await ScriptedServer.run(.init("HTTP/1.1 204 X\r\n\r\n")) { server in
-                #expect(try await client.send(server.url).status == 204)
+                let response = try await client.send(server.url)
+                #expect(response.status == 204)
             }
             for task in hanging { task.cancel() }
             for task in hanging { #expect(await task.value == .cancelled) }

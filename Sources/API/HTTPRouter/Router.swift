@@ -59,7 +59,9 @@ package struct Router: HTTPResponder {
         return (response, role)
     }
 
-    private func answer(_ request: HTTPRequest, as caller: Caller?, _ warnings: ResponseWarnings, permitted: inout Role?) async -> HTTPResponse {
+    private func answer(_ request: HTTPRequest, as caller: Caller?, _ warnings: ResponseWarnings, permitted: inout Role?) async
+        -> HTTPResponse
+    {
         do {
             let (entries, values) = try find(request.path)
             if request.method == "OPTIONS" { return preflight(entries) }
@@ -72,7 +74,8 @@ package struct Router: HTTPResponder {
             var caller = caller
             if caller == nil, route.permission.role != nil { caller = try await access.identify(request, for: route) }
             let understood = try RouteRequest(
-                request, caller: caller ?? .anonymous(role: nil, address: request.remoteAddress), parameters: parameters, warnings: warnings)
+                request, caller: caller ?? .anonymous(role: nil, address: request.remoteAddress), parameters: parameters, warnings: warnings
+            )
             permitted = try authorize(understood, for: route)
             if let response = await relay?(understood, route) { return response }
             understood.warnAboutUnknownParameters(of: route)

@@ -36,6 +36,9 @@ struct LeaderSearch {
             timeouts[address] = max(timeout / LeaderSearch.timeoutGrowth, LeaderSearch.timeoutMin)
         }
         if let leader = error.leader, leader != address {
+            // The leader is probably as far away as the coordinator that has named it.
+            let needed = min(seconds * LeaderSearch.timeoutGrowth, LeaderSearch.timeoutMax)
+            for peer in [address, leader] { timeouts[peer] = max(timeouts[peer] ?? LeaderSearch.timeoutMin, needed) }
             referral = leader
             timeouts = timeouts.filter { $0.key == leader || coordinators.contains($0.key) }
             return nil

@@ -137,8 +137,8 @@ extension Membership {
         guard map.owners.contains(where: { $0.incoming != nil }),
             !workers.contains(where: { $0.heartbeat.isDraining && map.hasShards($0.worker) })
         else { return [] }
-        let joined = Set(ingestNodes(now: now).map(\.join.incarnation))
-        return Set(workers.flatMap(\.ingestNodes).filter { !joined.contains($0.key) }.map(\.value)).ordered { $0 < $1 }
+        // By name: a process that another one has replaced can never join again.
+        return Set(workers.flatMap(\.ingestNodes.values)).subtracting(ingestNodes(now: now).map(\.join.name)).ordered { $0 < $1 }
     }
 
     /// Ingest nodes that may still send datagrams, whether heard lately or not.

@@ -28,7 +28,8 @@ struct MemberReader {
             let meant = knownElsewhere.contains(member.name) ? nil : slip(of: member.name, among: known)
             let hint = didYouMean(meant.map { [$0] } ?? [])
             warnings.append(
-                DefinitionWarning(DefinitionError(.unknownMember, at: place(of: member.name), "unknown member\(hint)"), isRefusal: meant != nil))
+                DefinitionWarning(
+                    DefinitionError(.unknownMember, at: place(of: member.name), "unknown member\(hint)"), isRefusal: meant != nil))
         }
     }
 

@@ -63,7 +63,8 @@ struct InstallationChange {
     }
 
     /// Unchanged thresholds keep their states unless their metric starts anew.
-    private static func thresholds(from before: InstalledDefinitions, to after: InstalledDefinitions, begunAnew: Set<String>) -> [Int: Int]? {
+    private static func thresholds(from before: InstalledDefinitions, to after: InstalledDefinitions, begunAnew: Set<String>) -> [Int: Int]?
+    {
         let isSame = before.thresholds == after.thresholds
         if isSame, !before.thresholds.contains(where: { begunAnew.contains($0.metric) }) { return nil }
         let placesBefore = Dictionary(
@@ -90,7 +91,8 @@ extension [Shard] {
     private func change(_ next: (Shard) -> InstalledDefinitions) {
         var last: InstallationChange?
         for shard in self {
-            let change = last.flatMap { $0.before === shard.installed ? $0 : nil } ?? InstallationChange(from: shard.installed, to: next(shard))
+            let change =
+                last.flatMap { $0.before === shard.installed ? $0 : nil } ?? InstallationChange(from: shard.installed, to: next(shard))
             shard.put(change)
             last = change
         }

@@ -43,7 +43,10 @@ package struct OutboundRequest: Sendable {
 
     /// libcurl sends these as they are, so that a line break would start another header field. The body of a CONNECT is not HTTP.
     var hasValidHead: Bool {
-        func isToken(_ text: String) -> Bool { !text.isEmpty && text.utf8.allSatisfy { (0x21...0x7E).contains($0) && $0 != 0x3A } }
+        // For libcurl, a semicolon ends a name too.
+        func isToken(_ text: String) -> Bool {
+            !text.isEmpty && text.utf8.allSatisfy { (0x21...0x7E).contains($0) && !":;".utf8.contains($0) }
+        }
         return isToken(method) && method.uppercased() != "CONNECT"
             && headers.allSatisfy { isToken($0.name) && $0.value.utf8.allSatisfy { $0 >= 0x20 || $0 == 0x09 } }
     }

@@ -167,10 +167,12 @@ package actor DefinitionService {
 
     package func reopenFiles() async throws { try await inTurn { await $0.followFiles() } }
 
-    /// Removes routes and rules that have expired.
+    /// Removes routes and rules that have expired. It is not leader-only: a leader that has lost the store must still withdraw those of
+    /// scripts.
     /// - Parameter connected: names of the BGP neighbours with a session.
     package nonisolated func expiryJob(connected: @escaping @Sendable () async -> Set<String>) -> Job {
-        Job("route-expiry", every: .seconds(1), .leaderOnly) { clock in
+        Job("route-expiry", every: .seconds(1)) { clock in
+            guard await !self.isFollower else { return }
             guard await !self.active.removals(at: Double(clock.now()) / 1e9, connected: connected()).isEmpty else { return }
             try await self.inTurn { service in
                 // Checked again: a route that was added meanwhile may be for a session that did not exist before.

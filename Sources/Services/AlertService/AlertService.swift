@@ -116,7 +116,10 @@ package actor AlertService {
     /// The time of a capture stops at its end. That of alerts continues, or they would never be sent.
     private func alertTime(on clock: JobClock) -> Int64 {
         let data = clock.dataTime()
-        if data != lastChange.data { lastChange = (data, clock.elapsed()) }
+        guard data == lastChange.data else {
+            lastChange = (data, clock.elapsed())
+            return data
+        }
         return data + min((clock.elapsed() - lastChange.elapsed).nanoseconds, .max - data)
     }
 

@@ -1,6 +1,7 @@
 // The work of the forwarding thread on one list of datagrams: filters and sending.
 
 internal import Bytes
+internal import Clocks
 internal import Glibc
 internal import Membership
 internal import SFlow
@@ -18,6 +19,8 @@ struct ForwardingPass {
     private let isClustered: Bool
     private var streams: [String: TenantStream] = [:]
     private var reader = SampleReader()
+    /// When the head starts so far are paid for, at one per second, by the monotonic clock.
+    private var headStartDebt = Duration.zero
 
     /// Three times as long as an ingest node collects datagrams before it sends them to the workers. Unit: microseconds.
     private static let headStart: UInt32 = 50_000
@@ -54,11 +57,19 @@ struct ForwardingPass {
             }
         }
         // If a tenant leads to another ingest node, a shard recognizes the copies only once it has an original of the agent.
-        if isClustered, streams.values.contains(where: \.hasNewSubAgent) { usleep(ForwardingPass.headStart) }
+        if isClustered, streams.values.contains(where: \.hasNewSubAgent) { giveHeadStart() }
         for (destination, _, stream) in tenants {
             willSend(stream.list)
             destination.send(stream.list.entries, of: stream.list, samples: stream.sampleCount)
             stream.removeAll()
         }
+    }
+
+    /// After a burst of twenty, at most once per second: a steady supply of new agents must not slow forwarding down.
+    private mutating func giveHeadStart() {
+        let now = Duration.nanoseconds(monotonicNow)
+        guard headStartDebt < now + .seconds(20) else { return }
+        headStartDebt = max(headStartDebt, now) + .seconds(1)
+        usleep(ForwardingPass.headStart)
     }
 }

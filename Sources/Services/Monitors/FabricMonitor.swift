@@ -81,7 +81,9 @@ package actor FabricMonitor {
     }
 
     private func evaluate(_ evaluation: Evaluation) async throws {
-        try await evaluations.run(evaluation) { try await self.poll(at: evaluation.instant ?? self.queries.now, surveys: evaluation.surveys) }
+        try await evaluations.run(evaluation) {
+            try await self.poll(at: evaluation.instant ?? self.queries.now, surveys: evaluation.surveys)
+        }
     }
 
     private func poll(at instant: Instant, surveys: Bool) async throws {

@@ -21,7 +21,8 @@ package actor TopologyAdoption {
     }
 
     package nonisolated var job: Job {
-        Job("topology-adoption", every: .seconds(FabricMonitor.intervalSeconds), [.leaderOnly, .followsData]) { _ in try await self.adopt() }
+        Job("topology-adoption", every: .seconds(FabricMonitor.intervalSeconds), [.leaderOnly, .followsData]) { _ in try await self.adopt()
+        }
     }
 
     private func adopt() async throws {

@@ -129,7 +129,9 @@ package actor Protector {
             } else {
                 nil
             }
-        if let problem, problem != blindSpot, !Task.isCancelled { logger.warning("DDoS detection is partial", metadata: ["reason": "\(problem)"]) }
+        if let problem, problem != blindSpot, !Task.isCancelled {
+            logger.warning("DDoS detection is partial", metadata: ["reason": "\(problem)"])
+        }
         blindSpot = problem
         return (answer?.batch.samples ?? [], problem == nil)
     }

@@ -70,7 +70,9 @@ package enum SteadyClock {
     /// Takes the leader's time into account, which was read between two times since the machine's start.
     package static func follow(leader: Int64, readBetween begin: Int64, and end: Int64) {
         let uncertainty = max(0, end - begin) / 2
-        time.withLock { $0.follow(leader: leader - begin - uncertainty, uncertainty: uncertainty, machine: csocket_now_ns() - csocket_boot_ns()) }
+        time.withLock {
+            $0.follow(leader: leader - begin - uncertainty, uncertainty: uncertainty, machine: csocket_now_ns() - csocket_boot_ns())
+        }
     }
 
     /// Follows the machine's clock again, since this node leads.

@@ -12,7 +12,10 @@ func hasCredentials(_ text: String) -> Bool { credentials(in: text) != nil }
 /// An `@` in the path stays.
 func withoutCredentials(_ url: String) -> String {
     var scalars = url.unicodeScalars
-    if let range = credentials(in: url), !scalars[range].contains("/") { scalars.removeSubrange(range) }
+    guard let start = credentials(in: url)?.lowerBound, let at = scalars[start...].prefix(while: { $0 != "/" }).lastIndex(of: "@") else {
+        return url
+    }
+    scalars.removeSubrange(start...at)
     return String(scalars)
 }
 

@@ -46,7 +46,10 @@ actor PasswordVerifier {
             defer { pending[attempt] = nil }
             // Only now is it known how many of the client's earlier attempts were wrong.
             if let delay = throttle.delay(client: client, now: now) { return Verdict(delay: delay) }
-            guard await matches(password, user?.hash ?? users.decoyHash), user != nil else {
+            // Another client may have presented the same credentials meanwhile.
+            var isValid = verified[name].map { isEqualInConstantTime($0, digest) } ?? false
+            if !isValid { isValid = await matches(password, user?.hash ?? users.decoyHash) }
+            guard isValid, user != nil else {
                 throttle.addFailure(client: client, now: now)
                 return .invalid
             }

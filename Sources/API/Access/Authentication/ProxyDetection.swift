@@ -6,7 +6,6 @@ internal import HTTPRouter
 internal import Transport
 
 enum ProxyDetection {
-    /// Weir itself sends `Via` with the requests of webhooks and scripts.
     private static let headerPrefixes = [
         "via", "forwarded", "x-forwarded", "x-real-ip", "x-original-", "x-client-ip", "x-cluster-client-ip", "client-ip", "true-client-ip",
         "cdn-loop", "cf-connecting-ip", "fastly-client-ip", "x-envoy-", "x-varnish", "x-auth-request-", "x-arr-", "tailscale-",

@@ -18,6 +18,8 @@ extension Agent {
     /// Longer than the usual polling intervals. Unit: nanoseconds.
     private static let originalSilenceMax: Int64 = 120_000_000_000
     private static let uptimeToleranceMilliseconds: UInt32 = 3_600_000
+    /// A device sends sFlow within this time after a reboot.
+    private static let bootMilliseconds: UInt32 = 600_000
 
     /// Whether this is a tenant's datagram while the same device also reports over fewer hops, so that its samples are counted already.
     /// Tenants' datagrams retain the uptime, which tells the device from one in another network that has the same address.
@@ -28,7 +30,7 @@ extension Agent {
         return subAgents.contains { original in
             let lead = Int32(bitPattern: uptime &- original.sequence.uptimeMilliseconds)
             // After a reboot, a copy may arrive before the first original with the new uptime.
-            let isSameDevice = min(lead.magnitude, uptime) <= Agent.uptimeToleranceMilliseconds
+            let isSameDevice = lead.magnitude <= Agent.uptimeToleranceMilliseconds || (1...Agent.bootMilliseconds).contains(uptime)
             return TenantSubAgent.hops(of: original.number) < hops && isSameDevice
                 && arrival - original.lastArrival <= Agent.originalSilenceMax
         }

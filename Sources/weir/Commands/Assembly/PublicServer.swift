@@ -94,7 +94,9 @@ final class PublicServer: Sendable {
             router, allowedOrigin: settings.httpCors, listeningOn: settings.httpHostname, externalURL: settings.httpExternalURL)
         server = HTTPServer(configuration: configuration, responder: guarded, logger: logger)
         late.set(server)
-        jobs = [memoryTrimmingJob(after: server), SecurityWarnings.loggingJob(context, logger: logger), applications.job(api: scriptRouter)]
+        jobs = [
+            memoryTrimmingJob(after: server), SecurityWarnings.loggingJob(context, logger: logger), applications.job(api: scriptRouter),
+        ]
     }
 
     /// - Returns: the port.
