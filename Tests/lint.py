@@ -29,7 +29,7 @@ CLOCKS = r"\b(ContinuousClock|SuspendingClock|clock_gettime|gettimeofday)\b|\bDa
 TOP_LEVEL = {"Package.swift", "Sources", "Tests", "cluster", "deploy", "k8s", "README.md"}
 LINES_MAX = 400
 # Tables of constants, which may be longer.
-LONG_FILES = {"Sources/weir/Settings/SettingsCatalogue.swift"}
+LONG_FILES = {"Package.swift", "Sources/weir/Settings/SettingsCatalogue.swift"}
 # The words are composed, so that this file does not contain them itself.
 FORBIDDEN = [
     (r"(?<![\w.~-])/(?:work|farm|root)/", "is a machine-specific path: derive it from the clone, HOME or an argument"),

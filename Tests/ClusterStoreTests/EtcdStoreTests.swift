@@ -112,7 +112,7 @@ struct EtcdStoreTests {
         try await JobClock.machine.limit("the notice", to: .seconds(60)) { () throws(StoreFault) in
             try await gateway.awaitChange("/weir/test/map", after: 2)
         }
-        await web.close()
+        web.close()
         await store.close()
     }
 

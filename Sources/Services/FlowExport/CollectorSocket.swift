@@ -29,10 +29,10 @@ package final class CollectorSocket: Sendable {
 
     /// Sends one datagram without blocking.
     package func send(_ bytes: [UInt8]) -> Outcome {
-        guard let error = socket.send(bytes.span.bytes, waits: false) else { return .sent }
+        guard let error = socket.send(unsafe bytes.span.bytes, waits: false) else { return .sent }
         let isRefusal = error.number == ECONNREFUSED
         // The kernel reports the refusal of an earlier datagram instead of sending this one, so send it again.
-        guard isRefusal || error.number == EINTR, socket.send(bytes.span.bytes, waits: false) == nil else { return .failed }
+        guard isRefusal || error.number == EINTR, socket.send(unsafe bytes.span.bytes, waits: false) == nil else { return .failed }
         return isRefusal ? .sentAfterRefusal : .sent
     }
 }

@@ -7,7 +7,8 @@ import struct
 
 import pytest
 from weirtest import *
-from weirtest.captures import replay, simulated
+from weirtest.captures import simulated
+from weirtest.switches import replayed
 
 pytestmark = pytest.mark.timeout(240)
 
@@ -173,8 +174,7 @@ def test_distant_dates(directory, start):
         "flows": {"total": {"value": "bytes", "aggMode": "edge"}, "pair": {"keys": "ipsource,ipdestination", "value": "bytes", "log": True}},
         "thresholds": {"busy": {"metric": "ifinutilization", "value": 1, "notify": ["noc"]}, "any": {"metric": "total", "value": 1}},
         "notifications": {"noc": {"url": "udp://127.0.0.1:9", "problems": True, "attacks": True}}}))
-    with serving(*replay(path, "--define", definitions, "--protect", "10.0.0.0/8")) as server:
-        server.wait_line("replayed ", 100)
+    with replayed(path, "--define", definitions, "--protect", "10.0.0.0/8") as server:
         runs = server.json("/analyzer/json")["jobs"]["alerts"]["runs"]
         wait_until("alerts are still evaluated", lambda: server.json("/analyzer/json")["jobs"]["alerts"]["runs"] > runs + 2)
         jobs = server.json("/analyzer/json")["jobs"]

@@ -3,6 +3,7 @@
 internal import Applications
 internal import JSON
 internal import NIOCore
+internal import OutboundHTTP
 internal import Settings
 internal import Transport
 

@@ -2,6 +2,7 @@
 
 internal import ClusterRPC
 internal import OutboundHTTP
+internal import Secrets
 internal import Settings
 
 struct ServerClient {
