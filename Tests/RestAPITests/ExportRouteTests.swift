@@ -10,6 +10,7 @@ import Prometheus
 import RestAPI
 import SFlow
 import ShardEngine
+import SimulatedTime
 import Testing
 
 private let flows = "/app/prometheus/scripts/export.js/flows/ALL/txt"

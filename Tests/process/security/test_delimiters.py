@@ -28,8 +28,8 @@ def test_requests(directory):
         user = "X-Forwarded-User: alice"
         session = json.loads(get(server, "/session/json", user, f"X-Forwarded-For: 10.0.0.1{BEFORE}, 192.0.2.9"))
         equal("a client cannot hide its address", session["address"], "192.0.2.9")
-        equal("the query begins at the question mark", json.loads(get(server, f"/session/json?{AFTER}", user)).get("user"), "alice")
-        check("parameters end at the ampersand", "maxEvents" in get(server, f"/events/json?x={BEFORE}&maxEvents=many", user))
+        for target in f"/session/json?{AFTER}", f"/events/json?x={BEFORE}&maxEvents=many":
+            equal("HTTP/1 allows only ASCII in a target", json.loads(get(server, target, user))["error"]["status"], 400)
         check("hidden files stay hidden", "no such file" in get(server, "/app/app/html/.%CC%81x", user))
 
 

@@ -62,7 +62,7 @@ def test_scripts_cannot_shed_their_role_limit(directory):
             equal(f"with {headers} the body is only a body", [status for status, _ in answers], [400, 200])
             equal("nothing is announced", server.json("/bgp/route/json"), {})
         disguised = server.ask(SCRIPT, "POST", None, json.dumps([["POST", own + "/flow/x/json", ANNOUNCEMENT, {"content-length;": ""}]]))
-        check("a name with a semicolon is refused", "header" in disguised.text, disguised.text)
+        equal("a name with a semicolon fails the script's call", disguised.status, 500)
         equal("nothing is announced", server.json("/bgp/route/json"), {})
         with redirecting(own + "/protection/attacks/x/json") as (redirect, seen):
             answers = relayed(server, ["POST", redirect, "", {"connection": "weir-role-limit", "Weir-Role-Limit": "protect"}])
