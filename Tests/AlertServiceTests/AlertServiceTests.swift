@@ -2,6 +2,7 @@
 
 import AlertService
 import Alerts
+import Clocks
 import Definitions
 import Notifications
 import SimulatedTime
