@@ -17,7 +17,7 @@ import Testing
     @Test func aDayWithThreeFaultsNotifiesOfEachOnce() async throws {
         try await SimulatedServer.run(in: environment) { server in
             for hour in 0..<24 {
-                load(hour == 3 || hour == 15 ? 95 : 10)
+                load(hour == 3 || hour == 15 ? 60 : 10)
                 try await server.pass(seconds: 3600, step: 20, isAgentUp: hour != 9)
             }
         }
@@ -28,7 +28,7 @@ import Testing
     }
 
     @Test func aRestartNeitherRepeatsNorResolvesAnAlert() async throws {
-        load(95)
+        load(60)
         try await SimulatedServer.run(in: environment) { try await $0.pass(seconds: 60) }
         #expect(environment.received == ["firing busy"])
         try await SimulatedServer.run(in: environment) { server in
@@ -42,7 +42,7 @@ import Testing
     }
 
     @Test func onlyTheLeaderNotifiesAndItsSuccessorSendsWhatIsLeft() async throws {
-        load(95)
+        load(60)
         environment.with { $0.receiverError = DeliveryError(description: "HTTP status 429", retryAfterSeconds: 60) }
         try await SimulatedServer.run(in: environment) { server in
             try await server.pass(seconds: 60)
@@ -79,7 +79,7 @@ import Testing
         try await SimulatedServer.run(in: environment) { server in
             try await server.pass(seconds: 40)
             environment.with { $0.isStoreDown = true }
-            load(95)
+            load(60)
             try await server.pass(seconds: 40)
             #expect(environment.received == ["firing busy"])
             #expect(server.alertJob.error?.hasSuffix("no route to host") == true)
@@ -90,7 +90,7 @@ import Testing
     }
 
     /// In 2023, in 2210, and at the end of the range of nanoseconds.
-    @Test(arguments: [1_700_000_000_000_000_000, 7_600_000_000_000_000_000, Int64.max - 1_000_000_000])
+    @Test(arguments: [1_700_100_000_000_000_000, 7_600_000_000_000_000_000, Int64.max - 1_000_000_000])
     func alertsContinueAfterTheEndOfACapture(at end: Int64) async throws {
         try await SimulatedServer.run(in: environment) { server in
             server.dataClock.advance(to: end)

@@ -81,7 +81,7 @@ struct SimulatedServer {
 
     private static let agent = IPAddress(v4: 0x0A00_0001), pollingSeconds = 20
 
-    /// Runs a server with a threshold at 80 % utilization, and one destination for it, for problems and for attacks.
+    /// Runs a server with a threshold at 50 % utilization, and one destination for it, for problems and for attacks.
     static func run(in environment: Environment, _ body: (SimulatedServer) async throws -> Void) async throws {
         let server = try await SimulatedServer(environment)
         defer { server.pool.stop() }
@@ -102,7 +102,7 @@ struct SimulatedServer {
         ) { _ in }
         for (kind, name, text) in [
             (DefinitionKind.notification, "noc", #"{"url":"http://127.0.0.1/","problems":true,"attacks":true}"#),
-            (.threshold, "busy", #"{"metric":"ifinutilization","value":80,"notify":["noc"]}"#),
+            (.threshold, "busy", #"{"metric":"ifinutilization","value":50,"notify":["noc"]}"#),
         ] {
             try await definitions.apply(.put(name: name, Definition(kind, json: RelaxedJSON.parse(Array(text.utf8), sizeMax: 1 << 10))))
         }
