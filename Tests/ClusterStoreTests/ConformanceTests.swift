@@ -47,7 +47,7 @@ import Testing
 
     @Test(arguments: StoreKind.testable) func documentsMayExceedTheLimitOfAValue(kind: StoreKind) async throws {
         let plant = try await kind.plant()
-        let store = try plant.store(time: .machine)
+        let store = try plant.store(time: .lenient)
         var random = SeededGenerator(seed: 1)
         let noise = random.bytes(DocumentPart.bytesMax)
         _ = try await store.write("largest", Array((noise + noise).prefix(store.valueBytesMax)), expecting: nil)
