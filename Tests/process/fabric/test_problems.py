@@ -130,7 +130,7 @@ def test_cluster(directory):
 
 def test_links_of_an_agent(directory):
     path = pathlib.Path(directory, "fault.pcap")
-    [truth] = simulate_faults(path, "--fault", "link-down", "--duration", 140)
+    [truth] = simulate_faults(path, "--fault", "link-down", "--duration", 200)
     with replayed(path) as server:
         def links(query):
             return [link["ends"] for link in server.json(f"/fabric/links/json?agent={truth['agent']}&{query}").values()]
