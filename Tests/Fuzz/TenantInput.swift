@@ -22,7 +22,8 @@ func fuzzTenant(_ input: [UInt8]) {
     guard !selected.isEmpty, !TenantStream.isLooping(original.header) else { return }
     let stream = TenantStream(nodeID: 1)
     stream.add(selected, of: datagram.span.bytes, original.header)
-    guard let rebuilt = read(stream.list.bytes.span.bytes) else { return check(false, "a tenant gets a valid datagram") }
+    let bytes = stream.list.bytes
+    guard let rebuilt = read(bytes.span.bytes) else { return check(false, "a tenant gets a valid datagram") }
     check(rebuilt.header.agent == original.header.agent, "it has the same agent")
     check(rebuilt.samples.map(\.source) == selected.map(\.source), "it has the selected samples")
     check(rebuilt.samples.allSatisfy { filter.selects($0, of: rebuilt.header.agent) }, "it has nothing of other tenants")
