@@ -37,7 +37,7 @@ def test_redirects_and_credentials(directory):
         equal("a redirected PUT is an error, without the secrets", call(server, "http", [f"{with_password}/307?/end", "put"]), f"{first.url} returned status 307")
         equal("credentials in the URL", first.requests[-1].headers["authorization"], "Basic YTpi")
         equal("a large response", len(call(server, "http", [f"{first.url}/large"])), 2**20)
-        for request, cause in [({"url": first.url, "headers": {"a": "b\r\nc: d"}}, "invalid character"), ({"url": f"file://{directory}/test.js"}, 'Protocol "file"')]:
+        for request, cause in [({"url": first.url, "headers": {"a": "b\r\nc: d"}}, "invalid method or header"), ({"url": f"file://{directory}/test.js"}, "expected http:")]:
             message = call(server, "http2", request)
             check(cause, cause in message, message)
         call(server, "async", {"url": second.url})

@@ -11,11 +11,15 @@ private let worthwhileBytes = 16 << 20
 
 /// Trims the allocator's memory after large requests and responses.
 func memoryTrimmingJob(after server: HTTPServer) -> Job {
-    let trimmedBytes = Atomic(0)
+    let state = Mutex((trimmedBytes: 0, trimsLeft: 0))
     return Job("memory-trimming", every: .seconds(5)) { _ in
         let releasedBytes = server.counters.releasedBytes
-        guard releasedBytes - trimmedBytes.load(ordering: .relaxed) >= worthwhileBytes else { return }
-        trimmedBytes.store(releasedBytes, ordering: .relaxed)
-        ProcessMemory.release()
+        state.withLock { state in
+            // Several times: on a busy machine, cancelled requests free their memory long after it was counted as released.
+            if releasedBytes - state.trimmedBytes >= worthwhileBytes { state = (releasedBytes, 4) }
+            guard state.trimsLeft > 0 else { return }
+            state.trimsLeft -= 1
+            ProcessMemory.release()
+        }
     }
 }
