@@ -1,4 +1,4 @@
-"""Port counters of the past: their routes, rollups of many ports, and older ones from Prometheus. HistoryTests has the arithmetic."""
+"""Port counters of the past: single polls, rollups, aggregates, and older ones from Prometheus."""
 
 import csv
 import itertools
@@ -32,10 +32,26 @@ def test_series(directory):
         equal("by their peak", [one["dataSource"] for one in series("ifinutilization", "n=2&sort=max")], ["1", "10"])
         equal("the port that went down", [one["dataSource"] for one in series("ifoperstatus", "n=1&sort=min")], ["2"])
         equal("an unknown order", server.ask("/history/metric/ALL/ifinoctets/json?sort=median").status, 400)
+        equal("status", series("2.ifoperstatus", f"from={START + 801_000}&to={START + 1_001_000}&step=100s")[0]["points"], [1, 0])
+        aggregates = series("sum:ifinoctets,max:ifinoctets,min:ifinoctets,avg:ifinoctets", f"from={START + 1_100_000}&to={START + 1_209_000}&step=5s")
+        equal("aggregates hold up to the last poll", [set(one["points"][:20]) for one in aggregates], [{55e6}, {10e6}, {1e6}, {5.5e6}])
+        equal("the sum also while only some ports have been polled", aggregates[0]["points"][20:], [55e6, 55e6])
+        equal("before the start nothing is known", series("sum:ifinoctets", f"from={START - 20_000}&to={START}&step=10s")[0]["points"], [None, None])
         equal("an unknown counter is absent", series("ifinerrors", ""), [])
         rows = list(csv.reader(server.get(f"/history/metric/ALL/3.ifinoctets/csv?from={START + 100_000}&to={START + 110_000}&step=10s").text.splitlines()))
         equal("CSV", rows[1:], [["2023-11-14T22:15:00.000Z", "3.ifinoctets", "10.0.0.1", "3", "'=swp3", "3000000", "3000000"]])
         equal("invalid metrics", {server.ask(f"/history/metric/ALL/{name}/json").status for name in ["load_one", "med:ifinoctets", "x.ifinoctets"]}, {400})
+
+
+def test_rollups(directory):
+    with replayed(capture(directory / "a.pcap", polls(7200, 20)), "--history-memory", "512K") as server:
+        equal("older counters are coarser", [tier["step"] for tier in server.json("/history/json")["portTiers"]][:2], [0, 300_000])
+        result = server.json(f"/history/metric/ALL/1.ifinoctets,5.ifinoctets/json?from={START + 100_000}&to={START + 7_100_000}&step=1000s")
+        spike, steady = result["series"]
+        equal("rollups were read", result["resolution"], 300_000)
+        equal("they retain the peak", spike["maxPoints"], [100e6] + [1e6] * 6)
+        check("and the mean", abs(spike["points"][0] / 2.98e6 - 1) < 1e-3, spike)
+        check("without holes between tiers", all(abs(point / 5e6 - 1) < 1e-6 for point in steady["points"]), steady)
 
 
 def test_rollups_in_partitions(directory):
@@ -52,7 +68,6 @@ def test_rollups_in_partitions(directory):
     with replayed(capture(directory / "a.pcap", datagrams()), "--history-memory", "16M", "--history-dir", directory / "history") as server:
         result = server.json(f"/history/metric/ALL/sum:ifinoctets/json?from={START + 100_000}&to={START + 400_000}&step=100s")
         equal("rollups were read", result["resolution"], 300_000)
-        check("and are listed", 300_000 in [tier["step"] for tier in server.json("/history/json")["portTiers"]])
         equal("they have every port once", result["series"][0]["points"][1], agents * ports * 1e6)
 
 
