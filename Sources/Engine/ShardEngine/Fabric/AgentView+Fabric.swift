@@ -19,6 +19,17 @@ package struct DeviceState: Sendable {
     package var ports: [PortState] = []
     /// Indexed like `ports`, or empty.
     package var series: [PacketSeries] = []
+
+    package init(
+        agent: IPAddress, firstArrival: Int64, lastArrival: Int64, pollingInterval: Int64, hostName: String? = nil, node: String? = nil
+    ) {
+        self.agent = agent
+        self.firstArrival = firstArrival
+        self.lastArrival = lastArrival
+        self.pollingInterval = pollingInterval
+        self.hostName = hostName
+        self.node = node
+    }
 }
 
 /// The coordinator retains one for every port of the fabric, so the properties are ordered to need little padding.
