@@ -2,7 +2,6 @@
 
 internal import Bytes
 internal import CSocket
-internal import Clocks
 internal import DatagramForwarding
 internal import Datagrams
 internal import Glibc
@@ -38,6 +37,7 @@ struct ReceiveLoop {
     private let rest: UInt32
     /// Batches that have not been passed on yet.
     private var received: [DatagramBatch] = []
+    private(set) var arrivals: ArrivalTimes
     private var kernelDrops: UInt32 = 0
     private var isUnderLoad = false
     private var queueLength = QueueLength()
@@ -55,6 +55,7 @@ struct ReceiveLoop {
         self.sink = sink
         self.pool = pool
         self.counters = counters
+        arrivals = ArrivalTimes(opened: socket.opened)
         guard let slots = csocket_batch_new(ReceiveLoop.headBytes, ReceiveLoop.slotBytes, UInt32(ReceiveLoop.slots)) else {
             fatalError("BUG: no memory for \(ReceiveLoop.slots) receive slots")
         }
@@ -111,6 +112,8 @@ struct ReceiveLoop {
         guard let memory = batch.writableBytes.bindMemory(to: UInt8.self).baseAddress, batch.capacityBytes >= csocket_batch_bytes(slots)
         else { fatalError("BUG: a batch too small for \(ReceiveLoop.slots) datagrams") }
         let count = Int(csocket_batch_receive(slots, memory, socket.descriptor, waits ? 1 : 0))
+        arrivals.beginRead(at: .read())
+        defer { if count == -Int(EAGAIN) || (0..<ReceiveLoop.slots).contains(count) { arrivals.noteEmpty() } }
         if count < 0, count != -Int(EAGAIN), count != -Int(EINTR) {
             counters.noteReceiveError()
             // A persistent error, such as lack of memory, must not keep a processor busy.
@@ -131,13 +134,15 @@ struct ReceiveLoop {
         return count
     }
 
-    private func fillEnvelopes(of batch: DatagramBatch, from memory: UnsafeRawBufferPointer, count: Int) {
-        let arrival = SteadyClock.now, shardCount = sink.shardCount
+    private mutating func fillEnvelopes(of batch: DatagramBatch, from memory: UnsafeRawBufferPointer, count: Int) {
+        let shardCount = sink.shardCount
+        let readTime = socket.hasTimestamps ? nil : csocket_now_ns()
         let (counters, allowLists, forwarder, slots) = (counters, counters.allowLists, forwarder, slots)
         var bytesReceived = 0
         for index in 0..<count {
             let offset = csocket_batch_offset(slots, UInt32(index)), byteCount = csocket_batch_length(slots, UInt32(index))
             let datagram = UnsafeRawBufferPointer(rebasing: memory[offset..<offset + byteCount])
+            let arrival = arrivals.next(timestamp: readTime ?? csocket_batch_timestamp(slots, UInt32(index)))
             let udpSource = ReceiveLoop.source(index, in: slots)
             if csocket_batch_is_truncated(slots, UInt32(index)) != 0 { counters.noteTruncated() }
             guard allowLists.admit(datagram.bytes, from: udpSource) else { continue }

@@ -2,9 +2,11 @@
 // agent's address is decoded here.
 
 package import Bytes
+internal import Clocks
 package import DatagramForwarding
 package import Datagrams
 internal import Glibc
+internal import Synchronization
 
 package final class UDPReceiver: DatagramSource, Sendable {
     package struct Configuration: Sendable {
@@ -39,10 +41,16 @@ package final class UDPReceiver: DatagramSource, Sendable {
     private let sockets: [UDPSocket]
     private let pool: BatchPool
     private let counters: IngestCounters
+    /// For each socket, the time since boot up to which its datagrams have been passed on.
+    private let positions: Mutex<[Int64]>
+
+    /// How long ago the oldest datagram that has not been passed on may have arrived. Unit: nanoseconds.
+    package var backlog: Int64 { positions.withLock { $0.min() }.map { SteadyClock.sinceBoot - $0 } ?? 0 }
 
     /// Opens the sockets; datagrams that arrive before `start` wait in the kernel.
     package init(_ configuration: Configuration, counters: IngestCounters) throws(IngestError) {
         sockets = try UDPReceiver.open(configuration)
+        positions = Mutex(sockets.map(\.opened.sinceBoot))
         port = sockets[0].port
         listener = DatagramForwarder.Listener(address: configuration.address, port: port)
         receiveBufferBytes = sockets[0].receiveBufferBytes
@@ -56,7 +64,10 @@ package final class UDPReceiver: DatagramSource, Sendable {
             startThread(named: "weir-udp-\(index)") { [self] in
                 var loop = ReceiveLoop(socket: socket, sink: sink, pool: pool, counters: counters)
                 (loop.forwarder, loop.trimsPool) = (forwarder, index == 0)
-                while !stopSignal.isStopping { loop.receive() }
+                while !stopSignal.isStopping {
+                    loop.receive()
+                    positions.withLock { $0[index] = loop.arrivals.readUntil }
+                }
                 loop.finish()
                 finished.signal()
             }

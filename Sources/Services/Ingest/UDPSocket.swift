@@ -1,4 +1,4 @@
-// A UDP socket for receiving sFlow over IPv4 and IPv6, with a large receive buffer and the kernel's drop counter.
+// A UDP socket for receiving sFlow over IPv4 and IPv6, with a large receive buffer, and the kernel's timestamps and drop counter.
 
 internal import Bytes
 internal import CSocket
@@ -11,6 +11,9 @@ struct UDPSocket: Sendable {
     /// Size of the receive buffer as granted by the kernel; less than requested if the process may not exceed the system's
     /// limit.
     let receiveBufferBytes: Int
+    /// False in sandboxes that emulate the kernel without receive timestamps.
+    let hasTimestamps: Bool
+    let opened = ArrivalTimes.Clocks.read()
 
     /// - Parameters:
     ///   - address: nil for all addresses of both families.
@@ -30,6 +33,7 @@ struct UDPSocket: Sendable {
         guard csocket_count_drops(descriptor) == 0 else {
             throw IngestError(description: "the kernel does not support counting dropped datagrams (SO_RXQ_OVFL)")
         }
+        hasTimestamps = csocket_enable_timestamps(descriptor) == 0
         let granted = csocket_set_receive_buffer(descriptor, Int32(clamping: receiveBufferBytes))
         try UDPSocket.bind(descriptor, family, address, port)
         self.descriptor = descriptor

@@ -4,6 +4,7 @@
 #include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/net_tstamp.h>
 #include <malloc.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -14,7 +15,8 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { control_bytes = CMSG_SPACE(sizeof(uint32_t)) };
+/* The drop counter, and the three times of SO_TIMESTAMPING, of which the first is the software timestamp. */
+enum { control_bytes = CMSG_SPACE(sizeof(uint32_t)) + CMSG_SPACE(3 * sizeof(struct timespec)) };
 
 struct csocket_batch {
     unsigned count;
@@ -121,6 +123,17 @@ size_t csocket_batch_source(const csocket_batch *batch, unsigned index, uint8_t 
     return 0;
 }
 
+int64_t csocket_batch_timestamp(const csocket_batch *batch, unsigned index) {
+    struct msghdr *header = &batch->messages[index].msg_hdr;
+    for (struct cmsghdr *c = CMSG_FIRSTHDR(header); c; c = CMSG_NXTHDR(header, c)) {
+        if (c->cmsg_level != SOL_SOCKET || c->cmsg_type != SO_TIMESTAMPING) continue;
+        struct timespec time;
+        memcpy(&time, CMSG_DATA(c), sizeof time);
+        return (int64_t)time.tv_sec * 1000000000 + time.tv_nsec;
+    }
+    return 0;
+}
+
 uint32_t csocket_batch_kernel_drops(const csocket_batch *batch) { return batch->kernel_drops; }
 
 void csocket_name_thread(const char *name) { pthread_setname_np(pthread_self(), name); }
@@ -156,6 +169,13 @@ int csocket_semaphore_wait(sem_t *semaphore, int64_t nanoseconds) {
 int csocket_count_drops(int descriptor) {
     int on = 1;
     return setsockopt(descriptor, SOL_SOCKET, SO_RXQ_OVFL, &on, sizeof on) < 0 ? -errno : 0;
+}
+
+/* The kernel enables timestamps asynchronously. SO_TIMESTAMPNS would report the time of the read for datagrams that arrive
+   before then, which cannot be told from a real timestamp. */
+int csocket_enable_timestamps(int descriptor) {
+    int flags = SOF_TIMESTAMPING_RX_SOFTWARE | SOF_TIMESTAMPING_SOFTWARE;
+    return setsockopt(descriptor, SOL_SOCKET, SO_TIMESTAMPING, &flags, sizeof flags) < 0 ? -errno : 0;
 }
 
 int csocket_set_receive_buffer(int descriptor, int bytes) {

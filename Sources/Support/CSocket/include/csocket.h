@@ -29,6 +29,10 @@ size_t csocket_batch_length(const csocket_batch *batch, unsigned index);
 int csocket_batch_is_truncated(const csocket_batch *batch, unsigned index);
 size_t csocket_batch_source(const csocket_batch *batch, unsigned index, uint8_t address[16]);
 
+/// When the kernel received datagram `index` of the last receive, by the wall clock; 0 if unknown. Unit: nanoseconds since the
+/// Unix epoch.
+int64_t csocket_batch_timestamp(const csocket_batch *batch, unsigned index);
+
 /// Number of datagrams that the kernel has dropped at this socket, as reported with the last receive (SO_RXQ_OVFL); wraps at
 /// 2^32.
 uint32_t csocket_batch_kernel_drops(const csocket_batch *batch);
@@ -56,6 +60,9 @@ void csocket_retain_memory(int bytes);
 
 /// Makes the kernel report its drops (SO_RXQ_OVFL). Returns 0 or -errno.
 int csocket_count_drops(int descriptor);
+
+/// Makes the kernel report when it received each datagram (SO_TIMESTAMPING). Returns 0 or -errno.
+int csocket_enable_timestamps(int descriptor);
 
 /// Sets the size of the receive buffer, above the system's limit if the process has the permission (SO_RCVBUFFORCE). Returns
 /// the size granted, without the kernel's doubling, or -errno. Unit: bytes.

@@ -63,9 +63,15 @@ struct DatagramSources {
     }
 
     /// Advances the time of the shards while no datagrams arrive, because logged flows end by time. A fast replay needs no job for that.
-    func idleTimeJobs(advance: @escaping @Sendable (Int64) async -> Void) -> [Job] {
+    func idleTimeJobs(of source: any DatagramSource, advance: @escaping @Sendable (Int64) async -> Void) -> [Job] {
         guard settings.replay == nil || settings.replayPace == .recorded else { return [] }
-        return [Job("flow-timeouts", every: .seconds(1)) { await advance($0.now() - arrivalDelayNanoseconds) }]
+        let receiver = source as? UDPReceiver
+        let job = Job("flow-timeouts", every: .seconds(1)) { clock in
+            // The time must not pass datagrams that still wait in the socket.
+            let now = clock.now()
+            await advance(now - min(max(arrivalDelayNanoseconds, receiver?.backlog ?? 0), backlogMaxNanoseconds))
+        }
+        return [job]
     }
 
     private func listeningAddress(_ host: String) throws -> IPAddress {
@@ -121,3 +127,6 @@ private struct NoSFlow: Error, CustomStringConvertible {
 
 /// Upper limit of the time from a datagram's arrival until its executor has it. Unit: nanoseconds.
 let arrivalDelayNanoseconds: Int64 = 2_000_000_000
+
+/// Half of `Shard.latenessMax`, beyond which an earlier time means that the clock was set back. Unit: nanoseconds.
+private let backlogMaxNanoseconds: Int64 = 300_000_000_000

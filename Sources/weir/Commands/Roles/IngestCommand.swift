@@ -83,7 +83,7 @@ struct IngestCommand {
         let buffer = isReplay || settings.demo ? nil : ForwardingBuffer(before: forwarder)
         source.start(into: collectors.start(before: buffer ?? forwarder, listener: source.listener))
         let supervisor = Supervisor(logger: logger)
-        supervisor.start(sources.idleTimeJobs { forwarder.advance(to: $0) })
+        supervisor.start(sources.idleTimeJobs(of: source) { forwarder.advance(to: $0) })
 
         let reason = await ending.value
         logger.notice("Stopping", metadata: ["reason": "\(reason)"])

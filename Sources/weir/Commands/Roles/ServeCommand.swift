@@ -87,7 +87,7 @@ struct ServeCommand {
         say("ready role=serve http=\(port) sflow=\(sflow)\(bgpPort.map { " bgp=\($0)" } ?? "")\n")
         tellServiceManagerReady()
         source.start(into: collectors.start(before: pool, listener: source.listener))
-        supervisor.start(sources.idleTimeJobs { await pool.advance(to: $0) })
+        supervisor.start(sources.idleTimeJobs(of: source) { await pool.advance(to: $0) })
 
         let reason = await ends.wait()
         logger.notice("Stopping", metadata: ["reason": "\(reason)"])
