@@ -35,7 +35,8 @@ package struct PrometheusHistory: Sendable {
 
     /// Leaves the result as it is if Prometheus fails.
     func complete(_ result: inout HistoryMetrics, _ query: HistoryMetricsQuery, warnings: ResponseWarnings) async {
-        guard let gap = result.gaps.first, gap.interval.lowerBound == query.interval.lowerBound, gap.shardCount == gap.neededCount else {
+        guard let gap = result.firstUnrecorded, gap.interval.lowerBound == query.interval.lowerBound, gap.shardCount == gap.neededCount
+        else {
             return
         }
         let stepCount = (query.interval.count - 1) / Int(query.step) + 1

@@ -27,18 +27,29 @@ private struct MetricQueryRun {
     let query: HistoryMetricsQuery
     let steps: Steps
 
+    /// The end of an outage is known only roughly, so polls that arrive this shortly before it may follow the outage.
+    private static let outageEndError = 5 * second
+
     func result(_ plan: ScanPlan) async throws -> HistoryMetrics {
         let (all, report) = try await scan(plan, ports: nil), coverage = plan.coverage(steps, unreadable: report.unreadable)
         let top = query.terms.indices.map { query.terms[$0].aggregation == nil ? topPorts(of: $0, all.totals) : [] }
         try steps.check(seriesCount: top.joined().count)
         let single = top.joined().isEmpty ? PortScan(points: []) : try await scan(plan, ports: top).0
+        let unpolledOfAll = query.terms.contains { $0.aggregation != nil } ? try await unpolled(plan, ports: nil) : []
+        let unpolledOfSingle = top.joined().isEmpty ? [] : try await unpolled(plan, ports: top)
 
         var result = HistoryMetrics(), number = 0
         result.resolution = Int64(report.coarsest)
         result.isTruncated = report.isTruncated || all.totals.isFull
         result.gaps = coverage.gaps
+        result.firstUnrecorded = plan.unrecorded(in: steps.interval, unreadable: report.unreadable).first
         for (index, term) in query.terms.enumerated() {
-            if let aggregation = term.aggregation { result.series.append(aggregate(index, aggregation, all, held: plan.held)) }
+            if let aggregation = term.aggregation {
+                var series = aggregate(index, aggregation, all, held: plan.held)
+                for step in series.points.indices where unpolledOfAll.contains(index * steps.count + step) { series.points[step] = nil }
+                series.summarize()
+                result.series.append(series)
+            }
             for port in top[index] {
                 let means = single.points[(number * steps.count)...].prefix(steps.count)
                 let total = means.reduce(into: Mean()) { $0.merge($1) }
@@ -47,11 +58,40 @@ private struct MetricQueryRun {
                 series.mean = total.value
                 series.maximum = total.isEmpty ? nil : total.maximum
                 (series.points, series.maxima) = (means.map(\.value), means.map { $0.isEmpty ? nil : $0.maximum })
+                for step in series.points.indices where unpolledOfSingle.contains(number * steps.count + step) {
+                    series.points[step] = nil
+                    series.maxima[step] = nil
+                }
                 result.series.append(series)
                 number += 1
             }
         }
         return result
+    }
+
+    /// The points within outages during which no poll of their series arrived, as indices into `PortScan.points`. The first poll after
+    /// an outage has the mean since the last one before it, which says nothing about a single step.
+    private func unpolled(_ plan: ScanPlan, ports: [[PortID]]?) async throws -> Set<Int> {
+        var arrivals = Intervals()
+        var outages: [(overlapping: ClosedRange<Int>, within: [Int])] = []
+        for outage in plan.outages.ranges where outage.overlaps(steps.interval) {
+            let visible = outage.clamped(to: steps.interval)
+            let overlapping = steps.index(of: visible.lowerBound)...steps.index(of: visible.upperBound - 1)
+            let within = overlapping.filter { steps[$0].clamped(to: outage) == steps[$0] }
+            let certain = Intervals(from: outage.lowerBound, to: outage.upperBound - MetricQueryRun.outageEndError)
+            guard !within.isEmpty, !certain.isEmpty else { continue }
+            outages.append((overlapping, within))
+            arrivals.formUnion(certain)
+        }
+        guard !outages.isEmpty else { return [] }
+        let polled = try await scan(plan.restricted(to: arrivals), ports: ports).0.points
+        var points: Set<Int> = []
+        for first in stride(from: 0, to: polled.count, by: steps.count) {
+            for outage in outages where outage.overlapping.allSatisfy({ polled[first + $0].isEmpty }) {
+                points.formUnion(outage.within.map { first + $0 })
+            }
+        }
+        return points
     }
 
     private func scan(_ plan: ScanPlan, ports: [[PortID]]?) async throws -> (PortScan, ScanReport) {
@@ -95,7 +135,6 @@ private struct MetricQueryRun {
             let ports = stride(from: term, to: scan.totals.cells.count, by: scan.totals.termCount).map { scan.totals.cells[$0] }
             series.points = sums(means, ports.filter { !$0.mean.isEmpty }, held: held)
         }
-        series.summarize()
         return series
     }
 

@@ -8,6 +8,9 @@ extension HistoryMaintenance {
     private static let stepsPerRun = 16
     /// A partition may always have as many ports as one agent, and is split at most so often.
     private static let partitionPortsMin = 16_384, splitsMax = 12
+    /// A rollup is computed once, so it waits for the polls that a stalled ingest node delivers late. Queries read the finer layer
+    /// meanwhile.
+    private static let rollupDelay = 150 * second
 
     func rollUp(_ tier: Int, until settled: Int64) {
         let step = Layer.portSteps[tier], finer = Layer.ports.lowerBound + tier - 1
@@ -20,7 +23,7 @@ extension HistoryMaintenance {
                 let isShort = state.disk == nil && isNearEviction && sealed.count > 4
                 return (state.metadata.rolledUntil, isShort && middle?.interval.lowerBound ?? 0 >= state.metadata.rolledUntil[tier])
             }
-            let limit = min(settled, rolledUntil[tier - 1]), done = rolledUntil[tier]
+            let limit = min(isShort ? settled : settled - HistoryMaintenance.rollupDelay, rolledUntil[tier - 1]), done = rolledUntil[tier]
             guard done < limit, isShort || done / step < limit / step else { return }
             let extents = HistorySnapshot(store).extents(of: finer)
             let next = extents.filter { $0.interval.upperBound > done }.map(\.interval.lowerBound).min() ?? limit

@@ -97,6 +97,8 @@ package struct HistoryMetrics: Sendable {
     /// Whether there were too many ports to rank them all.
     package var isTruncated = false
     package var gaps: [HistoryGap] = []
+    /// The first gap that is not just an outage, in which some datagrams may have been recorded.
+    package var firstUnrecorded: HistoryGap?
     /// The time up to which the series come from another source. Unit: nanoseconds since the Unix epoch.
     package private(set) var externalUntil: Int64?
 

@@ -8,6 +8,14 @@ package final class HistoryCoordinator: Sendable {
     private let hosts: @Sendable () -> [any HistoryHost]
     private let now: @Sendable () -> Int64
     private let running = Mutex(0)
+    private let outageSource = Mutex<@Sendable () async -> [Range<Int64>]>({ [] })
+
+    /// The intervals in which not all datagrams could be received, which results report as gaps. A current outage ends at
+    /// `Int64.max`. Unit: nanoseconds since the Unix epoch.
+    package var outages: @Sendable () async -> [Range<Int64>] {
+        get { outageSource.withLock { $0 } }
+        set { outageSource.withLock { $0 = newValue } }
+    }
 
     /// Number of concurrent queries.
     package static let queriesMax = 8
@@ -29,7 +37,8 @@ package final class HistoryCoordinator: Sendable {
 
     package func status() async throws -> HistoryStatus {
         let request = SurveyRequest(agents: .all, interval: 0..<historyTimeMax, reading: .status), surveys = try await survey(request)
-        return HistoryStatus(surveys.compactMap(\.survey.status), ScanPlan(surveys, agents: .all, interval: past, costMax: nil))
+        let plan = ScanPlan(surveys, agents: .all, interval: past, outages: await outages(), costMax: nil)
+        return HistoryStatus(surveys.compactMap(\.survey.status), plan)
     }
 
     private var past: Range<Int64> { 0..<min(max(0, now()), historyTimeMax - 1) + 1 }
@@ -63,7 +72,9 @@ package final class HistoryCoordinator: Sendable {
     func plan(_ request: SurveyRequest, isExact: Bool, costMax: Int = ScanPlan.costMax) async throws -> ScanPlan {
         // Read the time first, so that all scans of the query see the same datagrams.
         let interval = request.interval.clamped(to: past)
-        return ScanPlan(try await survey(request), agents: request.agents, interval: interval, costMax: isExact ? nil : costMax)
+        return ScanPlan(
+            try await survey(request), agents: request.agents, interval: interval, outages: await outages(),
+            costMax: isExact ? nil : costMax)
     }
 
     /// Hosts that do not respond or do not record are left out; what only they hold becomes a gap.

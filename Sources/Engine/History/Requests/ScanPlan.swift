@@ -1,4 +1,5 @@
-// Decides from which host each shard is read at each time, and at which level. What no host holds is a gap.
+// Decides from which host each shard is read at each time, and at which level. What no host holds is a gap, and so
+// is an outage of the collector.
 
 internal import Bytes
 internal import Queries
@@ -26,6 +27,8 @@ struct ScanPlan: Sendable {
     private(set) var held = Intervals()
     /// For each needed shard, the times that no host holds.
     private var missing: [Intervals] = []
+    /// The times at which datagrams of any shard may have been lost before they reached a host. Those that did arrive are read.
+    private(set) var outages = Intervals()
     private let shardCount: Int
 
     /// The work of one scan, as a number of bytes in memory. A query has two scans and should take less than a second.
@@ -34,9 +37,13 @@ struct ScanPlan: Sendable {
     /// - Parameters:
     ///   - interval: ends at the present or earlier.
     ///   - costMax: nil to read the finest level.
-    init(_ surveys: [(host: any HistoryHost, survey: Survey)], agents: AgentSelector, interval: Range<Int64>, costMax: Int?) {
+    init(
+        _ surveys: [(host: any HistoryHost, survey: Survey)], agents: AgentSelector, interval: Range<Int64>, outages: [Range<Int64>],
+        costMax: Int?
+    ) {
         let shardCount = surveys.map(\.survey.shardCount).max() ?? 1, surveys = surveys.filter { $0.survey.shardCount == shardCount }
         self.shardCount = shardCount
+        for outage in outages { self.outages.insert(outage.clamped(to: interval)) }
         var agents = agents, needed = Set(0..<shardCount)
         if case .listed = agents {
             let addresses = Set(surveys.flatMap(\.survey.agents))
@@ -80,6 +87,14 @@ struct ScanPlan: Sendable {
         }
     }
 
+    /// The plan for only those datagrams that arrived at these times.
+    func restricted(to times: Intervals) -> ScanPlan {
+        var plan = self
+        for index in parts.indices { plan.parts[index].selection.times = parts[index].selection.times.map { $0.intersection(times) } }
+        plan.parts.removeAll { $0.selection.bounds == nil }
+        return plan
+    }
+
     /// Sends a request to each host, and merges the results as they arrive.
     func scan<Request: HistoryRequest, Result>(
         _ request: (Selection) -> Request, merge: (Result) throws -> Void
@@ -101,9 +116,18 @@ struct ScanPlan: Sendable {
     /// The gaps in order of time.
     /// - Parameter unreadable: counts as a gap of all shards.
     func gaps(in interval: Range<Int64>, unreadable: Intervals = Intervals()) -> [HistoryGap] {
+        var incomplete = outages
+        incomplete.formUnion(unreadable)
+        return gaps(in: interval, ofAllShards: incomplete)
+    }
+
+    /// The same without the outages: the times for which the history cannot be read.
+    func unrecorded(in interval: Range<Int64>, unreadable: Intervals) -> [HistoryGap] { gaps(in: interval, ofAllShards: unreadable) }
+
+    private func gaps(in interval: Range<Int64>, ofAllShards common: Intervals) -> [HistoryGap] {
         var changes: [Int64: Int] = [:]
         for var times in missing {
-            times.formUnion(unreadable)
+            times.formUnion(common)
             for range in times.clamped(to: interval).ranges {
                 changes[range.lowerBound, default: 0] += 1
                 changes[range.upperBound, default: 0] -= 1
