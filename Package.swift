@@ -117,7 +117,8 @@ let package = Package(
         module("Engine/NetworkTopology", ["Bytes", "JSON"], pure),
         module("Engine/Protection", ["Bytes", "FloodSampling", "Packets"], pure + busy),
         module(
-            "Engine/Definitions", ["BGP", "Bytes", "FlowLanguage", "JSON", "NetworkTopology", "Packets", "Protection"], pure + requests),
+            "Engine/Definitions", ["BGP", "Bytes", "FlowLanguage", "JSON", "NetworkTopology", "Packets", "Protection", "Timestamps"],
+            pure + requests),
         module("Engine/Alerts", ["Bytes", "Definitions", "JSON", "Timestamps"], pure + requests),
         module(
             "Engine/ShardEngine",
@@ -204,8 +205,10 @@ let package = Package(
                 "QueryDistribution", "SFlow", "ShardEngine", "Supervision", "Timestamps", logging,
             ], common + requests),
         module(
-            "Services/Notifications", ["Alerts", "Clocks", "Definitions", "OutboundHTTP", "Timestamps", "Transport", nioCore, logging],
+            "Services/Notifications",
+            ["Alerts", "Clocks", "DataFiles", "Definitions", "JSON", "OutboundHTTP", "Timestamps", "Transport", nioCore, logging],
             common + requests),
+        module("Services/RecordStorage", ["Bytes", "ClusterStore", "DataFiles", "JSON", logging], common + requests),
         module("Services/TopologyImport", ["Bytes", "JSON", "NetworkTopology", "YAML"], pure + requests),
         module(
             "Services/SNMPPolling",
@@ -318,7 +321,12 @@ let package = Package(
         .testTarget(name: "CaptureTests", dependencies: ["Bytes", "Capture", "Simulator"], swiftSettings: common),
         .testTarget(
             name: "DefinitionsTests",
-            dependencies: ["BGP", "Bytes", "Definitions", "FlowLanguage", "JSON", "NetworkTopology", "Protection", "SeededRandom"],
+            dependencies: [
+                "BGP", "Bytes", "Definitions", "FlowLanguage", "JSON", "NetworkTopology", "Protection", "SeededRandom", "Timestamps",
+            ],
+            swiftSettings: common),
+        .testTarget(
+            name: "RecordStorageTests", dependencies: ["ClusterStore", "JSON", "RecordStorage", "SeededRandom", logging, memoryLog],
             swiftSettings: common),
         .testTarget(name: "JSONTests", dependencies: ["JSON", "SeededRandom"], swiftSettings: common),
         .testTarget(name: "DiagnosisTests", dependencies: ["Diagnosis", "JSON"], swiftSettings: common),
@@ -398,7 +406,10 @@ let package = Package(
             swiftSettings: common),
         .testTarget(
             name: "ClusterStoreTests",
-            dependencies: ["Clocks", "ClusterStore", "FairWaiting", "SeededRandom", "Timestamps", nioCore, nioPosix],
+            dependencies: [
+                "ActiveDefinitions", "Clocks", "ClusterLeadership", "ClusterStore", "Definitions", "FairWaiting", "SeededRandom",
+                "Timestamps", nioCore, nioPosix, logging,
+            ],
             exclude: ["fake_kubernetes.py"], swiftSettings: common),
         .testTarget(name: "ScriptRuntimeTests", dependencies: ["ScriptRuntime", "SeededRandom"], swiftSettings: common),
         .testTarget(name: "SettingsTests", dependencies: ["SeededRandom", "Settings"], swiftSettings: common),
@@ -414,7 +425,7 @@ if isFuzzing {
         "ClusterStore": ["COpenSSL", "CZlib", "DataFiles", "JSON"],
         "DatagramForwarding": ["Bytes", "Definitions", "Packets", "Queries", "SFlow", "ShardEngine"],
         "HTTPRouter": [],
-        "RestAPI": ["History"],
+        "RestAPI": ["History", "Timestamps"],
         "Transport": ["CZlib", nioCore],
     ]
     for (name, dependencies) in excerpts {

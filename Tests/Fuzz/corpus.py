@@ -227,6 +227,7 @@ BODIES = [
     ("flow", "{keys:'ipsource,vlan', \"value\":\"bytes\", n:'10', t:.5, log:\"true\", ipfixCollectors:['h:1','::1']}"),
     ("threshold", '{"metric":"pair","value":"1e6","filter":{"ifspeed":["1000000000"]},"byFlow":true,"timeout":"1"}'),
     ("notification", '{"url":"https://user:key@example.com:8443/hook","format":"pagerduty","key":"k","problems":"warning","attacks":true}'),
+    ("mute", '{"switches":"leaf1","ports":["[2001:db8::1]:swp1:2","a b"],"kinds":["errors"],"end":"2030-01-01T00:00:00Z"}'),
     ("forwarding", '{"address":"10.0.0.9","port":6343,"agents":["10.0.0.0/8"]}'),
     ("group", '{"site":["10.0.0.0/8","2001:db8::/32"]}'),
     ("topology", '{"nodes":{"a":{"agent":"10.0.0.1","ports":{"p":{"ifindex":"3"}}}},'

@@ -2,13 +2,13 @@
 
 private import CZlib
 
-enum Compression {
-    static let signature: [UInt8] = [0x1f, 0x8b]
+package enum Compression {
+    package static let signature: [UInt8] = [0x1f, 0x8b]
     /// zlib's option for a window of 32 KiB with a gzip header and trailer.
     private static let windowBits: Int32 = 15 + 16
 
     /// - Parameter name: of the value, for errors.
-    static func compress(_ bytes: [UInt8], name: String) throws(StoreFault) -> [UInt8] {
+    package static func compress(_ bytes: [UInt8], name: String) throws(StoreFault) -> [UInt8] {
         let output = convert(bytes, bytesMax: .max, begin: { weir_deflate_init($0, 6, windowBits, 8) }, end: deflateEnd) {
             deflate($0, Z_FINISH)
         }
@@ -16,7 +16,7 @@ enum Compression {
         return output
     }
 
-    static func decompress(_ bytes: [UInt8], name: String, bytesMax: Int) throws(StoreFault) -> [UInt8] {
+    package static func decompress(_ bytes: [UInt8], name: String, bytesMax: Int) throws(StoreFault) -> [UInt8] {
         let output = convert(bytes, bytesMax: bytesMax, begin: { weir_inflate_init($0, windowBits) }, end: inflateEnd) {
             inflate($0, Z_NO_FLUSH)
         }

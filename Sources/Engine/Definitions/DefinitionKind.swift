@@ -12,7 +12,7 @@ internal import Protection
 package enum DefinitionKind: Int, CaseIterable, Sendable {
     case flow, threshold, group, map, topology
     case neighbor, route, rule, source, nextHops
-    case protection, baseline, notification, forwarding, tenant
+    case protection, baseline, notification, forwarding, tenant, mute
 
     private static let table = allCases.map(\.entry)
 
@@ -230,13 +230,14 @@ package enum DefinitionKind: Int, CaseIterable, Sendable {
                 details: """
                     A webhook or syslog server that receives alerts: those of thresholds that name it, fabric `problems` of at least the \
                     given severity, and `attacks`. `url` and `key` are secrets, and no response has them. `state` has the delivery \
-                    statistics.
+                    statistics. With `heartbeat`, a message is sent at that interval in seconds, so that the receiver can detect an outage \
+                    of Weir.
                     """,
                 schema: """
                     {"type":"object","properties":{"url":{"type":"string","writeOnly":true},"key":{"type":"string","writeOnly":true},\
                     "format":{"type":"string","enum":["json","slack","alertmanager","pagerduty","syslog","ddos-protect"]},\
-                    "problems":{"enum":[false,true,"info","warning","critical"]},"attacks":{"type":"boolean"}},\
-                    "example":{"url":"udp://127.0.0.1:514","format":"syslog"}}
+                    "problems":{"enum":[false,true,"info","warning","critical"]},"attacks":{"type":"boolean"},\
+                    "heartbeat":{"type":"integer","minimum":10,"maximum":86400}},"example":{"url":"udp://127.0.0.1:514","format":"syslog"}}
                     """)
         case .forwarding:
             KindDescriptor(
@@ -270,6 +271,22 @@ package enum DefinitionKind: Int, CaseIterable, Sendable {
                     "collectorPort":{"type":"integer"},"filters":{"type":"object","additionalProperties":{"type":"array",\
                     "items":{"type":"string"}}},"state":{"type":"object"}},"example":{"collectorAddress":"127.0.0.1","collectorPort":6345,\
                     "filters":{"cidr":["10.1.0.0/24"]}}}
+                    """)
+        case .mute:
+            KindDescriptor(
+                valueType: MuteDefinition.self, name: "mute", member: "mutes", path: "/mute",
+                category: .other, permission: .write, countLimit: .init(DefinitionLimits.mutes, "mutes"),
+                group: "Alerts", noun: "mute", example: "maintenance",
+                details: """
+                    Suppresses notifications of incidents on the listed `switches` (names or agent addresses) and `ports` (`SWITCH:PORT`, \
+                    with a port name or an ifIndex), or everywhere if neither is given. `kinds` limits it to those kinds of incidents. It \
+                    applies until `end` (epoch milliseconds or RFC 3339), or until it is deleted. Muted incidents are still recorded.
+                    """,
+                schema: """
+                    {"type":"object","additionalProperties":false,"properties":{"switches":{"type":"array","items":{"type":"string"}},\
+                    "ports":{"type":"array","items":{"type":"string"}},"kinds":{"type":"array","items":{"type":"string"}},\
+                    "end":{"oneOf":[{"type":"integer"},{"type":"string"}]},"comment":{"type":"string"}},\
+                    "example":{"ports":["leaf1:swp3"],"kinds":["discards"],"comment":"backup traffic"}}
                     """)
         }
     }

@@ -15,6 +15,9 @@ package enum DefinitionLimits {
     /// Number of notification destinations: each has a queue, and every alert records what it was sent.
     package static let notifications = 100
 
+    /// Every incident is compared with every mute. The items are those of one list.
+    package static let mutes = 1000, muteItems = 1000
+
     package static let nameBytes = 128
 
     /// Length of a single text in a definition, such as a filter or a key with its functions.

@@ -52,6 +52,7 @@ package struct DefinitionSet: Sendable {
     package var notifications: PersistentDictionary<String, NotificationDefinition> { self[NotificationDefinition.self] }
     package var forwardings: PersistentDictionary<String, ForwardingDefinition> { self[ForwardingDefinition.self] }
     package var tenants: PersistentDictionary<String, TenantDefinition> { self[TenantDefinition.self] }
+    package var mutes: PersistentDictionary<String, MuteDefinition> { self[MuteDefinition.self] }
     package var topology: Topology { self[Topology.self][""] ?? .empty }
     package var nextHops: NextHops { self[NextHops.self][""] ?? .none }
     package var protection: ProtectionDefinition { self[ProtectionDefinition.self][""] ?? .none }

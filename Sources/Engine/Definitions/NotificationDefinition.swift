@@ -50,9 +50,11 @@ package struct NotificationDefinition: DefinitionValue, Hashable {
     /// The lowest severity of fabric problems that are sent; nil for none.
     package let problems: AlertSeverity?
     package let attacks: Bool
+    /// Seconds between messages that show that Weir is running; nil for none.
+    package let heartbeat: Int?
     private let url: String
 
-    static let members = ["url", "format", "key", "routing_key", "routingKey", "problems", "attacks"]
+    static let members = ["url", "format", "key", "routing_key", "routingKey", "problems", "attacks", "heartbeat"]
     private static let secretBytesMax = 4096
 
     package init(json: JSONValue, _ warnings: inout [DefinitionWarning]) throws(DefinitionError) {
@@ -85,6 +87,10 @@ package struct NotificationDefinition: DefinitionValue, Hashable {
         guard problems == nil || format != .ddosProtect else {
             throw DefinitionError(.badValue, at: "problems", "the format ddos-protect is for attacks only")
         }
+        heartbeat = try members.integer("heartbeat", in: 10...86_400)
+        guard heartbeat == nil || [.json, .alertmanager, .syslog].contains(format) else {
+            throw DefinitionError(.badValue, at: "heartbeat", "requires the format json, alertmanager or syslog")
+        }
     }
 
     private static func checkSecret(_ text: String, at place: String) throws(DefinitionError) {
@@ -100,6 +106,7 @@ package struct NotificationDefinition: DefinitionValue, Hashable {
         object.set("format", .string(format.rawValue))
         object.set("problems", problems.map { .string($0.rawValue) } ?? .bool(false))
         object.set("attacks", .bool(attacks))
+        if let heartbeat { object.set("heartbeat", .number(Double(heartbeat))) }
         object.set("url", .string(url))
         if let key { object.set("key", .string(key)) }
         return .object(object)

@@ -9,6 +9,7 @@ internal import Synchronization
 package final class OutboundHTTPClient: Sendable {
     private let tlsFiles: TLSFiles
     private let isDirect: Bool
+    private let addsToSystemRoots: Bool
     private let idleSessions = Mutex<[Session]>([])
     private let background = Mutex<(threads: Int, jobs: [Transfer])>((0, []))
 
@@ -25,13 +26,16 @@ package final class OutboundHTTPClient: Sendable {
 
     /// - Parameters:
     ///   - authoritiesFile: CA certificates in PEM; nil for `SSL_CERT_FILE` and `SSL_CERT_DIR`, or else the system's.
+    ///   - addsToSystemRoots: whether `authoritiesFile` adds to those instead of replacing them.
     ///   - isDirect: for a server of the same installation. Each request is sent at once and only once, without a proxy or redirects.
     package init(
-        authoritiesFile: String? = nil, certificate: (path: String, keyPath: String)? = nil, isDirect: Bool = false
+        authoritiesFile: String? = nil, addsToSystemRoots: Bool = false, certificate: (path: String, keyPath: String)? = nil,
+        isDirect: Bool = false
     ) throws(OutboundError) {
         if let error = OutboundHTTPClient.loadError { throw OutboundError(.other, error) }
         tlsFiles = try TLSFiles(authorities: authoritiesFile, certificate: certificate)
         self.isDirect = isDirect
+        self.addsToSystemRoots = addsToSystemRoots
     }
 
     /// Runs on another thread. Cancellation returns at once, and closes the connection within a second.
@@ -70,16 +74,17 @@ package final class OutboundHTTPClient: Sendable {
         ccurl_begin(handle, request.url, max(1, Int(request.timeout * 1000)), isDirect ? "*" : OutboundHTTPClient.noProxy)
         ccurl_set_method(handle, request.method, request.body, request.body.count)
         if isDirect { ccurl_set_direct(handle) }
+        if !request.followsRedirects { ccurl_disable_redirects(handle) }
         // For libcurl, `NAME;` is an empty field, and `NAME:` suppresses one of its own.
         for (name, value) in request.sentHeaders { ccurl_add_header(handle, value.isEmpty ? "\(name);" : "\(name): \(value)") }
         for name in ["content-type", "expect"] where !request.headers.contains(where: { $0.name.lowercased() == name }) {
             ccurl_add_header(handle, "\(name):")
         }
         let files = tlsFiles.contents()
-        if let pem = files.authorities {
-            ccurl_set_authorities(handle, pem, pem.count)
-        } else {
-            ccurl_set_trust(handle, variable("SSL_CERT_FILE"), variable("SSL_CERT_DIR"))
+        ccurl_set_trust(handle, variable("SSL_CERT_FILE"), variable("SSL_CERT_DIR"))
+        if var pem = files.authorities {
+            if addsToSystemRoots { pem += [0x0A] + TLSFiles.systemRoots(file: variable("SSL_CERT_FILE")) }
+            ccurl_set_authorities(handle, pem, pem.count, !addsToSystemRoots)
         }
         if let pem = files.certificate, let key = files.key { ccurl_set_certificate(handle, pem, pem.count, key, key.count) }
     }

@@ -12,8 +12,9 @@ package struct OutboundRequest: Sendable {
     package var body: [UInt8] = []
     /// Limit for the whole request, including redirects. Unit: seconds.
     package var timeout: Double
-    /// A longer response is an error. With nil, the response's body is not read.
+    /// A longer response is an error. With nil, only the beginning of an error's body is read.
     package var responseBytesMax: Int?
+    package var followsRedirects = true
     package var roleLimit = RoleLimit.write
     /// For endless responses: called with the body so far, whenever it has grown. True ends the request successfully.
     package var isSufficient: (@Sendable ([UInt8]) -> Bool)?

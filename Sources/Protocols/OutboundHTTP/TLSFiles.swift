@@ -35,8 +35,16 @@ final class TLSFiles: Sendable {
         }
     }
 
+    /// The contents of `file`, or else of the system's CA bundle.
+    static func systemRoots(file: String?) -> [UInt8] {
+        let bundles = ["/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem"]
+        return (file.map { [$0] } ?? bundles).lazy.compactMap(bytes).first ?? []
+    }
+
+    private static func bytes(_ path: String) -> [UInt8]? { try? Descriptor.file(path: path).readAll(sizeMax: fileBytesMax) }
+
     private func read() -> Contents {
-        func bytes(_ path: String) -> [UInt8]? { try? Descriptor.file(path: path).readAll(sizeMax: TLSFiles.fileBytesMax) }
+        let bytes = TLSFiles.bytes
         // An unreadable CA file must not select the system's trust store.
         return Contents(
             authorities: authorities.map { bytes($0) ?? [] }, certificate: certificate.flatMap { bytes($0.path) },

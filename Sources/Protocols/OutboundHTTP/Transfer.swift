@@ -49,8 +49,9 @@ final class Transfer: Sendable {
         private let transfer: Transfer
         private var headBytes = 0
         private var wasSent = false
+        private var isError = false
 
-        private static let headBytesMax = 256 << 10
+        private static let headBytesMax = 256 << 10, errorBytesMax = 16 << 10
 
         init(_ transfer: Transfer) { self.transfer = transfer }
 
@@ -74,7 +75,10 @@ final class Transfer: Sendable {
         }
 
         private func append(body bytes: UnsafeRawBufferPointer) {
-            guard let limit = transfer.request.responseBytesMax else { return isSufficient = true }
+            guard let limit = transfer.request.responseBytesMax else {
+                if isError { response.body += bytes.prefix(Reader.errorBytesMax - response.body.count) }
+                return isSufficient = !isError || response.body.count == Reader.errorBytesMax
+            }
             guard bytes.count <= limit - response.body.count else {
                 return failure = (.tooLarge, "the response is larger than \(limit) bytes")
             }
@@ -87,6 +91,7 @@ final class Transfer: Sendable {
             if line.starts(with: "HTTP/".utf8) {
                 // What came before was a redirect.
                 response.headers = []
+                isError = line.drop { $0 != 0x20 }.dropFirst().first.map("45".utf8.contains) ?? false
             } else if let colon = line.firstIndex(of: UInt8(ascii: ":")) {
                 let value = line[colon...].dropFirst().drop { $0 == 0x20 || $0 == 0x09 }
                 response.headers.append((String(decoding: line[..<colon], as: UTF8.self), String(decoding: value, as: UTF8.self)))

@@ -24,7 +24,7 @@ package final class MessageSender: Sendable {
     /// The TLS context is created anew after each interval and after a failure, so that renewed certificates are read.
     private let accepted = Mutex<(trust: TLSContext, until: ContinuousClock.Instant)?>(nil)
 
-    /// - Parameter authoritiesFile: certificates in PEM that servers are checked against; nil: those of the system.
+    /// - Parameter authoritiesFile: certificates in PEM that are trusted in addition to those of the system.
     /// - Throws: when a file is unusable.
     package init(authoritiesFile: String?, certificate: ClientCertificate? = nil) throws {
         (self.authoritiesFile, self.certificate) = (authoritiesFile, certificate)

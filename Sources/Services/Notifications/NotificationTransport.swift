@@ -2,23 +2,14 @@
 
 package import Alerts
 internal import Clocks
+internal import DataFiles
 package import Definitions
+internal import JSON
 internal import NIOCore
 internal import OutboundHTTP
 internal import Synchronization
 internal import Timestamps
 package import Transport
-
-/// Its text has no part of the URL: even a host name can be a secret.
-package struct DeliveryError: Error, CustomStringConvertible {
-    package let description: String
-    let retryAfterSeconds: Int
-
-    package init(description: String, retryAfterSeconds: Int = 0) {
-        self.description = description
-        self.retryAfterSeconds = retryAfterSeconds
-    }
-}
 
 package final class NotificationTransport: Sendable {
     private let authoritiesFile: String?
@@ -28,12 +19,12 @@ package final class NotificationTransport: Sendable {
     /// Created at their first use: a server without webhooks does not need libcurl.
     private let client = Mutex<OutboundHTTPClient?>(nil)
     /// One for each server, because it remembers whether that has accepted the client certificate.
-    private let senders = Mutex<[NotificationAddress: MessageSender]>([:])
+    private let senders = Mutex<[NotificationAddress: (sender: MessageSender, files: [FileIdentity?])]>([:])
 
     private static let sendersMax = 256
 
     /// - Parameters:
-    ///   - authoritiesFile: certificates that servers are checked against; nil for those of the system.
+    ///   - authoritiesFile: certificates that are trusted in addition to those of the system.
     ///   - certificate: presented to servers that request one.
     /// - Throws: when one of these files is unusable.
     package init(authoritiesFile: String?, certificate: ClientCertificate?, hostName: String) throws {
@@ -76,18 +67,23 @@ package final class NotificationTransport: Sendable {
         }
     }
 
-    private func post(_ message: AlertMessage, to url: String) async throws -> DeliveryError? {
-        var url = url
+    private func post(_ message: AlertMessage, to configuredURL: String) async throws -> DeliveryError? {
+        var url = configuredURL
         if let path = message.defaultPath, !url.contains("?"), url.split(separator: "/").count == 2 {
             url = (url.hasSuffix("/") ? String(url.dropLast()) : url) + path
         }
         var request = OutboundRequest(url, method: "POST", timeout: 10, responseBytesMax: nil)
         (request.headers, request.body) = ([("content-type", "application/json")], Array(message.text.utf8))
+        // A mistyped URL often redirects to a page with status 200.
+        request.followsRedirects = false
         if let token = message.token { request.headers.append(("authorization", "Bearer \(token)")) }
         let response = try await httpClient().send(request)
         guard !(200...299).contains(response.status) else { return nil }
-        let delay = response.headers.first { $0.name.lowercased() == "retry-after" }.flatMap { Int($0.value) }
-        return DeliveryError(description: "HTTP status \(response.status)", retryAfterSeconds: delay ?? 0)
+        var key = message.token
+        // PagerDuty's key is in the body.
+        let body = try? RelaxedJSON.parse(request.body, sizeMax: request.body.count)
+        if case .string(let routingKey)? = body?.object?["routing_key"] { key = routingKey }
+        return DeliveryError(response, url: configuredURL, token: key, now: StateClock(.machine).now)
     }
 
     private func redacted(_ text: String, host: Substring) -> DeliveryError {
@@ -98,18 +94,29 @@ package final class NotificationTransport: Sendable {
         try client.withLock { client in
             let made =
                 try client
-                ?? OutboundHTTPClient(authoritiesFile: authoritiesFile, certificate: certificate.map { ($0.certificatePath, $0.keyPath) })
+                ?? OutboundHTTPClient(
+                    authoritiesFile: authoritiesFile, addsToSystemRoots: true,
+                    certificate: certificate.map { ($0.certificatePath, $0.keyPath) })
             client = made
             return made
         }
     }
 
     private func sender(for address: NotificationAddress) throws -> MessageSender {
-        if let known = senders.withLock({ $0[address] }) { return known }
-        let sender = try MessageSender(authoritiesFile: authoritiesFile, certificate: certificate)
+        let files = [authoritiesFile, certificate?.certificatePath, certificate?.keyPath].map { $0.flatMap(FileIdentity.init(path:)) }
+        let known = senders.withLock { $0[address] }
+        if let known, known.files == files { return known.sender }
+        let sender: MessageSender
+        do {
+            sender = try MessageSender(authoritiesFile: authoritiesFile, certificate: certificate)
+        } catch {
+            // The files may be half written.
+            guard let known else { throw error }
+            return known.sender
+        }
         senders.withLock { senders in
             if senders.count >= NotificationTransport.sendersMax { senders = [:] }
-            senders[address] = sender
+            senders[address] = (sender, files)
         }
         return sender
     }

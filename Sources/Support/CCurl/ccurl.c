@@ -84,8 +84,10 @@ void ccurl_set_method(ccurl_session *session, const char *method, const void *bo
     }
 }
 
+void ccurl_disable_redirects(ccurl_session *session) { easy_setopt(session->handle, CURLOPT_FOLLOWLOCATION, 0L); }
+
 void ccurl_set_direct(ccurl_session *session) {
-    easy_setopt(session->handle, CURLOPT_FOLLOWLOCATION, 0L);
+    ccurl_disable_redirects(session);
     easy_setopt(session->handle, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
     easy_setopt(session->handle, CURLOPT_MAXAGE_CONN, (long)idle_seconds_max);
 }
@@ -104,9 +106,9 @@ static void set_blob(ccurl_session *session, CURLoption option, const void *byte
     easy_setopt(session->handle, option, &blob);
 }
 
-void ccurl_set_authorities(ccurl_session *session, const void *pem, size_t count) {
+void ccurl_set_authorities(ccurl_session *session, const void *pem, size_t count, bool is_exclusive) {
     easy_setopt(session->handle, CURLOPT_CAINFO, (char *)NULL);
-    easy_setopt(session->handle, CURLOPT_CAPATH, (char *)NULL);
+    if (is_exclusive) easy_setopt(session->handle, CURLOPT_CAPATH, (char *)NULL);
     set_blob(session, CURLOPT_CAINFO_BLOB, pem, count);
 }
 

@@ -161,7 +161,7 @@ package final class SettingKeys: Sendable {
     )
     package let notifyCA = SettingKey<String?>(
         "notify.ca", .optional(.file), default: nil, for: [.serve, .coordinator], aliases: [.synonym("protect.ca")],
-        help: "CA certificates (PEM) for verifying notification targets; defaults to the system trust store")
+        help: "CA certificates (PEM) for verifying notification targets, in addition to the system trust store")
     package let notifyCert = SettingKey<String?>(
         "notify.cert", .optional(.file), default: nil, for: [.serve, .coordinator],
         help: "Client certificate (PEM) for notification targets that require one, followed by any intermediates")

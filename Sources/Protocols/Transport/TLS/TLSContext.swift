@@ -63,15 +63,16 @@ internal import NIOCore
     }
 
     /// For a client of servers that are known by name.
-    /// - Parameter authoritiesFile: certificates in PEM that servers are checked against; nil: those of the system.
+    /// - Parameter authoritiesFile: certificates in PEM that are trusted in addition to those of the system.
     convenience init(authoritiesFile: String?) throws(TLSError) {
         try self.init(.client, minimumVersion: TLS1_2_VERSION, closingTime: .seconds(5))
-        if let file = authoritiesFile ?? Self.variable("SSL_CERT_FILE") {
+        if let authoritiesFile { try trust(authoritiesFile) }
+        if let file = Self.variable("SSL_CERT_FILE") {
             try trust(file)
         } else {
             _ = Self.systemFiles.first { unsafe SSL_CTX_load_verify_file(handle, $0) == 1 }
         }
-        if authoritiesFile == nil { unsafe SSL_CTX_load_verify_dir(handle, Self.variable("SSL_CERT_DIR") ?? Self.systemFolder) }
+        unsafe SSL_CTX_load_verify_dir(handle, Self.variable("SSL_CERT_DIR") ?? Self.systemFolder)
     }
 
     private static func variable(_ name: String) -> String? {

@@ -33,12 +33,15 @@ void ccurl_free(ccurl_session *session);
 void ccurl_begin(ccurl_session *session, const char *url, long timeout_milliseconds, const char *no_proxy);
 void ccurl_set_method(ccurl_session *session, const char *method, const void *body, size_t count);
 void ccurl_add_header(ccurl_session *session, const char *line);
+/// Call it after `ccurl_set_method`.
+void ccurl_disable_redirects(ccurl_session *session);
 /// No redirects, and HTTP/1.1, in which a request that times out takes its connection with it. Call it after `ccurl_set_method`.
 void ccurl_set_direct(ccurl_session *session);
 /// NULL for both selects the system's trust store.
 void ccurl_set_trust(ccurl_session *session, const char *file, const char *directory);
 /// These take the contents of PEM files. A connection is reused only with the contents that it was opened with.
-void ccurl_set_authorities(ccurl_session *session, const void *pem, size_t count);
+/// The authorities replace the file of `ccurl_set_trust` and, if they are exclusive, its directory.
+void ccurl_set_authorities(ccurl_session *session, const void *pem, size_t count, bool is_exclusive);
 void ccurl_set_certificate(ccurl_session *session, const void *certificate, size_t count, const void *key, size_t key_count);
 
 /// Blocks until the transfer has ended.

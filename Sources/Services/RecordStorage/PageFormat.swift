@@ -1,0 +1,27 @@
+// The stored form of a page: `{"version":1,"records":{ID:VALUE}}`, optionally compressed with gzip.
+
+internal import ClusterStore
+internal import JSON
+
+enum PageFormat {
+    private static let version = JSONValue.number(1)
+    private static let bytesMax = 4 << 20
+
+    static func encode(_ records: JSONObject, key: String, compressed: Bool) throws -> [UInt8] {
+        var page = JSONObject()
+        page.set("version", version)
+        page.set("records", .object(records))
+        let bytes = Array(JSONValue.object(page).text(indent: 0).utf8)
+        return compressed ? try Compression.compress(bytes, name: key) : bytes
+    }
+
+    static func decode(_ stored: [UInt8], key: String) throws -> JSONObject {
+        let isCompressed = stored.starts(with: Compression.signature)
+        let bytes = isCompressed ? try Compression.decompress(stored, name: key, bytesMax: bytesMax) : stored
+        let page = try RelaxedJSON.parse(bytes, sizeMax: bytesMax).object
+        guard page?["version"] == version, let records = page?["records"]?.object else {
+            throw RecordStoreError(description: "expected a page of version 1; a newer release may have written it")
+        }
+        return records
+    }
+}

@@ -1,0 +1,105 @@
+// Assigns records to pages, and tracks which pages have changed.
+//
+// A record only ever moves to a page with a higher number, and pages are written in descending order. So a crash between two writes
+// can leave a record in two pages but never in none, and the higher page has the later value.
+
+internal import Bytes
+internal import JSON
+
+struct PageTable {
+    private struct Record {
+        let value: JSONValue
+        let byteCount: Int
+    }
+
+    private struct Page {
+        var records: [String: Record] = [:]
+        var byteCount = 0
+
+        var isFull: Bool { records.count >= 32 || byteCount >= 32_000 }
+        var isSparse: Bool { records.count < 8 && byteCount < 8000 }
+    }
+
+    /// The second is below the value limit of every cluster store. The first allows for the ID.
+    static let recordBytesMax = 520_000, pageBytesMax = 900_000
+
+    /// Only pages that have records.
+    private var pages: [Int: Page] = [:]
+    private var pageNumbers: [String: Int] = [:]
+    /// The page that new records join.
+    private var newest = 0
+    var changed: Set<Int> = []
+
+    /// In the order of pages and IDs.
+    var records: [(id: String, value: JSONValue)] { pages.keys.ordered().flatMap { contents(of: $0).members.map { ($0.name, $0.value) } } }
+
+    subscript(id: String) -> JSONValue? { pageNumbers[id].flatMap { pages[$0]?.records[id]?.value } }
+
+    /// Adds a stored page, in ascending order.
+    /// - Parameter stored: nil for an unusable page, whose number is then never used.
+    mutating func restore(page number: Int, _ stored: JSONObject?) {
+        newest = stored == nil ? number + 1 : number
+        for member in stored?.members ?? [] {
+            remove(member.name)
+            insert(PageTable.record(member.name, member.value), id: member.name, into: number)
+        }
+    }
+
+    /// False if the value is too large, which changes nothing.
+    mutating func set(_ id: String, to value: JSONValue) -> Bool {
+        guard value != self[id] else { return true }
+        let record = PageTable.record(id, value)
+        guard record.byteCount <= PageTable.recordBytesMax else { return false }
+        if let number = remove(id), (pages[number]?.byteCount ?? 0) + record.byteCount <= PageTable.pageBytesMax {
+            insert(record, id: id, into: number)
+        } else {
+            append(record, id: id)
+        }
+        return true
+    }
+
+    /// Returns the page that had the record.
+    @discardableResult mutating func remove(_ id: String) -> Int? {
+        guard let number = pageNumbers.removeValue(forKey: id), let record = pages[number]?.records.removeValue(forKey: id) else {
+            return nil
+        }
+        pages[number]?.byteCount -= record.byteCount
+        if pages[number]?.records.isEmpty == true { pages[number] = nil }
+        changed.insert(number)
+        return number
+    }
+
+    /// Merges sparse pages into the newest one, and returns the changed pages in the order in which they must be written.
+    mutating func takeChanges() -> [(number: Int, records: JSONObject)] {
+        for number in changed.ordered() where number != 0 && number != newest {
+            guard let page = pages[number], page.isSparse else { continue }
+            for id in page.records.keys.ordered() {
+                remove(id)
+                if let record = page.records[id] { append(record, id: id) }
+            }
+        }
+        defer { changed = [] }
+        return changed.ordered().reversed().map { ($0, contents(of: $0)) }
+    }
+
+    private func contents(of number: Int) -> JSONObject {
+        let records = pages[number]?.records ?? [:]
+        return records.keys.ordered().reduce(into: JSONObject()) { $0.set($1, records[$1]?.value ?? .null) }
+    }
+
+    private mutating func append(_ record: Record, id: String) {
+        if pages[newest]?.isFull == true { newest += 1 }
+        insert(record, id: id, into: newest)
+        changed.insert(newest)
+    }
+
+    private mutating func insert(_ record: Record, id: String, into number: Int) {
+        pages[number, default: Page()].records[id] = record
+        pages[number]?.byteCount += record.byteCount
+        pageNumbers[id] = number
+    }
+
+    private static func record(_ id: String, _ value: JSONValue) -> Record {
+        Record(value: value, byteCount: id.utf8.count + value.text(indent: 0).utf8.count)
+    }
+}

@@ -1,0 +1,76 @@
+// Where records outlive a process: the data directory, the cluster store, or nowhere.
+
+package import ClusterStore
+internal import DataFiles
+
+/// Values by key. Only a single server or the leading coordinator may write and delete.
+package struct RecordBackend: Sendable {
+    package let keys: @Sendable (_ prefix: String) async throws -> [String]
+    /// nil if the key does not exist, and no bytes if its value is corrupt.
+    package let read: @Sendable (String) async throws -> [UInt8]?
+    package let write: @Sendable (String, [UInt8]) async throws -> Void
+    package let delete: @Sendable (String) async throws -> Void
+    package let isDurable: Bool
+    /// Files remain readable JSON, and the Kubernetes store compresses by itself.
+    private(set) var needsCompression = false
+
+    package init(
+        isDurable: Bool = true,
+        keys: @escaping @Sendable (_ prefix: String) async throws -> [String],
+        read: @escaping @Sendable (String) async throws -> [UInt8]?,
+        write: @escaping @Sendable (String, [UInt8]) async throws -> Void,
+        delete: @escaping @Sendable (String) async throws -> Void
+    ) {
+        self.isDurable = isDurable
+        self.keys = keys
+        self.read = read
+        self.write = write
+        self.delete = delete
+    }
+
+    package static let none = RecordBackend(isDurable: false, keys: { _ in [] }, read: { _ in nil }, write: { _, _ in }, delete: { _ in })
+
+    /// The key K is the file K.json, which only its owner may read.
+    package static func directory(_ path: String) -> RecordBackend {
+        let suffix = ".json"
+        // The definition store has the directory's lock.
+        @Sendable func open() throws -> DataDirectory { try DataDirectory(path: path, shared: true) }
+        return RecordBackend { prefix in
+            try await onFileThread {
+                try fileNames(in: open().path).filter { $0.hasPrefix(prefix) && $0.hasSuffix(suffix) }
+                    .map { String($0.dropLast(suffix.count)) }
+            }
+        } read: { key in
+            try await onFileThread { () throws -> [UInt8]? in
+                switch try open().read(key + suffix, sizeMax: 64 << 20) {
+                case nil: nil
+                case .bytes(let bytes)?: bytes
+                case .notAFile?, .tooLarge?: []
+                }
+            }
+        } write: { key, bytes in
+            try await onFileThread { try open().replace(key + suffix, with: bytes, isPrivate: true) }
+        } delete: { key in
+            try await onFileThread { try open().remove(key + suffix) }
+        }
+    }
+
+    package static func cluster(_ store: any ClusterStore) -> RecordBackend {
+        var backend = RecordBackend { prefix in
+            try await store.keys(withPrefix: prefix)
+        } read: { key in
+            do {
+                return try await store.read(key)?.bytes
+            } catch let fault as StoreFault where fault.reason == .damaged && !(store is EtcdStore) {
+                // etcd returns any value as it is, so there the fault is in the response.
+                return []
+            }
+        } write: { key, bytes in
+            _ = try await store.write(key, bytes, expecting: try await store.read(key)?.revision)
+        } delete: { key in
+            try await store.delete(key)
+        }
+        backend.needsCompression = !(store is KubernetesStore)
+        return backend
+    }
+}
