@@ -11,6 +11,8 @@ package struct PortPoll: Sendable, BitwiseCopyable {
     package internal(set) var status = Status.unknown
     /// Whether the status has changed since the first poll.
     package internal(set) var hasChanged = false
+
+    package static var unknown: PortPoll { PortPoll() }
 }
 
 /// The two ends of a link are polled at different times, so their counters cannot be compared directly. Each end therefore

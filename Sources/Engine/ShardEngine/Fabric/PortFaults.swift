@@ -19,6 +19,9 @@ package struct PortFault: Sendable, BitwiseCopyable {
     package let detail: UInt32
     /// Number of polls since it was last observed.
     var age: UInt8 = 0
+
+    /// Whether the latest poll did not show it.
+    package var isFading: Bool { age > 1 }
 }
 
 package struct PortFaults: Sendable {
