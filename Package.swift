@@ -181,8 +181,8 @@ let package = Package(
         module(
             "Services/Monitors",
             [
-                "ActiveDefinitions", "Bytes", "Clocks", "Definitions", "EventLogs", "FabricHealth", "FlowLanguage", "History",
-                "NetworkTopology", "Queries", "QueryDistribution", "ShardEngine", "Supervision", logging,
+                "ActiveDefinitions", "Bytes", "Clocks", "Definitions", "EventLogs", "FabricHealth", "FlowLanguage", "History", "JSON",
+                "NetworkTopology", "Queries", "QueryDistribution", "RecordStorage", "ShardEngine", "Supervision", logging,
             ], common + requests),
         module(
             "Services/ClusterLeadership",
@@ -194,8 +194,8 @@ let package = Package(
         module(
             "Services/AlertService",
             [
-                "Alerts", "Bytes", "Clocks", "ClusterStore", "DataFiles", "Definitions", "EventLogs", "FabricHealth", "FlowLanguage",
-                "History", "Monitors", "Notifications", "Queries", "QueryDistribution", "ShardEngine", "Supervision", logging,
+                "Alerts", "Bytes", "Clocks", "Definitions", "EventLogs", "FabricHealth", "FlowLanguage", "History", "JSON", "Monitors",
+                "Notifications", "Queries", "QueryDistribution", "RecordStorage", "ShardEngine", "Supervision", logging,
             ], common + requests),
         module(
             "Services/ProtectionService",
@@ -368,6 +368,14 @@ let package = Package(
         .target(
             name: "MitigationBench", dependencies: ["Bytes", "FloodSampling", "Packets", "Protection", "SeededRandom", "SFlow"],
             path: "Tests/MitigationBench", swiftSettings: common + busy),
+        .executableTarget(
+            name: "incident-bench",
+            dependencies: [
+                "ActiveDefinitions", "Alerts", "AlertService", "Bytes", "Clocks", "Definitions", "EventLogs", "FabricHealth", "JSON",
+                "Monitors", "Notifications", "Queries", "QueryDistribution", "RecordStorage", "SeededRandom", "ShardEngine", "Supervision",
+                logging,
+            ],
+            path: "Tests/IncidentBench", exclude: ["README.md"], swiftSettings: common),
         .target(name: "PacketBuilding", path: "Tests/PacketBuilding", swiftSettings: common + busy),
         .target(
             name: "DatagramBuilding", dependencies: ["Bytes", "Capture", "SFlow", "Simulator"], path: "Tests/DatagramBuilding",
@@ -406,10 +414,7 @@ let package = Package(
             swiftSettings: common),
         .testTarget(
             name: "ClusterStoreTests",
-            dependencies: [
-                "ActiveDefinitions", "Clocks", "ClusterLeadership", "ClusterStore", "Definitions", "FairWaiting", "SeededRandom",
-                "Timestamps", nioCore, nioPosix, logging,
-            ],
+            dependencies: ["Clocks", "ClusterStore", "FairWaiting", "SeededRandom", "Timestamps", nioCore, nioPosix],
             exclude: ["fake_kubernetes.py"], swiftSettings: common),
         .testTarget(name: "ScriptRuntimeTests", dependencies: ["ScriptRuntime", "SeededRandom"], swiftSettings: common),
         .testTarget(name: "SettingsTests", dependencies: ["SeededRandom", "Settings"], swiftSettings: common),

@@ -26,6 +26,10 @@ extension AlertService {
         add(
             "sflow_alerts_firing", "gauge", "Alerts that fire.", by: "source",
             sources.map { source in (source.rawValue, firing.count { $0.rule.source == source }) })
+        let open = open
+        add(
+            "sflow_incidents_open", "gauge", "Open incidents, including muted ones.", by: "state",
+            [Symptom.State.failing, .unknown].map { state in (state.rawValue, open.count { $0.state == state }) })
         text += PrometheusText.family("sflow_alerts_suppressed", help: "Conditions that do not alert because of the limits.", type: "gauge")
         return text + "sflow_alerts_suppressed \(suppressedCount)\n"
     }

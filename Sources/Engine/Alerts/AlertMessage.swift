@@ -17,7 +17,7 @@ package struct AlertMessage: Equatable, Sendable {
 
     /// Alertmanager resolves an alert by itself at its `endsAt`, so firing alerts are repeated well before. Unit: nanoseconds.
     package static let refreshInterval: Int64 = 60_000_000_000
-    private static let validity = 5 * refreshInterval
+    fileprivate static let validity = 5 * refreshInterval
 
     package init(text: String, severity: Int = 5, identifier: String = "alert") {
         self.text = text
@@ -26,11 +26,15 @@ package struct AlertMessage: Equatable, Sendable {
     }
 
     /// - Parameter now: by the machine's clock, also during a replay.
-    package init(_ alert: Alert, _ status: AlertStatus, to name: String, _ destination: NotificationDefinition, at now: Int64) {
+    package init(_ alert: Incident, _ status: AlertStatus, to name: String, _ destination: NotificationDefinition, at now: Int64) {
         switch destination.format {
-        case .json: self.init(text: alert.json(status).text(indent: 0))
+        case .json: self.init(text: alert.alertJSON(status).text(indent: 0))
         case .slack: self.init(text: JSONValue.object(JSONObject(["text": alert.slackText(status)])).text(indent: 0))
-        case .alertmanager: self.init(alertmanager: [alert], status, to: name, destination, at: now)
+        case .alertmanager:
+            // The severity is a label, so another severity is another alert, and the former one must end.
+            let former = alert.recipients[name]?.severity ?? alert.severity
+            let ending = status == .resolved || former != alert.severity ? [alert.posted(.resolved, former, at: now)] : []
+            self.init(alertmanager: ending + (status == .firing ? [alert.posted(.firing, alert.severity, at: now)] : []), destination)
         case .pagerduty: self.init(text: JSONValue.object(alert.pagerDutyEvent(status, key: destination.key ?? "")).text(indent: 0))
         case .syslog, .ddosProtect:
             let severity = status == .resolved ? 5 : alert.severity == .critical ? 2 : alert.severity == .warning ? 4 : 6
@@ -39,26 +43,36 @@ package struct AlertMessage: Equatable, Sendable {
         if destination.format != .pagerduty { token = destination.key }
     }
 
-    package init(alertmanager alerts: [Alert], _ status: AlertStatus, to name: String, _ destination: NotificationDefinition, at now: Int64)
-    {
-        let posted = alerts.map { alert in
-            var labels = Dictionary(
-                alert.labels.map { (["dataSource": "datasource", "flowKey": "flow_key"][$0] ?? $0, $1) }, uniquingKeysWith: { $1 })
-            (labels["alertname"], labels["source"]) = (alert.rule.name, alert.rule.source.rawValue)
-            labels["severity"] = (alert.recipients[name] ?? alert.severity).rawValue
-            // Labels are an alert's identity, and those of two groups can be the same.
-            if alert.count > 1 { labels["alert_id"] = alert.id }
-            let annotations = ["summary": alert.summary, "description": alert.details(status).joined(separator: "\n")]
-            let start = min(alert.start, now),
-                end = status == .firing ? now + AlertMessage.validity : max(start, min(alert.end ?? now, now))
-            return JSONValue.object(
-                JSONObject([
-                    "labels": .object(JSONObject(labels)), "annotations": .object(JSONObject(annotations)),
-                    "startsAt": .string(Timestamp.text(start)), "endsAt": .string(Timestamp.text(end)), "generatorURL": .string(alert.url),
-                ]))
+    /// Repeats alerts that an Alertmanager has confirmed.
+    package init(refreshing alerts: [Incident], to name: String, _ destination: NotificationDefinition, at now: Int64) {
+        self.init(alertmanager: alerts.map { $0.posted(.firing, $0.recipients[name]?.severity ?? $0.severity, at: now) }, destination)
+    }
+
+    /// Shows that Weir is running. In Alertmanager it is an alert that fires until three of them are missed.
+    package init(heartbeatTo destination: NotificationDefinition, url: String, at now: Int64) {
+        let seconds = destination.heartbeat ?? 0, summary = "Weir is running"
+        switch destination.format {
+        case .alertmanager:
+            let alert = JSONValue.posted(
+                labels: ["alertname": "weir_heartbeat", "severity": "none"], annotations: ["summary": summary], url: url,
+                during: now...now + 3 * Int64(seconds) * 1_000_000_000)
+            self.init(alertmanager: [alert], destination)
+        case .syslog:
+            self.init(text: "status=heartbeat interval=\(seconds) url=\(AlertMessage.field(url))", severity: 6, identifier: "heartbeat")
+        default:
+            let body = JSONObject([
+                "status": .string("heartbeat"), "summary": .string(summary), "time": .milliseconds(now),
+                "interval": .number(Double(seconds)), "url": .string(url),
+            ])
+            self.init(text: JSONValue.object(body).text(indent: 0))
         }
-        self.init(text: JSONValue.array(posted).text(indent: 0))
-        (token, defaultPath) = (destination.key, "/api/v2/alerts")
+        token = destination.key
+    }
+
+    private init(alertmanager alerts: [JSONValue], _ destination: NotificationDefinition) {
+        self.init(text: JSONValue.array(alerts).text(indent: 0))
+        token = destination.key
+        defaultPath = "/api/v2/alerts"
     }
 
     /// Quotes a text that could otherwise end a line or pose as another `name=value` field.
@@ -77,17 +91,49 @@ package struct AlertMessage: Equatable, Sendable {
     }
 }
 
-extension Alert {
+extension JSONValue {
+    /// An alert for Alertmanager.
+    fileprivate static func posted(labels: [String: String], annotations: [String: String], url: String, during period: ClosedRange<Int64>)
+        -> JSONValue
+    {
+        .object(
+            JSONObject([
+                "labels": .object(JSONObject(labels)), "annotations": .object(JSONObject(annotations)),
+                "startsAt": .string(Timestamp.text(period.lowerBound)), "endsAt": .string(Timestamp.text(period.upperBound)),
+                "generatorURL": .string(url),
+            ]))
+    }
+}
+
+extension Incident {
     private static let linesMax = 5
 
     private var flowTexts: [String] { topFlows.map { "\($0.key) \(AlertMessage.scaled($0.bitsPerSecond))b/s" } }
 
+    fileprivate func posted(_ status: AlertStatus, _ severity: AlertSeverity, at now: Int64) -> JSONValue {
+        var posted = Dictionary(
+            labels.map { (["dataSource": "datasource", "flowKey": "flow_key"][$0] ?? $0, $1) }, uniquingKeysWith: { $1 })
+        posted["alertname"] = rule.name
+        posted["source"] = rule.source.rawValue
+        posted["severity"] = severity.rawValue
+        // Labels are an alert's identity, and those of two groups can be the same.
+        if groupSize > 1 { posted["alert_id"] = id }
+        let isSuperseded = status == .resolved && end == nil
+        let description = isSuperseded ? ["The severity has changed to \(self.severity.rawValue)"] : details(status)
+        let begin = min(start, now)
+        return .posted(
+            labels: posted, annotations: ["summary": summary, "description": description.joined(separator: "\n")], url: url,
+            during: begin...(status == .firing ? now + AlertMessage.validity : max(begin, min(end ?? now, now))))
+    }
+
     /// The lines that follow the summary.
     fileprivate func details(_ status: AlertStatus) -> [String] {
         if status == .resolved { return reason.map { ["Resolved because \($0)"] } ?? [] }
-        var lines = conditions.prefix(Alert.linesMax).dropFirst().map(\.summary)
+        let first = leading.key
+        var lines = listed.filter({ $0.key != first }).prefix(Incident.linesMax - 1).map(\.condition.summary)
         if count > lines.count + 1 { lines.append("and \(count - lines.count - 1) more") }
-        guard !topFlows.isEmpty, let labels = conditions.first?.labels else { return lines }
+        guard !topFlows.isEmpty else { return lines }
+        let labels = symptoms[0].condition.labels
         let port = [labels["node"] ?? labels["agent"], labels["port"] ?? labels["dataSource"]].compactMap(\.self).joined(separator: " ")
         return lines + ["Largest flows on \(port):"] + flowTexts
     }
@@ -104,12 +150,13 @@ extension Alert {
     }
 
     fileprivate func pagerDutyEvent(_ status: AlertStatus, key: String) -> JSONObject {
-        var event = JSONObject(["routing_key": key, "dedup_key": id, "event_action": status == .firing ? "trigger" : "resolve"])
+        let action = status == .firing ? "trigger" : status == .acknowledged ? "acknowledge" : "resolve"
+        var event = JSONObject(["routing_key": key, "dedup_key": id, "event_action": action])
         guard status == .firing else { return event }
         let payload = JSONObject([
             "summary": .string("\(rule.name): \(summary)".shortened(to: 1024)), "severity": .string(severity.rawValue),
             "source": .string(labels["node"] ?? labels["agent"] ?? labels["target"] ?? "weir"), "timestamp": .string(Timestamp.text(start)),
-            "component": labels["port"].map(JSONValue.string), "class": .string(rule.name), "custom_details": json(status),
+            "component": labels["port"].map(JSONValue.string), "class": .string(rule.name), "custom_details": alertJSON(status),
         ])
         event.set("payload", .object(payload))
         event.set("client", .string("Weir"))

@@ -6,9 +6,12 @@ package import JSON
 package struct FabricProblem: Hashable, Sendable {
     /// In the order in which problems of equal severity are ranked: likely causes before their symptoms.
     package enum Kind: String, CaseIterable, Sendable {
+        case collectorDown = "collector_down"
         case switchSilent = "switch_silent", linkDown = "link_down", linkFlapping = "link_flapping", silentLoss = "silent_loss"
         case opticalPower = "optical_power", errors, discards, pfcPause = "pfc_pause", saturation
         case ecmpImbalance = "ecmp_imbalance", lagImbalance = "lag_imbalance", miscabling
+
+        var isCongestion: Bool { [.discards, .pfcPause, .saturation, .ecmpImbalance, .lagImbalance].contains(self) }
     }
 
     package enum Severity: String, Comparable, CaseIterable, Sendable {
@@ -25,12 +28,17 @@ package struct FabricProblem: Hashable, Sendable {
         package var port: String?
 
         package var description: String { port.map { "\(node) \($0)" } ?? node }
+
+        static let collector = Location(agent: nil, node: "weir")
     }
 
     package struct Evidence: Hashable, Sendable {
         package let name: String
         package let value: Double
     }
+
+    /// A problem that is over, with its end.
+    package typealias Past = (problem: FabricProblem, end: Int64)
 
     /// The same for as long as the problem lasts, and on every coordinator.
     package let id: String
@@ -45,6 +53,13 @@ package struct FabricProblem: Hashable, Sendable {
     /// One sentence that includes the location.
     package let summary: String
     package let evidence: [Evidence]
+    /// What it is about. Problems that have a subject in common have one cause.
+    package internal(set) var subjects: [String] = []
+    /// Whether another problem explains it. `subjects` are then that problem's.
+    package internal(set) var isSymptom = false
+
+    /// What `FabricReport.state` needs to know about its size.
+    package var magnitude: Double? { evidence.first { $0.name == "lossPercent" }?.value }
 
     /// - Parameter variant: distinguishes problems of one kind at one location.
     init(
@@ -60,12 +75,30 @@ package struct FabricProblem: Hashable, Sendable {
         self.evidence = evidence.filter(\.value.isFinite).map { Evidence(name: $0.key, value: $0.value) }
     }
 
+    /// A cable's errors, loss and optics have one cause, and so have the signs of its congestion.
+    mutating func findSubjects() {
+        subjects = [location, peer].compactMap(\.self).map(kind.isCongestion ? Subject.congestion : Subject.signal)
+    }
+
     package var json: JSONValue {
         .members([
             "id": .string(id), "kind": .string(kind.rawValue), "severity": .string(severity.rawValue), "start": .time(start),
             "summary": .string(summary), "location": location.json, "peer": peer?.json, "link": link.map(JSONValue.string),
             "evidence": .object(evidence.reduce(into: JSONObject()) { $0.set($1.name, .number($1.value)) }),
         ])
+    }
+}
+
+/// The subjects of problems.
+enum Subject {
+    static func device(_ agent: IPAddress) -> String { "switch \(agent)" }
+    static func cabling(_ link: String) -> String { "cabling \(link)" }
+    static func status(_ port: FabricProblem.Location) -> String { text("status", port) }
+    static func signal(_ port: FabricProblem.Location) -> String { text("signal", port) }
+    static func congestion(_ port: FabricProblem.Location) -> String { text("congestion", port) }
+
+    private static func text(_ aspect: String, _ port: FabricProblem.Location) -> String {
+        "\(aspect) \(port.agent?.description ?? port.node) \(port.ifIndex ?? 0)"
     }
 }
 

@@ -41,7 +41,7 @@ extension FabricSurvey {
             guard mac.bits != 0, ports.count == 1, let server = interfaces[mac], server.count == 1, link(at: server[0]) == nil else {
                 return nil
             }
-            let name = (ports + server).map(inventory.location).map { "\($0.node):\($0.port ?? "")" }.joined(separator: "-")
+            let name = FabricLink.name((ports + server).map(inventory.location))
             return FabricLink(name: name, ends: (ports + server).ordered())
         }.ordered { $0.ends[0] < $1.ends[0] }
     }

@@ -11,10 +11,17 @@ package struct FabricSurvey: Sendable {
     package let isComplete: Bool
     package internal(set) var inventory: Inventory
     package let topology: Topology
-    let discovered: [FabricLink]
+    /// The links for which there is evidence now, and the other links of the stored inventory.
+    let confirmed: [FabricLink]
+    private(set) var remembered: [FabricLink] = []
+    private var confirmedAt: [Endpoint: Int] = [:]
+    /// Evidence vanishes while a link is down. One that is up without evidence may lead elsewhere by now.
+    private(set) var discovered: [FabricLink] = []
+    /// The switches of the configured topology, also those that do not report.
+    let agentOfNode: [String: IPAddress]
     let differences: [TopologyDifference]
     /// The configured links, or the discovered ones if none are configured.
-    let links: [FabricLink]
+    private(set) var links: [FabricLink] = []
     /// The index in `links` for each end and each member of an end.
     private(set) var linkAt: [Endpoint: Int] = [:]
     private(set) var peers: [Endpoint: Endpoint] = [:]
@@ -32,17 +39,24 @@ package struct FabricSurvey: Sendable {
     private static let lossHold: Int64 = 600_000_000_000
 
     init(
-        _ devices: [DeviceState], isComplete: Bool, topology: Topology, reported: [ReportedNeighbor], after previous: FabricSurvey?,
+        _ devices: [DeviceState], isComplete: Bool, topology: Topology, reported: [ReportedNeighbor], stored: StoredInventory,
+        after previous: FabricSurvey?,
         at now: Int64
     ) {
         time = now
         self.isComplete = isComplete
         self.topology = topology
-        inventory = Inventory(devices)
+        let inventory = Inventory(devices, stored: stored)
+        self.inventory = inventory
         portCount = devices.reduce(0) { $0 + $1.ports.count }
-        discovered = LinkDiscovery(inventory: inventory, now: now).links(reported: reported)
-        differences = inventory.differences(discovered, from: topology)
-        links = topology.links.isEmpty ? discovered : inventory.configuredLinks(topology)
+        agentOfNode = Dictionary(stored.switches.compactMap { agent, record in record.node.map { ($0, agent) } }, uniquingKeysWith: min)
+        confirmed = LinkDiscovery(inventory: inventory, now: now).links(reported: reported).filter { link in
+            !link.ends.contains { end in inventory.physicalPorts(end).allSatisfy { stored.isRetired(devices[end.device].agent, $0.ifIndex) }
+            }
+        }
+        differences = inventory.differences(confirmed, from: topology)
+        addRememberedLinks(of: stored)
+        links = topology.links.isEmpty ? (confirmed + remembered).ordered { $0.ends[0] < $1.ends[0] } : inventory.configuredLinks(topology)
         for (index, link) in links.enumerated() {
             for end in link.ends { for port in [end] + (inventory.lags[end] ?? []) { linkAt[port] = index } }
             if link.ends.count == 2 { (peers[link.ends[0]], peers[link.ends[1]]) = (link.ends[1], link.ends[0]) }
@@ -58,9 +72,36 @@ package struct FabricSurvey: Sendable {
         for index in problems.indices { problems[index].start = starts[problems[index].id] ?? problems[index].start }
     }
 
+    private mutating func addRememberedLinks(of stored: StoredInventory) {
+        for (index, link) in confirmed.enumerated() {
+            for end in link.ends { for port in [end] + (inventory.lags[end] ?? []) { confirmedAt[port] = index } }
+        }
+        for (agent, record) in stored.switches {
+            for (ifIndex, link) in record.links {
+                let ends = [inventory.endpoint(agent, ifIndex), inventory.endpoint(link.peer, link.peerIfIndex)].compactMap(\.self)
+                guard ends.count == 2,
+                    ends.allSatisfy({ end in ([end] + inventory.physicalPorts(end)).allSatisfy { confirmedAt[$0] == nil } })
+                else { continue }
+                let evidence = [LinkEvidence(kind: .inventory, seen: link.lastSeen)]
+                remembered.append(FabricLink(name: FabricLink.name(ends.map(inventory.location)), ends: ends, evidence: evidence))
+            }
+        }
+        let down = remembered.filter { $0.ends.flatMap(inventory.physicalPorts).contains { inventory.counters($0)?.status != .up } }
+        discovered = down.isEmpty ? confirmed : (confirmed + down).ordered { $0.ends[0] < $1.ends[0] }
+    }
+
+    func confirmedLink(at port: Endpoint) -> FabricLink? { confirmedAt[port].map { confirmed[$0] } }
+
+    /// Whether a link is known to have been there since its ports came up. Otherwise its cable may have been moved.
+    private func isVerified(_ link: FabricLink) -> Bool {
+        guard let seen = link.evidence.map(\.seen).max() else { return true }
+        let changes = link.ends.flatMap(inventory.physicalPorts).compactMap(inventory.counters).filter { $0.hasChanged && $0.status == .up }
+        return link.evidence[0].kind != .inventory && changes.allSatisfy { $0.statusSince <= seen }
+    }
+
     private mutating func findLoss(after previous: FabricSurvey?) {
         let miscabled = Set(differences.flatMap { $0.discovered.ends.flatMap(inventory.configuredLinkNames) })
-        for link in links where link.ends.count == 2 && !miscabled.contains(link.name) {
+        for link in links where link.ends.count == 2 && !miscabled.contains(link.name) && isVerified(link) {
             guard !link.ends.contains(where: { inventory.devices[$0.device].isSilent(at: time) }) else { continue }
             for (sender, receiver) in [(link.ends[0], link.ends[1]), (link.ends[1], link.ends[0])] {
                 let windows = inventory.lossWindows(from: sender, to: receiver)
@@ -85,11 +126,7 @@ package struct FabricSurvey: Sendable {
     }
 
     /// `configured`, `discovered` or `none`.
-    package var topologySource: String { !topology.links.isEmpty ? "configured" : discovered.isEmpty ? "none" : "discovered" }
-
-    func endpoint(agent: IPAddress, ifIndex: UInt32) -> Endpoint? {
-        inventory.indexOfAgent[agent].map { Endpoint(device: $0, ifIndex: ifIndex) }
-    }
+    package var topologySource: String { !topology.links.isEmpty ? "configured" : links.isEmpty ? "none" : "discovered" }
 
     /// The link at a port or at its LAG, and the other end.
     func link(at port: Endpoint) -> (name: String, peer: Endpoint?)? {

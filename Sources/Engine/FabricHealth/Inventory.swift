@@ -21,22 +21,36 @@ package struct Inventory: Sendable {
     /// The members of each LAG, ordered by ifIndex.
     let lags: [Endpoint: [Endpoint]]
 
-    init(_ devices: [DeviceState]) {
+    /// The stored names of the ends of links, for ports that are not reported now.
+    private var formerPortNames: [Endpoint: String] = [:]
+
+    init(_ devices: [DeviceState], stored: StoredInventory = StoredInventory()) {
         self.devices = devices
-        indexOfAgent = Dictionary(devices.enumerated().map { ($1.agent, $0) }) { first, _ in first }
+        let indexOfAgent = Dictionary(devices.enumerated().map { ($1.agent, $0) }) { first, _ in first }
+        self.indexOfAgent = indexOfAgent
         let wanted = devices.map { $0.node ?? $0.hostName ?? $0.agent.description }
         let counts = Dictionary(wanted.map { ($0, 1) }, uniquingKeysWith: +)
         names = zip(devices, wanted).map { counts[$1] == 1 ? $1 : $0.agent.description }
         var lags: [Endpoint: [Endpoint]] = [:]
         for (index, device) in devices.enumerated() {
+            let record = stored.switches[device.agent]
+            for (ifIndex, link) in record?.links ?? [:] {
+                formerPortNames[Endpoint(device: index, ifIndex: ifIndex)] = link.portName
+                if let peer = indexOfAgent[link.peer] {
+                    formerPortNames[Endpoint(device: peer, ifIndex: link.peerIfIndex)] = link.peerPortName
+                }
+            }
             for port in device.ports.indices {
-                guard let lag = device.ports[port].aggregation?.ifIndex, lag != device.ports[port].ifIndex else { continue }
+                let former = device.ports[port].counters.status == .up ? nil : record?.lagOfMember[device.ports[port].ifIndex]
+                guard let lag = device.ports[port].aggregation?.ifIndex ?? former, lag != device.ports[port].ifIndex else { continue }
                 lags[Endpoint(device: index, ifIndex: lag), default: []].append(
                     Endpoint(device: index, ifIndex: device.ports[port].ifIndex))
             }
         }
         self.lags = lags
     }
+
+    func endpoint(_ agent: IPAddress, _ ifIndex: UInt32) -> Endpoint? { indexOfAgent[agent].map { Endpoint(device: $0, ifIndex: ifIndex) } }
 
     /// The index of a port in its device's `ports`.
     func index(of endpoint: Endpoint) -> Int? { devices[endpoint.device].index(ofPort: endpoint.ifIndex) }
@@ -59,7 +73,7 @@ package struct Inventory: Sendable {
         let ports = devices[endpoint.device].ports, index = index(of: endpoint)
         return FabricProblem.Location(
             agent: devices[endpoint.device].agent, node: index.flatMap { ports[$0].node } ?? names[endpoint.device],
-            ifIndex: endpoint.ifIndex, port: index.flatMap { ports[$0].name } ?? String(endpoint.ifIndex))
+            ifIndex: endpoint.ifIndex, port: index.flatMap { ports[$0].name } ?? formerPortNames[endpoint] ?? String(endpoint.ifIndex))
     }
 
     /// Names an agent or one of its ports, as far as they are known.
@@ -83,5 +97,5 @@ extension DeviceState {
     }
 
     /// Whether it has missed two polls. Without counters, silence means nothing: an idle switch has no packets to sample.
-    func isSilent(at now: Int64) -> Bool { pollingInterval > 0 && now - lastArrival > max(10_000_000_000, pollingInterval / 2 * 5) }
+    func isSilent(at now: Int64) -> Bool { pollingInterval > 0 && now - lastArrival > silenceLimit(pollingInterval) }
 }

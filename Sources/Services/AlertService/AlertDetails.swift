@@ -27,70 +27,37 @@ struct AlertDetails: Sendable {
 
     /// A query that fails only makes the notification less detailed.
     /// - Parameter withFlows: whether to scan the history.
-    func complete(_ alert: Alert, in set: DefinitionSet, withFlows: Bool, at instant: Instant) async -> Alert {
+    func complete(_ alert: Incident, in set: DefinitionSet, withFlows: Bool, at instant: Instant) async -> Incident {
         var alert = alert
-        let threshold = alert.rule.source == .threshold ? set.thresholds[alert.rule.name] : nil
-        guard alert.end == nil else {
-            // Flows end by disappearing; counters do not.
-            guard let threshold, set.flows[threshold.metric] == nil, let rows = await rows(of: alert, threshold.metric, at: instant)
-            else { return alert }
-            if rows.allSatisfy({ value(of: threshold.metric, in: $0) == nil }) { alert.reason = "the metric is no longer reported" }
-            return alert
+        if alert.rule.source == .threshold, let threshold = set.thresholds[alert.rule.name] {
+            let locations = alert.symptoms.prefix(Incident.symptomsListedMax).map(\.condition.location)
+            describe(&alert, threshold, await MetricRows(threshold.metric, at: locations, queries, at: instant, allowsPartial: true))
         }
-        if let threshold { describe(&alert, threshold, await rows(of: alert, threshold.metric, at: instant) ?? []) }
         if withFlows { alert.topFlows = await topFlows(of: alert, at: instant) }
         alert.url = link(to: alert)
         return alert
     }
 
-    /// The row of each listed condition; nil if the query failed.
-    private func rows(of alert: Alert, _ metric: String, at instant: Instant) async -> [Row?]? {
-        let agents = Set(alert.conditions.compactMap { $0.labels["agent"] }), keys = alert.conditions.map(\.labels).map(rowKey)
-        guard !agents.isEmpty else { return nil }
-        do {
-            let columns = try [metric, "ifindex"].map { try MetricReference($0, in: queries.catalogue) }
-            let query = RowQuery(agents: AgentSelector(listing: Array(agents)), columns: .anyOf(columns), filter: .none, wantsLabels: true)
-            var merged = try await queries.rows(query, at: instant), found: [String: Row] = [:]
-            while let row = try await merged.next() {
-                let key = "\(row.place.agent) \(row.place.source)"
-                if keys.contains(key) { found[key] = row }
-            }
-            return keys.map { found[$0] }
-        } catch {
-            return nil
-        }
-    }
-
-    private func rowKey(_ labels: [String: String]) -> String { "\(labels["agent"] ?? "") \(labels["dataSource"] ?? "")" }
-
-    private func value(of metric: String, in row: Row?) -> Double? {
-        let names = [metric, MetricName(metric, in: queries.catalogue).name]
-        for case let cell? in row?.cells ?? [] where names.contains(cell.name) {
-            if case .number(let number) = cell.reading.value { return number }
-        }
-        return nil
-    }
-
-    private func describe(_ alert: inout Alert, _ threshold: ThresholdDefinition, _ rows: [Row?]) {
-        for index in alert.conditions.indices {
-            var condition = alert.conditions[index]
-            let row = index < rows.count ? rows[index] : nil
+    private func describe(_ alert: inout Incident, _ threshold: ThresholdDefinition, _ rows: MetricRows?) {
+        for index in alert.symptoms.indices.prefix(Incident.symptomsListedMax) {
+            var condition = alert.symptoms[index].condition
+            let row = rows?.row(at: condition.location)
             condition.labels["node"] = row?.labels?.hostName?.shortened(to: 256)
             condition.labels["port"] = row?.labels?.interfaceName?.shortened(to: 256)
             // A row has the value of its largest flow only.
             if condition.value == nil, !threshold.byFlow {
-                condition.value = value(of: threshold.metric, in: row).flatMap { $0 > threshold.value ? $0 : nil }
+                condition.value = rows?.reading(at: condition.location).flatMap { $0.value > threshold.value ? $0.value : nil }
             }
             let labels = condition.labels, port = labels["port"] ?? labels["dataSource"].map { "data source \($0)" }
             let location = (labels["node"] ?? labels["agent"]).map { "on \($0) \(port ?? "")" } ?? "in the fabric"
             condition.summary =
                 "\(threshold.metric) is \(condition.value.map { "\(AlertMessage.scaled($0)), " } ?? "")"
                 + "above \(AlertMessage.scaled(threshold.value)) \(location)\(labels["flowKey"].map { " for flow \($0)" } ?? "")"
-            alert.conditions[index] = condition
+            alert.symptoms[index].condition = condition
         }
         guard alert.labels["agent"] != nil else { return }
-        alert.labels["node"] = alert.conditions.first?.labels["node"]
-        if alert.labels["dataSource"] != nil { alert.labels["port"] = alert.conditions.first?.labels["port"] }
+        alert.labels["node"] = alert.symptoms[0].condition.labels["node"]
+        if alert.labels["dataSource"] != nil { alert.labels["port"] = alert.symptoms[0].condition.labels["port"] }
     }
 
     /// The agent and the ifIndex, if the labels name a port.
@@ -107,8 +74,9 @@ struct AlertDetails: Sendable {
         return "inputifindex=\(ifIndex)|outputifindex=\(ifIndex)"
     }
 
-    private func topFlows(of alert: Alert, at instant: Instant) async -> [Alert.Flow] {
-        guard let labels = alert.conditions.first?.labels, let (agent, ifIndex) = port(labels) else { return [] }
+    private func topFlows(of alert: Incident, at instant: Instant) async -> [Incident.Flow] {
+        let labels = alert.symptoms[0].condition.labels
+        guard let (agent, ifIndex) = port(labels) else { return [] }
         // Counters describe the last polling interval, and a spike may be over by now.
         let end = instant.nanoseconds + 1, start = max(end - 2 * AlertDetails.flowWindow, min(end, alert.start) - AlertDetails.flowWindow)
         let definition = FlowDefinition(keys: AlertDetails.flowKeys, value: "bytes", filter: filter(ifIndex, labels), dropped: false)
@@ -121,14 +89,16 @@ struct AlertDetails: Sendable {
                 port == "none" ? address : address.contains(":") ? "[\(address)]:\(port)" : "\(address):\(port)"
             }
             let transport = ["1": "icmp", "6": "tcp", "17": "udp", "58": "icmpv6"][keys[2]] ?? "protocol \(keys[2])"
-            return Alert.Flow(key: "\(end(keys[0], keys[3])) -> \(end(keys[1], keys[4])) \(transport)", bitsPerSecond: 8 * rate)
+            return Incident.Flow(key: "\(end(keys[0], keys[3])) -> \(end(keys[1], keys[4])) \(transport)", bitsPerSecond: 8 * rate)
         }
     }
 
-    private func link(to alert: Alert) -> String {
+    private func link(to alert: Incident) -> String {
         var page: String, query: [(String, String)] = []
         if alert.rule.source == .attack {
             page = "protection"
+        } else if alert.rule.kind == "collector_down" {
+            page = "alerts"
         } else if let (agent, ifIndex) = port(alert.labels) {
             (page, query) = (
                 "flows",

@@ -1,15 +1,27 @@
-// Collects what is wrong, as the conditions of rules: triggered thresholds, fabric problems and attacks.
+// Collects what is wrong, as the conditions of rules, and the evidence that it is over: for thresholds, fabric problems and attacks.
 
 package import Alerts
 internal import Bytes
 internal import Definitions
 package import EventLogs
+internal import FabricHealth
 package import Monitors
 package import QueryDistribution
 internal import ShardEngine
 
 package struct AlertSources: Sendable {
     package typealias Attacks = (conditions: [AlertCondition], isComplete: Bool)
+
+    struct Observation: Sendable {
+        let set: DefinitionSet
+        let instant: Instant
+        let report: FabricReport
+        let rules: [AlertRule]
+        /// The `firstEvent` of the next observation.
+        let nextEvent: Int64
+
+        var pastOutages: [(condition: AlertCondition, end: Int64)] { report.pastOutages.map { ($0.problem.condition, $0.end) } }
+    }
 
     let queries: QueryCoordinator
     private let thresholds: ThresholdRules
@@ -29,18 +41,45 @@ package struct AlertSources: Sendable {
     var nextEvent: Int64 { thresholds.events.events.nextID }
 
     /// - Parameter firstEvent: ID of the first event that no earlier call has seen.
-    /// - Returns: the rules that have a destination, and the `firstEvent` of the next call.
-    func rules(in set: DefinitionSet, firstEvent: Int64, at instant: Instant) async -> (rules: [AlertRule], nextEvent: Int64) {
-        let found = await thresholds.rules(in: set, firstEvent: firstEvent, at: instant)
-        let problems = await fabricMonitor.report.rules(for: set.notifications.dictionary.compactMapValues(\.problems))
-        return ((found.rules + problems + [attackRule(set)]).filter { !$0.destinations.isEmpty }, found.nextEvent)
+    func observe(_ set: DefinitionSet, firstEvent: Int64, at instant: Instant) async -> Observation {
+        let report = await fabricMonitor.report
+        let found = await thresholds.rules(in: set, firstEvent: firstEvent, naming: report, at: instant)
+        let problems = report.rules(for: set.notifications.dictionary.compactMapValues(\.problems))
+        return Observation(
+            set: set, instant: instant, report: report, rules: found.rules + problems + [attackRule(set)], nextEvent: found.nextEvent)
     }
 
     private func attackRule(_ set: DefinitionSet) -> AlertRule {
         let subscribed = set.notifications.dictionary.filter { $0.value.attacks && $0.value.format != .ddosProtect }
         var rule = AlertRule(.attack, name: "ddos_attack", destinations: subscribed.mapValues { _ in .info })
-        (rule.conditions, rule.isComplete) = attacks()
+        let current = attacks()
+        rule.conditions = current.conditions
+        rule.isComplete = current.isComplete
         rule.groupWait = 0
         return rule
+    }
+
+    /// - Parameters:
+    ///   - symptoms: those that the observation lacks.
+    ///   - number: of the evaluation. Not each one repeats the queries for agents that are away.
+    func recoveries(of symptoms: [Symptom], after observation: Observation, number: Int, at now: Int64) async -> [Symptom.Key: Recovery] {
+        var found: [Symptom.Key: Recovery] = [:]
+        let report = observation.report, byRule = Dictionary(grouping: symptoms, by: \.rule)
+        for rule in observation.rules {
+            guard let symptoms = byRule[rule.key] else { continue }
+            switch rule.key.source {
+            case .problem: for symptom in symptoms { found[symptom.key] = report.recovery(of: symptom) }
+            case .attack, .test:
+                for symptom in symptoms where rule.isComplete && report.hasSettled(for: symptom, at: now) {
+                    found[symptom.key] = Recovery(at: symptom.lastFailing)
+                }
+            case .threshold:
+                guard rule.isComplete, let threshold = observation.set.thresholds[rule.key.name] else { continue }
+                let due = symptoms.filter { number % 5 == 0 || now - $0.lastFailing < 5_000_000_000 }
+                let evidence = ThresholdRecovery(queries: queries, observation: observation, threshold: threshold, now: now)
+                found.merge(await evidence.recoveries(of: due)) { $1 }
+            }
+        }
+        return found
     }
 }

@@ -6,23 +6,54 @@ internal import Definitions
 internal import FabricHealth
 
 extension FabricReport {
+    /// How long rates take to return after an outage: two polls, or the averaging of a flow. Unit: nanoseconds.
+    static let settling: Int64 = 90_000_000_000
+
     /// - Parameter destinations: the lowest severity that each receives.
     func rules(for destinations: [String: AlertSeverity]) -> [AlertRule] {
-        guard let lowest = destinations.values.min() else { return [] }
-        let byKind = Dictionary(grouping: problems, by: \.kind)
+        let byKind = Dictionary(grouping: problems + symptoms, by: \.kind)
         return FabricProblem.Kind.allCases.map { kind in
             var rule = AlertRule(.problem, name: kind.rawValue, destinations: destinations)
-            rule.conditions = (byKind[kind] ?? []).map(\.condition).filter { $0.severity >= lowest }
-            (rule.isComplete, rule.stateSince) = (isComplete, isSettled ? .min : .max)
+            rule.conditions = (byKind[kind] ?? []).map(\.condition)
+            rule.observed = time
+            rule.isComplete = isComplete
+            // Two or three faults at once are a coincidence.
+            rule.groupSizeMin = 4
             return rule
         }
+    }
+
+    func recovery(of symptom: Symptom) -> Recovery? {
+        guard let kind = FabricProblem.Kind(rawValue: symptom.rule.name) else { return nil }
+        let location = symptom.condition.location, agent = location.agent.flatMap { IPAddress($0) }
+        guard agent != nil || kind == .collectorDown else { return recovery(ofUnlocated: symptom) }
+        let state = state(
+            of: kind, agent: agent, ifIndex: location.ifIndex.flatMap { UInt32($0) }, value: symptom.condition.magnitude,
+            lastFailing: symptom.lastFailing)
+        guard case .ok(let since, let reason) = state else { return nil }
+        return Recovery(at: since, because: reason)
+    }
+
+    /// Release 0.2 stored the locations of only three conditions of an alert. The others are over if they do not show again.
+    func recovery(ofUnlocated symptom: Symptom) -> Recovery? {
+        listeningSince.flatMap { time - max($0, symptom.lastFailing) > 3 * FabricReport.settling ? Recovery(at: time) : nil }
+    }
+
+    /// Whether Weir has been listening for long enough to have noticed a symptom again.
+    /// - Parameter heardSince: the last interruption of its agent.
+    func hasSettled(for symptom: Symptom, heardSince: Int64 = .min, at now: Int64) -> Bool {
+        guard let listeningSince else { return false }
+        // The collector is checked less often than flows are.
+        let since = max(listeningSince, heardSince), slack: Int64 = 5_000_000_000
+        return since - slack <= symptom.condition.since ?? .min || now - since >= FabricReport.settling
     }
 }
 
 extension FabricProblem {
-    fileprivate var condition: AlertCondition {
+    var condition: AlertCondition {
         var labels = ["node": location.node]
-        (labels["agent"], labels["dataSource"]) = (location.agent?.description, location.ifIndex?.description)
+        labels["agent"] = location.agent?.description
+        labels["dataSource"] = location.ifIndex?.description
         labels["port"] = location.port
         labels["peer"] = peer?.description
         labels["link"] = link
@@ -34,7 +65,18 @@ extension FabricProblem {
             case .critical: .critical
             }
         var condition = AlertCondition(id: id, scope: labels["agent"] ?? location.node, severity: severity, labels: labels)
-        (condition.summary, condition.since) = (summary.shortened(to: 1024), start)
+        condition.summary = summary.shortened(to: 1024)
+        condition.since = start
+        condition.peer = peer.map(AlertLocation.init)
+        condition.magnitude = magnitude
+        condition.subjects = subjects
+        condition.isSecondary = isSymptom
         return condition
+    }
+}
+
+extension AlertLocation {
+    init(_ location: FabricProblem.Location) {
+        self.init(agent: location.agent?.description, node: location.node, ifIndex: location.ifIndex?.description, port: location.port)
     }
 }

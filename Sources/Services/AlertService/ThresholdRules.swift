@@ -5,6 +5,7 @@ internal import Alerts
 internal import Bytes
 internal import Definitions
 internal import EventLogs
+internal import FabricHealth
 internal import Monitors
 internal import Queries
 internal import QueryDistribution
@@ -16,11 +17,13 @@ struct ThresholdRules: Sendable {
     let fabric: FabricThresholds
 
     /// Bounds the work per threshold and poll.
-    private static let statesMax = 4 * AlertTracker.conditionsMax
+    private static let statesMax = 4 * IncidentTracker.conditionsMax
 
     /// - Parameter firstEvent: ID of the first event that no earlier call has seen.
     /// - Returns: the rules, and the `firstEvent` of the next call.
-    func rules(in set: DefinitionSet, firstEvent: Int64, at instant: Instant) async -> (rules: [AlertRule], nextEvent: Int64) {
+    func rules(in set: DefinitionSet, firstEvent: Int64, naming report: FabricReport, at instant: Instant) async -> (
+        rules: [AlertRule], nextEvent: Int64
+    ) {
         let thresholds = set.thresholds.filter { !$0.value.notify.isEmpty }.ordered { $0.key < $1.key }
         guard !thresholds.isEmpty else { return ([], events.events.nextID) }
         // A triggered state lasts for the timeout after the value has fallen, which must not count towards the duration.
@@ -59,9 +62,17 @@ struct ThresholdRules: Sendable {
                 (condition.since, condition.value) = (event.time, event.value)
                 rule.conditions.append(condition)
             }
+            for index in rule.conditions.indices { addNames(to: &rule.conditions[index].location, by: report) }
             return rule
         }
         return (rules, recent.first.map { $0.id + 1 } ?? firstEvent)
+    }
+
+    /// Mutes use the names of the inventory.
+    private func addNames(to location: inout AlertLocation, by report: FabricReport) {
+        guard let agent = location.agent.flatMap({ IPAddress($0) }) else { return }
+        let named = report.location(agent: agent, ifIndex: location.ifIndex.flatMap { UInt32($0) })
+        location = AlertLocation(agent: location.agent, node: named.node, ifIndex: location.ifIndex, port: named.port)
     }
 
     private func id(_ place: Place, _ flowKey: String?) -> String { "\(place.agent) \(place.source) \(flowKey ?? "")" }

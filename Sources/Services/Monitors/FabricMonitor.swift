@@ -1,14 +1,17 @@
-// Polls the shards for fabric health. Every coordinator does, so that a new leader already knows which switches are silent.
+// Polls the shards for fabric health, on a single server or the leading coordinator, and stores the inventory for its successor.
 //
 // Faulty ports are cheap to poll. A survey of all ports is not, so it is repeated less often in a larger fabric, which bounds its
 // share of the CPU.
 
+package import Bytes
 internal import Clocks
 internal import Definitions
 package import FabricHealth
+package import Logging
 internal import NetworkTopology
 internal import Queries
 package import QueryDistribution
+package import RecordStorage
 internal import ShardEngine
 package import Supervision
 
@@ -21,11 +24,21 @@ package actor FabricMonitor {
 
     private let queries: QueryCoordinator
     private let reportedNeighbors: @Sendable () async -> [ReportedNeighbor]
+    private let collector: @Sendable () -> CollectorStatus
+    private let storage: InventoryStorage
     private let evaluations = SharedComputation<Evaluation>()
     private var tracker = FabricTracker()
     /// The shards that contributed to the last evaluation.
     private var share: Completeness.Share?
     private var secondsSinceSurvey = Int.max / 2
+    /// That of the job's latest run; nil unless this process leads.
+    private var clock: JobClock?
+    /// When the last poll began, on both scales, and when it ended.
+    private var lastPoll: (now: Int64, elapsed: Duration, end: Duration)?
+    private var isLoaded = false
+    /// Loads and writes do not hold up the checks.
+    private var storing: Task<Void, Never>?
+    private var storeError: (any Error)?
 
     static let intervalSeconds = 2
     /// Up to this number of ports, requests get a new survey.
@@ -34,10 +47,19 @@ package actor FabricMonitor {
     private static let pageSize = 10_000
     /// Unit: nanoseconds.
     private static let second: Int64 = 1_000_000_000
+    /// A longer delay is a pause of the process, and a larger difference between the clocks is a step.
+    private static let delayMax = Duration.seconds(5)
 
-    /// - Parameter reportedNeighbors: LLDP neighbors from outside sFlow. It is called for each survey, and must not wait for the network.
-    package init(queries: QueryCoordinator, reportedNeighbors: @escaping @Sendable () async -> [ReportedNeighbor] = { [] }) {
+    /// - Parameters:
+    ///   - collector: the ingest nodes and their counters.
+    ///   - reportedNeighbors: LLDP neighbors from outside sFlow. It is called for each survey, and must not wait for the network.
+    package init(
+        queries: QueryCoordinator, records: RecordBackend, collector: @escaping @Sendable () -> CollectorStatus, logger: Logger,
+        reportedNeighbors: @escaping @Sendable () async -> [ReportedNeighbor] = { [] }
+    ) {
         self.queries = queries
+        self.collector = collector
+        storage = InventoryStorage(in: records, logger: logger)
         self.reportedNeighbors = reportedNeighbors
     }
 
@@ -48,15 +70,40 @@ package actor FabricMonitor {
     private var surveySeconds: Int { min(max(report.survey.portCount / 1_000, FabricMonitor.intervalSeconds), 300) }
 
     package nonisolated var job: Job {
-        Job("fabric-health", every: .seconds(FabricMonitor.intervalSeconds), .followsData) { try await self.refresh(on: $0) }
+        var job = Job("fabric-health", every: .seconds(FabricMonitor.intervalSeconds), [.leaderOnly, .followsData]) {
+            try await self.refresh(on: $0)
+        }
+        job.onStandby = { await self.reset() }
+        job.onStop = { try? await self.storeNow() }
+        return job
     }
 
     private func refresh(on clock: JobClock) async throws {
+        if self.clock == nil {
+            await store()
+        }
+        self.clock = clock
         let instant = Instant(nanoseconds: clock.dataTime())
         secondsSinceSurvey += FabricMonitor.intervalSeconds
         let surveys = secondsSinceSurvey >= surveySeconds || isSurveyOutdated(at: instant)
         if surveys { secondsSinceSurvey = 0 }
         try await evaluate(Evaluation(surveys: surveys, instant: clock.isStepped ? instant : nil))
+        storing = storing ?? Task { await store() }
+        if clock.isStepped { await storing?.value }
+        if let storeError { throw JobError("failed to \(isLoaded ? "store" : "load") the inventory: \(storeError)") }
+    }
+
+    private func reset() async {
+        guard clock != nil || report.time != 0 else { return }
+        storing?.cancel()
+        storing = nil
+        storeError = nil
+        isLoaded = false
+        clock = nil
+        lastPoll = nil
+        tracker = FabricTracker()
+        secondsSinceSurvey = .max / 2
+        await storage.unload()
     }
 
     /// The report for a request, whose completeness is recorded.
@@ -87,6 +134,7 @@ package actor FabricMonitor {
     }
 
     private func poll(at instant: Instant, surveys: Bool) async throws {
+        let begin = clock?.elapsed(), now = clock?.now()
         let completeness = Completeness(), topology = queries.definitions().topology
         var found: FabricQuery.Answer?, failure: (any Error)?
         do {
@@ -103,8 +151,23 @@ package actor FabricMonitor {
             let reported = await reportedNeighbors()
             tracker.survey(devices, isComplete: isComplete, topology: topology, reported: reported, at: instant.nanoseconds)
         }
-        tracker.update(devices, isComplete: isComplete, isWarming: share?.warming ?? 0 > 0, at: instant.nanoseconds)
+        var status = collector()
+        status.isComplete = isComplete
+        status.isWarming = share?.warming ?? 0 > 0
+        status.hasInventory = isLoaded
+        if let clock, !clock.isStepped, let begin, let now { noteInterruptions(in: &status, now: now, begin: begin, end: clock.elapsed()) }
+        tracker.update(devices, status, at: instant.nanoseconds)
         if let failure { throw failure }
+    }
+
+    private func noteInterruptions(in status: inout CollectorStatus, now: Int64, begin: Duration, end: Duration) {
+        defer { lastPoll = (now, begin, end) }
+        guard let last = lastPoll else { return }
+        // Only a large fabric or a missing shard explains a long poll.
+        let isQuick = status.isComplete && report.survey.portCount <= FabricMonitor.smallFabric
+        let gap = (isQuick ? end : begin) - last.end
+        if gap > .seconds(FabricMonitor.intervalSeconds) + FabricMonitor.delayMax { status.pause = gap.nanoseconds }
+        status.hasClockJumped = abs(now - last.now - (begin - last.elapsed).nanoseconds) > FabricMonitor.delayMax.nanoseconds
     }
 
     private func gather(at instant: Instant, allPorts: Bool) async throws -> FabricQuery.Answer {
@@ -122,5 +185,52 @@ package actor FabricMonitor {
         var all = query.sorted(query.merge(pages))
         all.shardCount = pages.map(\.shardCount).min() ?? 0
         return all
+    }
+
+    // MARK: The inventory
+
+    /// Forgets a switch and its links until it reports again.
+    /// - Returns: false if it is not in the inventory.
+    package func retire(switch agent: IPAddress) async throws -> Bool { try await retire { $0.retire(switch: agent) } }
+
+    /// Forgets a link, and ignores its ports until they come up.
+    /// - Returns: false if there is no such link.
+    package func retire(link name: String) async throws -> Bool { try await retire { $0.retire(link: name) } }
+
+    private func retire(_ change: (inout FabricTracker) -> Bool) async throws -> Bool {
+        guard isLoaded else { throw JobError("the inventory is not loaded yet") }
+        guard change(&tracker) else { return false }
+        try? await evaluate(Evaluation(surveys: true))
+        try await storeNow()
+        return true
+    }
+
+    private func store() async {
+        var failure: (any Error)?
+        do {
+            if isLoaded { try await write(isFinal: false) } else { try await load() }
+        } catch {
+            failure = error
+        }
+        guard !Task.isCancelled else { return }
+        storeError = failure
+        storing = nil
+    }
+
+    private func load() async throws {
+        let stored = try await storage.load()
+        try Task.checkCancellation()
+        tracker.restore(stored.switches, collector: stored.collector, at: queries.now.nanoseconds)
+        isLoaded = true
+        secondsSinceSurvey = .max / 2
+    }
+
+    private func storeNow() async throws {
+        await storing?.value
+        if isLoaded { try await write(isFinal: true) }
+    }
+
+    private func write(isFinal: Bool) async throws {
+        try await storage.write(tracker.takeInventoryChanges(), collector: tracker.collectorRecord, at: isFinal ? nil : clock?.elapsed())
     }
 }

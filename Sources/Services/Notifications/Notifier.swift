@@ -1,5 +1,5 @@
-// The one path of all notifications: alerts, attack events and tests. It retries a bounded number of times. Each destination has its own
-// queue, so that an unresponsive one delays no other.
+// The one path of all notifications, and their statistics. Events of attacks are queued and retried a bounded number of times; each
+// destination has its own queue, so that an unresponsive one delays no other. Alerts are states, so `AlertService` repeats their attempts.
 
 package import Alerts
 package import Clocks
@@ -38,7 +38,6 @@ package final class Notifier: Sendable {
     private struct Delivery: Sendable {
         let message: AlertMessage
         let destination: Destination
-        let isWanted: @Sendable () async -> Bool
         let completion: @Sendable (Bool) async -> Void
     }
 
@@ -46,6 +45,7 @@ package final class Notifier: Sendable {
         var deliveries: [Delivery] = []
         var worker: Task<Void, Never>?
         var statistics = Statistics()
+        var backlog = 0
     }
 
     private let transport: Transport
@@ -65,20 +65,37 @@ package final class Notifier: Sendable {
     }
 
     /// By the name of the destination.
-    package var statistics: [String: Statistics] { queues.withLock { $0.mapValues(\.statistics) } }
+    package var statistics: [String: Statistics] {
+        queues.withLock { queues in
+            queues.mapValues { queue in
+                var statistics = queue.statistics
+                statistics.queued += queue.backlog
+                return statistics
+            }
+        }
+    }
 
+    /// For the statistics of a caller that repeats its own attempts.
     /// - Parameters:
-    ///   - isWanted: checked before each attempt. False discards the message without calling `completion`.
-    ///   - completion: called with whether the message was delivered.
+    ///   - backlog: number of messages that it has yet to deliver.
+    ///   - givenUp: number of messages that it has given up since the last call.
+    package func report(backlog: Int, givenUp: Int = 0, of name: String) {
+        guard backlog > 0 || givenUp > 0 || queues.withLock({ $0[name] != nil }) else { return }
+        change(name) { queue in
+            queue.backlog = backlog
+            queue.statistics.failed += givenUp
+        }
+    }
+
+    /// - Parameter completion: called with whether the message was delivered.
     package func enqueue(
-        _ message: AlertMessage, to destination: Destination, while isWanted: @escaping @Sendable () async -> Bool = { true },
-        completion: @escaping @Sendable (Bool) async -> Void = { _ in }
+        _ message: AlertMessage, to destination: Destination, completion: @escaping @Sendable (Bool) async -> Void = { _ in }
     ) {
         let name = destination.name
         let dropped = queues.withLock { queues -> Delivery? in
             var queue = queues.removeValue(forKey: name) ?? Queue()
             defer { queues[name] = queue }
-            queue.deliveries.append(Delivery(message: message, destination: destination, isWanted: isWanted, completion: completion))
+            queue.deliveries.append(Delivery(message: message, destination: destination, completion: completion))
             queue.worker = queue.worker ?? Task { await work(on: name) }
             guard queue.deliveries.count > Notifier.queuedMax else {
                 queue.statistics.queued += 1
@@ -131,10 +148,10 @@ package final class Notifier: Sendable {
         return next
     }
 
-    /// nil if the message is no longer wanted.
+    /// nil if the queue was cancelled.
     private func deliver(_ delivery: Delivery) async -> Bool? {
         for number in 1...Notifier.attemptsMax {
-            guard await delivery.isWanted(), !Task.isCancelled else { return nil }
+            guard !Task.isCancelled else { return nil }
             let isFinal = number == Notifier.attemptsMax, failure = delivery.destination.failure
             guard let error = await attempt(delivery.message, to: delivery.destination, isFinal: isFinal) else { return true }
             if isFinal {

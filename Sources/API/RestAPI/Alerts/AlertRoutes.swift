@@ -11,22 +11,22 @@ internal import Transport
 
 package enum AlertRoutes {
     package static func routes(_ context: APIContext, _ service: AlertService) -> [Route] {
-        [alerts(context, service), test(context, service)]
+        [alerts(context, service), test(context, service)] + IncidentRoutes.routes(context, service)
     }
 
     private static func alerts(_ context: APIContext, _ service: AlertService) -> Route {
         Route(
             .get, "/alerts/json", needs: .read, group: DefinitionKind.notification.group, summary: "List firing alerts",
             details: """
-                `alerts` has the latest first, in the form of a `json` notification. Only thresholds, problems and attacks that have a \
-                destination alert. `suppressed` counts conditions beyond the limits. `destinations` has the delivery statistics.
+                `alerts` has the latest first, in the form of a `json` notification. An alert is an open incident that has a \
+                destination and is not muted. `suppressed` counts conditions beyond the limits. `destinations` has the delivery statistics.
                 """,
             answer: .json(schema: #"{"type":"object","properties":{"alerts":{"type":"array"},"destinations":{"type":"object"}}}"#)
         ) { _ in
             let statistics = service.notifier.statistics
             let destinations = statistics.sorted { $0.key < $1.key }.reduce(into: JSONObject()) { $0.set($1.key, $1.value.json) }
             let body = JSONObject([
-                "alerts": .array(await service.firing.map { $0.json(.firing) }),
+                "alerts": .array(await service.firing.map { $0.alertJSON(.firing) }),
                 "suppressed": .number(Double(await service.suppressedCount)),
                 "destinations": .object(destinations),
             ])

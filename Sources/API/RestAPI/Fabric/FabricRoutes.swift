@@ -20,6 +20,7 @@ package struct FabricRoutes: Sendable {
     package static func routes(_ context: APIContext, _ monitor: FabricMonitor, _ definitions: DefinitionService) -> [Route] {
         let routes = FabricRoutes(context: context, monitor: monitor, definitions: definitions)
         return [routes.discovered, routes.adopt, routes.problems, routes.links, routes.ecmp, routes.drops, routes.path, routes.host]
+            + routes.inventory
     }
 
     func response(_ value: JSONValue) -> HTTPResponse { .json(indent: context.indent) { $0.value(value) } }
@@ -54,7 +55,7 @@ package struct FabricRoutes: Sendable {
         Route(
             .get, "/fabric/problems/json", needs: .read, group: FabricRoutes.group, summary: "List the current problems",
             details: "Weir extension. `problems` is ranked by severity. `coverage` shows how many links could be checked, and `complete` "
-                + "is false while shards are missing.",
+                + "is false while shards or ingest nodes are missing.",
             queryParameters: [
                 Route.Parameter("severity", "Minimum severity: info (default), warning or critical.", example: "warning"),
                 Route.Parameter("kind", "Only problems of these kinds, separated by `,`.", example: "link_down,errors"),

@@ -64,8 +64,7 @@ struct LinkDiscovery {
             }
         }
         return links.compactMap { $0 }.ordered { $0.ends[0] < $1.ends[0] }.map { link in
-            let ends = link.ends.map(inventory.location).map { "\($0.node):\($0.port ?? "")" }
-            return FabricLink(name: ends.joined(separator: "-"), ends: link.ends, evidence: link.evidence)
+            FabricLink(name: FabricLink.name(link.ends.map(inventory.location)), ends: link.ends, evidence: link.evidence)
         }
     }
 

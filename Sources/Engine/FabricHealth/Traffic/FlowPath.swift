@@ -92,7 +92,7 @@ package struct FlowPath: Sendable {
     }
 
     private func link(_ agent: IPAddress, _ ifIndex: UInt32) -> (name: String, peer: Endpoint?)? {
-        survey.endpoint(agent: agent, ifIndex: ifIndex).flatMap(survey.link(at:))
+        survey.inventory.endpoint(agent, ifIndex).flatMap(survey.link(at:))
     }
 
     /// One element for each switch and hop number, in order. Switches on different ECMP branches have the same number.

@@ -18,7 +18,7 @@ struct LossWindow: Sendable {
     let isSustained: Bool
 
     /// Unit: slots.
-    static let lengths = [6, 10]
+    static let lengths = [6, 10], count = lengths.count * PacketSeries.levelCount
     /// Agents report cached counters (Cumulus Linux is up to four seconds behind), and delay a sample by up to a second.
     private static let stalenessSeconds = 5.0
     /// Devices count a few frames differently.
@@ -113,6 +113,7 @@ extension Inventory {
                 "sentPackets": window.sent.rounded(), "lostPackets": window.lost.rounded(),
             ])
         (problem.peer, problem.link) = (from, link)
+        problem.findSubjects()
         return problem
     }
 }

@@ -10,11 +10,14 @@ struct FabricLink: Sendable {
     let ends: [Endpoint]
     /// Of a discovered link.
     var evidence: [LinkEvidence] = []
+
+    /// Of a link that is not configured.
+    static func name(_ ends: [FabricProblem.Location]) -> String { ends.map { "\($0.node):\($0.port ?? "")" }.joined(separator: "-") }
 }
 
 struct LinkEvidence: Sendable {
     /// From the most to the least reliable.
-    enum Kind: String, Sendable { case lldpMIB = "lldp-mib", lldp, lacp, lag, mac, adapter }
+    enum Kind: String, Sendable { case lldpMIB = "lldp-mib", lldp, lacp, lag, mac, adapter, inventory }
 
     let kind: Kind
     /// Unit: nanoseconds since the Unix epoch.

@@ -16,6 +16,8 @@ package struct LoadSharingGroup: Sendable {
         package let rate: Double
         let previousRate: Double, speed: Double
         let polled: Int64
+        /// Whether both rates are known, and it was up all that time.
+        let isSettled: Bool
 
         var utilization: Double { rate / speed }
     }
@@ -37,11 +39,16 @@ package struct LoadSharingGroup: Sendable {
         return mean > 0 ? busiest.utilization / mean : 1
     }
 
+    var isBalanced: Bool {
+        members.allSatisfy(\.isSettled)
+            && members.allSatisfy { $0.utilization < max(LoadSharingGroup.reported, 2 * (members.map(\.utilization).min() ?? 0)) }
+    }
+
     /// The busiest member has more than twice the load of another. Two intervals must show it, because ports are polled at different times.
     package var problem: FabricProblem? {
         let busiest = busiest, sustained = min(busiest.rate, busiest.previousRate) / busiest.speed
         guard !busiest.previousRate.isNaN, sustained >= LoadSharingGroup.reported,
-            let least = members.map({ max($0.rate, $0.previousRate) / $0.speed }).min(), least < sustained / 2
+            let least = members.filter(\.isSettled).map({ max($0.rate, $0.previousRate) / $0.speed }).min(), least < sustained / 2
         else { return nil }
         let lowest = members.map(\.utilization).min() ?? 0
         var problem = FabricProblem(
@@ -54,6 +61,7 @@ package struct LoadSharingGroup: Sendable {
                 "members": Double(members.count),
             ])
         problem.peer = busiest.peer
+        problem.findSubjects()
         return problem
     }
 
@@ -111,7 +119,12 @@ extension Inventory {
         guard speed > 0, rate.isFinite else { return nil }
         return LoadSharingGroup.Member(
             location: location(end), peer: peer.map(location), ifIndexes: (ports == [end] ? ports : [end] + ports).map(\.ifIndex),
-            rate: rate, previousRate: sum(\.previousOutputRate), speed: speed, polled: up.map(\.polled).max() ?? 0)
+            rate: rate, previousRate: sum(\.previousOutputRate), speed: speed, polled: up.map(\.polled).max() ?? 0,
+            isSettled: up.allSatisfy { poll in
+                let interval = devices[end.device].pollingInterval,
+                    isRecent = devices[end.device].lastArrival - poll.polled < interval / 2 * 3
+                return !poll.previousOutputRate.isNaN && isRecent && (!poll.hasChanged || poll.polled - poll.statusSince > interval / 2 * 3)
+            })
     }
 
     /// Each device's distance from the nearest leaf, which is a switch with hosts; `Int.max` if there is none.

@@ -54,6 +54,7 @@ extension Inventory {
             .miscabling, difference.conflict == nil ? .info : .warning, at: here, start: now, summary,
             evidence: ["samples": difference.discovered.evidence.compactMap(\.samples).max().map(Double.init) ?? .nan])
         (problem.peer, problem.link) = (there, difference.conflict?.link)
+        problem.subjects = ends.flatMap(configuredLinkNames).map(Subject.cabling)
         return problem
     }
 }

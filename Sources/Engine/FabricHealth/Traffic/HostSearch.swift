@@ -34,7 +34,7 @@ extension FabricSurvey {
     package func hostLocations(_ observations: [HostObservation], byMAC: Bool) -> JSONValue {
         // Lower is better: packets that no router has forwarded, at a port without a link, that has a single neighbor.
         func rank(_ observation: HostObservation) -> Int? {
-            guard let end = endpoint(agent: observation.agent, ifIndex: observation.ifIndex) else { return nil }
+            guard let end = inventory.endpoint(observation.agent, observation.ifIndex) else { return nil }
             if inventory.devices[end.device].isHost { return nil }
             let leadsToSwitch = link(at: end)?.peer.map { !inventory.devices[$0.device].isHost } ?? false
             let isShared = inventory[end].map { $0.frames.previous.remote.bits != 0 && $0.frames.previous.remote != $0.frames.pair.remote }

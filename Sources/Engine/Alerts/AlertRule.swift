@@ -1,0 +1,115 @@
+// The input of the incident tracker: rules, and what each of them finds wrong at one moment.
+
+package import Definitions
+
+/// A port, a switch, or the target of an attack.
+package struct AlertLocation: Equatable, Sendable {
+    package var agent: String?, node: String?
+    package var ifIndex: String?, port: String?
+
+    package init(agent: String? = nil, node: String? = nil, ifIndex: String? = nil, port: String? = nil) {
+        self.agent = agent
+        self.node = node?.shortened(to: 256)
+        self.ifIndex = ifIndex
+        self.port = port?.shortened(to: 256)
+    }
+
+    init(_ labels: [String: String]) {
+        self.init(agent: labels["agent"], node: labels["node"], ifIndex: labels["dataSource"], port: labels["port"])
+    }
+}
+
+/// Something that is wrong at one location.
+package struct AlertCondition: Equatable, Sendable {
+    /// Identifies the condition within its rule, in every process.
+    var hash: UInt64
+    /// Causes with the same scope that begin together can be one incident: the agent, or the target of an attack.
+    let scope: String
+    package var severity: AlertSeverity
+    /// `agent`, `node`, `dataSource`, `port`, `flowKey`, `target` and so on.
+    package var labels: [String: String]
+    package var location: AlertLocation
+    /// The other end of the link. Muting either end mutes the condition.
+    package var peer: AlertLocation?
+    package var summary = ""
+    package var value: Double?
+    /// What its source needs to know to recognize a recovery.
+    package var magnitude: Double?
+    /// When it began, if the source knows. Unit: nanoseconds since the Unix epoch, as of all times in this module.
+    package var since: Int64?
+    /// Whether it is over, and only a threshold's timeout delays the resolution. It then opens no incident.
+    package var isExpiring = false
+    /// Conditions that have a subject in common have one cause.
+    package var subjects: [String] = []
+    /// Whether it is only an effect of another condition. It then neither opens an incident nor keeps one open.
+    package var isSecondary = false
+
+    package init(id: String, scope: String, severity: AlertSeverity, labels: [String: String]) {
+        hash = stableHash(id)
+        self.scope = scope
+        self.severity = severity
+        // Agents choose names and flow keys.
+        self.labels = labels.mapValues { $0.shortened(to: 256) }
+        location = AlertLocation(labels)
+    }
+}
+
+/// A threshold, a kind of fabric problem or DDoS detection, with its conditions at one moment.
+package struct AlertRule: Sendable {
+    package enum Source: String, CaseIterable, Sendable { case threshold, problem, attack, test }
+
+    package struct Key: Hashable, Sendable {
+        package let source: Source
+        package let name: String
+
+        /// As in incidents and mutes.
+        package var kind: String { source == .threshold ? "threshold" : name }
+    }
+
+    package let key: Key
+    /// The lowest severity that each destination receives.
+    package let destinations: [String: AlertSeverity]
+    package var conditions: [AlertCondition] = []
+    /// When the conditions were observed, if that was before the update.
+    package var observed: Int64?
+    /// How long a condition must last before it opens an incident. Unit: nanoseconds.
+    package var duration: Int64 = 0
+    /// How long no further condition must begin before a group opens an incident. Unit: nanoseconds.
+    package var groupWait: Int64 = 2_000_000_000
+    /// Fewer causes than this that begin together are separate incidents.
+    package var groupSizeMin = 1
+    /// False while data is missing.
+    package var isComplete = true
+
+    package init(_ source: Source, name: String, destinations: [String: AlertSeverity]) {
+        key = Key(source: source, name: name)
+        self.destinations = destinations
+    }
+}
+
+/// The mutes at one moment.
+struct Mutes {
+    let definitions: [MuteDefinition]
+    /// By the machine's clock, also during a replay.
+    let now: Int64
+
+    func contains(_ condition: AlertCondition, of rule: AlertRule.Key) -> Bool {
+        guard !definitions.isEmpty else { return false }
+        let locations = [condition.location, condition.peer, AlertLocation(condition.labels)].compactMap(\.self).map {
+            MuteDefinition.Location(agent: $0.agent, node: $0.node, ifIndex: $0.ifIndex, port: $0.port)
+        }
+        return definitions.contains { $0.matches(kind: rule.kind, locations: locations, at: now) }
+    }
+}
+
+/// FNV-1a. Unlike `Hasher`, it is the same in the next leader.
+func stableHash(_ text: String) -> UInt64 {
+    text.utf8.reduce(0xCBF2_9CE4_8422_2325) { ($0 ^ UInt64($1)) &* 0x100_0000_01B3 }
+}
+
+extension String {
+    /// At most about this many bytes, with an ellipsis if any are left out.
+    package func shortened(to bytesMax: Int) -> String {
+        utf8.count <= bytesMax ? self : String(decoding: utf8.prefix(bytesMax - 6), as: UTF8.self) + "…"
+    }
+}

@@ -1,0 +1,182 @@
+// The stored form of an incident, and the migration of the document in which release 0.2 stored its alerts.
+
+internal import Bytes
+internal import Definitions
+package import JSON
+
+extension Incident {
+    /// Of the symptoms that are not listed it has only what is needed to recognize them or their recovery.
+    package var record: JSONValue {
+        let unlisted = symptoms.dropFirst(Incident.symptomsListedMax).filter(\.isActiveCause).map { symptom in
+            let location = symptom.condition.location
+            return [
+                symptom.rule == rule ? "" : symptom.rule.name, String(symptom.condition.hash, radix: 36), location.agent, location.ifIndex,
+            ]
+            .map { $0 ?? "" }.joined(separator: " ")
+        }
+        let recipients = recipients.mapValues { ($0.severity?.rawValue ?? "") + ($0.isAcknowledged ? " acknowledged" : "") }
+        return .object(
+            JSONObject([
+                "id": .string(id), "source": .string(rule.source.rawValue), "name": .string(rule.name), "start": .milliseconds(start),
+                "end": end.map(JSONValue.milliseconds), "severities": severitiesJSON, "labels": .object(JSONObject(labels)),
+                "groupSize": .number(Double(groupSize)), "count": .number(Double(count)),
+                "symptoms": .array(symptoms.prefix(Incident.symptomsListedMax).map(\.record)),
+                "unlisted": unlisted.isEmpty ? nil : .array(unlisted.map(JSONValue.string)), "topFlows": topFlowsJSON, "url": .string(url),
+                "reason": reason.map(JSONValue.string), "acknowledgement": acknowledgement?.json, "muted": isMuted ? .bool(true) : nil,
+                "recipients": .object(JSONObject(recipients)), "lastConfirmed": .milliseconds(lastConfirmed),
+            ]))
+    }
+
+    /// nil if the record is damaged.
+    package init?(record: JSONValue) {
+        guard let stored = record.object, let groupSize = stored.integer("groupSize") else { return nil }
+        let severities = stored.objects("severities").compactMap { change in
+            change.time("time").flatMap { time in change.severity.map { SeverityChange(time: time, severity: $0) } }
+        }
+        guard let rule = stored.rule, let severity = severities.last?.severity else { return nil }
+        var symptoms = stored.objects("symptoms").compactMap { Symptom(record: $0, source: rule.source) }
+        for case .string(let text) in stored.elements("unlisted") {
+            let words = text.split(separator: " ", omittingEmptySubsequences: false).map { $0.isEmpty ? nil : String($0) }
+            guard words.count == 4, let hash = words[1].flatMap({ UInt64($0, radix: 36) }) else { return nil }
+            var symptom = Symptom(AlertRule.Key(source: rule.source, name: words[0] ?? rule.name), hash: hash, severity)
+            symptom.condition.location = AlertLocation(agent: words[2], ifIndex: words[3])
+            symptoms.append(symptom)
+        }
+        guard symptoms.first?.condition.isSecondary == false else { return nil }
+        self.init(stored, rule, severities, groupSize: groupSize, symptoms)
+        acknowledgement = stored["acknowledgement"]?.object.map { Acknowledgement(user: $0.text("user") ?? "", time: $0.time("time") ?? 0) }
+        isMuted = stored["muted"] == .bool(true)
+    }
+
+    /// The members that both formats have.
+    private init?(_ stored: JSONObject, _ rule: AlertRule.Key, _ severities: [SeverityChange], groupSize: Int, _ symptoms: [Symptom]) {
+        guard let id = stored.text("id"), let start = stored.time("start"), let count = stored.integer("count"), !symptoms.isEmpty else {
+            return nil
+        }
+        self.init(
+            id: id, rule: rule, start: start, end: stored.time("end"), severities: severities, labels: stored.texts("labels"),
+            groupSize: groupSize, count: count, symptoms: symptoms, lastConfirmed: stored.time("lastConfirmed") ?? start)
+        topFlows = stored.objects("topFlows").map { Flow(key: $0.text("key") ?? "", bitsPerSecond: $0.number("bitsPerSecond") ?? 0) }
+        url = stored.text("url") ?? ""
+        reason = stored.text("reason")
+        recipients = stored.texts("recipients").mapValues { text in
+            let words = text.split(separator: " ").map(String.init)
+            return Recipient(severity: words.first.flatMap(AlertSeverity.init), isAcknowledged: words.contains("acknowledged"))
+        }
+    }
+
+    // MARK: Release 0.2
+
+    /// What replaces the document after its migration. Release 0.2 can read it.
+    package static let emptyAlertDocument = Array(#"{"version":1,"alerts":[]}"#.utf8)
+
+    /// nil if the document is damaged or has an unknown version.
+    package static func migrate(alertDocument document: [UInt8]) -> [Incident]? {
+        guard let root = try? RelaxedJSON.parse(document, sizeMax: document.count).object, root["version"] == .number(1),
+            case .array(let stored)? = root["alerts"]
+        else { return nil }
+        let incidents = stored.compactMap { $0.object.flatMap(Incident.init(alert:)) }
+        return incidents.count == stored.count ? incidents : nil
+    }
+
+    /// It has the first three conditions without their hashes, and the hashes of all that are not over.
+    private init?(alert stored: JSONObject) {
+        guard let rule = stored.rule, let severity = stored.severity, let start = stored.time("start"), let count = stored.integer("count")
+        else { return nil }
+        var open = Set((stored.text("open") ?? "").split(separator: " ").compactMap { UInt64($0, radix: 36) })
+        let described = stored.objects("conditions").enumerated().map { number, object in
+            let labels = object.texts("labels"), agent = labels["agent"], source = labels["dataSource"]
+            let ids = [
+                [rule.name, agent, source, labels["direction"]].compactMap(\.self).joined(separator: ":"),
+                "\(agent ?? "") \(source ?? "") \(labels["flowKey"] ?? "")", "\(agent ?? "") \(source ?? "") ",
+            ]
+            let hash = (count == 1 ? open.first : ids.map(stableHash).first(where: open.contains)).flatMap { open.remove($0) }
+            var symptom = Symptom(rule, hash: hash ?? UInt64(number + 1), severity)
+            symptom.state = hash == nil ? .resolved : .unknown
+            symptom.condition.labels = labels
+            symptom.condition.location = AlertLocation(labels)
+            symptom.condition.summary = object.text("summary") ?? ""
+            symptom.condition.value = object.number("value")
+            return symptom
+        }
+        let symptoms = described + open.ordered().map { Symptom(rule, hash: $0, severity) }
+        self.init(stored, rule, [SeverityChange(time: start, severity: severity)], groupSize: count, symptoms)
+        var unresolved: Set<String> = []
+        for case .string(let text) in stored.elements("unsent") {
+            let words = text.unicodeScalars.split(separator: " ", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
+            guard words.count == 2, let status = AlertStatus(rawValue: words[0]) else { return nil }
+            if status == .firing { recipients[words[1]] = Recipient() } else { unresolved.insert(words[1]) }
+        }
+        if end != nil { recipients = recipients.filter { unresolved.contains($0.key) } }
+    }
+}
+
+extension Symptom {
+    fileprivate var record: JSONValue {
+        .object(
+            JSONObject([
+                "name": .string(rule.name), "hash": .string(String(condition.hash, radix: 36)),
+                "resolved": state == .resolved ? .bool(true) : nil,
+                "severity": .string(condition.severity.rawValue), "summary": .string(condition.summary),
+                "labels": .object(JSONObject(condition.labels)), "location": condition.location.json, "peer": condition.peer?.json,
+                "value": .finite(condition.value), "magnitude": .finite(condition.magnitude),
+                "start": condition.since.map(JSONValue.milliseconds), "subjects": .array(condition.subjects.map(JSONValue.string)),
+                "secondary": condition.isSecondary ? .bool(true) : nil,
+            ]))
+    }
+
+    /// One of which nothing but its identity is known.
+    fileprivate init(_ rule: AlertRule.Key, hash: UInt64, _ severity: AlertSeverity) {
+        self.init(
+            rule: rule, condition: AlertCondition(id: "", scope: "", severity: severity, labels: [:]), state: .unknown, lastFailing: 0)
+        condition.hash = hash
+    }
+
+    fileprivate init?(record stored: JSONObject, source: AlertRule.Source) {
+        guard let name = stored.text("name"), let hash = stored.text("hash").flatMap({ UInt64($0, radix: 36) }),
+            let severity = stored.severity
+        else { return nil }
+        self.init(AlertRule.Key(source: source, name: name), hash: hash, severity)
+        if stored["resolved"] == .bool(true) { state = .resolved }
+        condition.summary = stored.text("summary") ?? ""
+        condition.labels = stored.texts("labels")
+        condition.location = stored.location("location") ?? AlertLocation()
+        condition.peer = stored.location("peer")
+        condition.value = stored.number("value")
+        condition.magnitude = stored.number("magnitude")
+        condition.since = stored.time("start")
+        for case .string(let subject) in stored.elements("subjects") { condition.subjects.append(subject) }
+        condition.isSecondary = stored["secondary"] == .bool(true)
+    }
+}
+
+extension JSONObject {
+    fileprivate func text(_ name: String) -> String? { if case .string(let text)? = self[name] { text } else { nil } }
+    fileprivate func number(_ name: String) -> Double? {
+        if case .number(let number)? = self[name], number.isFinite { number } else { nil }
+    }
+    fileprivate func elements(_ name: String) -> [JSONValue] { if case .array(let elements)? = self[name] { elements } else { [] } }
+    fileprivate func objects(_ name: String) -> [JSONObject] { elements(name).compactMap(\.object) }
+    fileprivate func integer(_ name: String) -> Int? { number(name).flatMap { Int32(exactly: $0) }.map(Int.init) }
+
+    fileprivate func time(_ name: String) -> Int64? {
+        number(name).flatMap { (0...Double(Int64.max / 1_000_000)).contains($0) ? Int64($0) * 1_000_000 : nil }
+    }
+
+    fileprivate func texts(_ name: String) -> [String: String] {
+        guard let object = self[name]?.object else { return [:] }
+        return object.members.reduce(into: [:]) { $0[$1.name] = object.text($1.name) }
+    }
+
+    fileprivate func location(_ name: String) -> AlertLocation? {
+        self[name]?.object.map {
+            AlertLocation(agent: $0.text("agent"), node: $0.text("node"), ifIndex: $0.text("ifindex"), port: $0.text("port"))
+        }
+    }
+
+    fileprivate var severity: AlertSeverity? { text("severity").flatMap(AlertSeverity.init) }
+
+    fileprivate var rule: AlertRule.Key? {
+        text("source").flatMap(AlertRule.Source.init).flatMap { source in text("name").map { AlertRule.Key(source: source, name: $0) } }
+    }
+}

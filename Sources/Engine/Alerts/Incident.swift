@@ -1,0 +1,184 @@
+// An incident: one cause with its symptoms, from its start until there is evidence of recovery. Destinations know it as an alert.
+
+package import Definitions
+
+/// A condition that belongs to an incident.
+package struct Symptom: Equatable, Sendable {
+    package enum State: String, Sendable { case failing, unknown, resolved }
+
+    package struct Key: Hashable, Sendable {
+        let rule: AlertRule.Key
+        let hash: UInt64
+    }
+
+    package let rule: AlertRule.Key
+    /// As it was last observed.
+    package var condition: AlertCondition
+    package internal(set) var state = State.failing
+    /// Only later observations are evidence of recovery.
+    package internal(set) var lastFailing: Int64
+
+    package var key: Key { Key(rule: rule, hash: condition.hash) }
+    /// Whether it keeps its incident open.
+    var isActiveCause: Bool { state != .resolved && !condition.isSecondary }
+    /// False if only its identity was stored, and it has not been observed since.
+    var isDescribed: Bool { !condition.summary.isEmpty || state == .failing }
+}
+
+/// Evidence that a symptom is over.
+package struct Recovery: Equatable, Sendable {
+    let time: Int64
+    let reason: String?
+
+    /// - Parameter reason: why it has ended, unless it has recovered.
+    package init(at time: Int64, because reason: String? = nil) {
+        self.time = time
+        self.reason = reason
+    }
+}
+
+package enum AlertStatus: String, Sendable { case firing, acknowledged, resolved }
+
+package struct Incident: Equatable, Sendable {
+    package struct Flow: Equatable, Sendable {
+        package let key: String
+        package let bitsPerSecond: Double
+
+        package init(key: String, bitsPerSecond: Double) {
+            self.key = key
+            self.bitsPerSecond = bitsPerSecond
+        }
+    }
+
+    package struct SeverityChange: Equatable, Sendable {
+        let time: Int64
+        package let severity: AlertSeverity
+    }
+
+    package struct Acknowledgement: Equatable, Sendable {
+        let user: String
+        let time: Int64
+    }
+
+    /// What a destination has confirmed.
+    package struct Recipient: Equatable, Sendable {
+        /// nil until the first message has arrived.
+        package var severity: AlertSeverity?
+        var isAcknowledged = false
+    }
+
+    /// The same in all messages, and in their repetitions.
+    package let id: String
+    /// The rule of the first symptom.
+    package let rule: AlertRule.Key
+    package let start: Int64
+    package internal(set) var end: Int64?
+    /// The first and the latest few; never empty.
+    package internal(set) var severities: [SeverityChange]
+    /// Those that all causes share. They are the alert's identity in Alertmanager, so they must not change after the first message.
+    package var labels: [String: String]
+    /// Number of independent causes that began together.
+    let groupSize: Int
+    /// Number of symptoms, including those that are no longer listed.
+    package internal(set) var count: Int
+    /// Never empty.
+    package var symptoms: [Symptom]
+    /// The largest flows on the port of the first symptom.
+    package var topFlows: [Flow] = []
+    /// The console's page for it.
+    package var url = ""
+    /// Why it was resolved, unless it has recovered.
+    package internal(set) var reason: String?
+    package internal(set) var acknowledgement: Acknowledgement?
+    package internal(set) var isMuted = false
+    /// The destinations that must follow it. Each is removed when it has confirmed the resolution.
+    package internal(set) var recipients: [String: Recipient] = [:]
+
+    /// When a cause was last observed, to the day.
+    var lastConfirmed: Int64
+    /// Since when its causes are less severe than the incident.
+    var milderSince: Int64?
+    /// The latest recovery of a cause.
+    var recovery: Recovery?
+
+    /// This many symptoms are shown, and stored in full.
+    package static let symptomsListedMax = 20
+    private static let severitiesMax = 20
+
+    package var severity: AlertSeverity { severities[severities.count - 1].severity }
+
+    package var state: Symptom.State {
+        end != nil ? .resolved : symptoms.contains { $0.state == .failing && !$0.condition.isSecondary } ? .failing : .unknown
+    }
+
+    var listed: [Symptom] { symptoms.prefix(Incident.symptomsListedMax).filter(\.isDescribed) }
+
+    /// The symptom that describes it best: the most severe cause that lasts.
+    var leading: Symptom {
+        let causes = listed.filter(\.isActiveCause), highest = causes.map(\.condition.severity).max()
+        return causes.first { $0.condition.severity == highest } ?? symptoms[0]
+    }
+
+    package var summary: String {
+        let first = leading.condition.summary.isEmpty ? rule.name : leading.condition.summary
+        guard groupSize > 1 else { return first }
+        let scope = (labels["node"] ?? labels["agent"] ?? labels["target"]).map { " on \($0)" } ?? ""
+        return "\(groupSize) occurrences\(scope), including: \(first)"
+    }
+
+    mutating func change(to severity: AlertSeverity, at now: Int64) {
+        // Whoever has acknowledged a warning has not seen the outage.
+        if severity > self.severity { acknowledgement = nil }
+        if severities.count >= Incident.severitiesMax { severities.remove(at: 1) }
+        severities.append(SeverityChange(time: now, severity: severity))
+        milderSince = nil
+    }
+
+    mutating func resolve(_ recovery: Recovery) {
+        end = max(start, recovery.time)
+        reason = recovery.reason
+        symptoms = Array(symptoms.prefix(Incident.symptomsListedMax))
+        for index in symptoms.indices where symptoms[index].state == .failing { symptoms[index].state = .unknown }
+        if isMuted { recipients = recipients.filter { $0.value.severity != nil } }
+    }
+
+    /// The next message that brings a destination up to date. One that has missed the whole incident gets both of its ends.
+    /// - Parameter acceptsAcknowledgement: whether the destination's format has such a message.
+    package func due(to destination: String, acceptsAcknowledgement: Bool) -> AlertStatus? {
+        guard let recipient = recipients[destination] else { return nil }
+        guard end == nil else { return recipient.severity == nil ? .firing : .resolved }
+        if recipient.severity != severity, !isMuted { return .firing }
+        return acceptsAcknowledgement && recipient.severity != nil && acknowledgement != nil && !recipient.isAcknowledged
+            ? .acknowledged : nil
+    }
+}
+
+extension Incident {
+    /// - Parameter causes: at least one, each with the conditions that it has; all with their start.
+    init(id: String, _ rule: AlertRule.Key, _ causes: [[AlertCondition]], observed: Int64) {
+        let conditions = causes.flatMap(\.self), start = conditions.compactMap(\.since).min() ?? observed
+        self.init(
+            id: id, rule: rule, start: start,
+            severities: [SeverityChange(time: start, severity: conditions.map(\.severity).max() ?? .warning)],
+            labels: conditions[0].labels.filter { name, value in causes.allSatisfy { $0[0].labels[name] == value } },
+            groupSize: causes.count, count: conditions.count,
+            symptoms: conditions.map { Symptom(rule: rule, condition: $0, lastFailing: observed) }, lastConfirmed: observed)
+    }
+
+    /// A new leader that could not load an incident derives the same ID, which lets receivers recognize the repetition.
+    /// - Parameter variant: distinguishes incidents that are equal otherwise.
+    static func id(_ rule: AlertRule.Key, _ condition: AlertCondition, variant: Int = 0) -> String {
+        let text = "\(rule.source) \(rule.name) \(condition.hash) \((condition.since ?? 0) / 1_000_000) \(variant)"
+        return "weir-\(String(stableHash(text), radix: 16))"
+    }
+
+    package static func test(destination: String, url: String, at now: Int64) -> Incident {
+        var condition = AlertCondition(id: destination, scope: "", severity: .info, labels: [:])
+        condition.summary = "Test notification from Weir to the destination \(destination)"
+        condition.since = now
+        let rule = AlertRule.Key(source: .test, name: "test")
+        var incident = Incident(id: id(rule, condition), rule, [[condition]], observed: now)
+        incident.url = url
+        return incident
+    }
+}

@@ -1,0 +1,33 @@
+// Incidents that have ended and that all destinations know about.
+
+internal import Definitions
+
+struct IncidentArchive: Sendable {
+    /// In the order of their addition.
+    private(set) var incidents: [Incident] = []
+    private var ids: Set<String> = []
+    private var counts: [AlertSeverity: Int] = [:]
+    private var symptomCount = 0
+
+    static let incidentsMax = 5000, symptomsMax = 20_000
+
+    func contains(_ id: String) -> Bool { ids.contains(id) }
+
+    /// - Returns: the IDs of the incidents that were removed to make room: the oldest of the severity that has the most.
+    mutating func add(_ incident: Incident) -> [String] {
+        incidents.append(incident)
+        ids.insert(incident.id)
+        counts[incident.severity, default: 0] += 1
+        symptomCount += incident.symptoms.count
+        var removed: [String] = []
+        while incidents.count > IncidentArchive.incidentsMax || symptomCount > IncidentArchive.symptomsMax {
+            let severity = counts.max { ($0.value, $1.key) < ($1.value, $0.key) }?.key
+            let oldest = incidents.remove(at: incidents.firstIndex { $0.severity == severity } ?? 0)
+            ids.remove(oldest.id)
+            counts[oldest.severity, default: 0] -= 1
+            symptomCount -= oldest.symptoms.count
+            removed.append(oldest.id)
+        }
+        return removed
+    }
+}

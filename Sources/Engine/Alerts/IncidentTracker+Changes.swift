@@ -1,0 +1,148 @@
+// What changes incidents apart from their conditions: users, destinations and the store.
+
+internal import Bytes
+package import Definitions
+package import JSON
+
+extension IncidentTracker {
+    package enum Outcome: Sendable { case done, notFound, alreadyResolved }
+
+    /// Resolved incidents wait for their destinations up to these limits.
+    private static let undeliveredMax = 2000, undeliveredAgeMax: Int64 = 86_400_000_000_000
+
+    /// The latest first.
+    package func incidents(in period: Range<Int64>) -> [Incident] {
+        (active + archive.incidents).filter { $0.start < period.upperBound && $0.end ?? .max >= period.lowerBound }
+            .ordered { ($1.start, $1.id) < ($0.start, $0.id) }
+    }
+
+    /// The periods in which Weir did not receive all datagrams. A current one ends at `Int64.max`.
+    package var outages: [Range<Int64>] {
+        (pastOutages.values + active.compactMap(\.outage)).ordered { ($0.lowerBound, $0.upperBound) < ($1.lowerBound, $1.upperBound) }
+    }
+
+    /// Records an outage of the collector that was over before it could be reported, unless it is known. Nobody is notified.
+    package mutating func record(outage condition: AlertCondition, end: Int64) {
+        let rule = AlertRule.Key(source: .problem, name: Incident.outageKind), id = Incident.id(rule, condition)
+        guard !archive.contains(id), let start = condition.since,
+            !outages.contains(where: { $0.lowerBound <= start && end <= $0.upperBound })
+        else { return }
+        var incident = Incident(id: id, rule, [[condition]], observed: end)
+        incident.symptoms[0].state = .resolved
+        incident.resolve(Recovery(at: end))
+        changed.insert(id)
+        addToArchive(incident)
+    }
+
+    /// Changes the details of an incident, such as names that take a query to find.
+    package mutating func amend(_ id: String, _ change: (inout Incident) -> Void) {
+        guard let position = active.firstIndex(where: { $0.id == id }) else { return }
+        change(&active[position])
+        changed.insert(id)
+    }
+
+    // MARK: Users
+
+    package mutating func acknowledge(_ id: String, by user: String, at now: Int64) -> Outcome {
+        changeOpen(id) { $0.acknowledgement = $0.acknowledgement ?? Incident.Acknowledgement(user: user.shortened(to: 256), time: now) }
+    }
+
+    /// For an incident whose recovery cannot be observed. A condition that is still reported opens a new one.
+    package mutating func close(_ id: String, by user: String, at now: Int64) -> Outcome {
+        changeOpen(id) { $0.resolve(Recovery(at: now, because: "\(user.shortened(to: 256)) closed it")) }
+    }
+
+    private mutating func changeOpen(_ id: String, _ change: (inout Incident) -> Void) -> Outcome {
+        guard active.contains(where: { $0.id == id && $0.end == nil }) else { return contains(id) ? .alreadyResolved : .notFound }
+        amend(id, change)
+        return .done
+    }
+
+    // MARK: Destinations
+
+    /// - Parameter severity: that of the message, which may be outdated by now.
+    package mutating func confirm(_ status: AlertStatus, of id: String, severity: AlertSeverity, to destination: String) {
+        amend(id) { incident in
+            switch status {
+            case .firing: incident.recipients[destination] = Incident.Recipient(severity: severity)
+            case .acknowledged: incident.recipients[destination]?.isAcknowledged = true
+            case .resolved: incident.recipients[destination] = nil
+            }
+        }
+    }
+
+    /// A destination that is defined again under the same name starts afresh.
+    package mutating func forgetDestinations(where isRemoved: (String) -> Bool) {
+        for position in active.indices where active[position].recipients.keys.contains(where: isRemoved) {
+            active[position].recipients = active[position].recipients.filter { !isRemoved($0.key) }
+            changed.insert(active[position].id)
+        }
+    }
+
+    /// Stops waiting for destinations to confirm resolved incidents that are too old or too many, the least severe first.
+    /// - Returns: the destination of each incident that was given up.
+    package mutating func giveUpUndelivered(at now: Int64) -> [String] {
+        let waiting = active.indices.filter { active[$0].end != nil }.ordered { (active[$0].severity, $0) < (active[$1].severity, $1) }
+        var destinations: [String] = []
+        for (rank, position) in waiting.enumerated() {
+            let resolved = max(active[position].end ?? now, active[position].lastConfirmed)
+            guard rank < waiting.count - IncidentTracker.undeliveredMax || now - IncidentTracker.undeliveredAgeMax > resolved else {
+                continue
+            }
+            destinations += active[position].recipients.keys
+            active[position].recipients = [:]
+            changed.insert(active[position].id)
+        }
+        return destinations
+    }
+
+    mutating func archiveFinished() {
+        guard active.contains(where: \.isFinished) else { return }
+        for incident in active where incident.isFinished { addToArchive(incident) }
+        active.removeAll(where: \.isFinished)
+    }
+
+    private mutating func addToArchive(_ incident: Incident) {
+        pastOutages[incident.id] = incident.outage
+        for id in archive.add(incident) {
+            pastOutages[id] = nil
+            changed.insert(id)
+        }
+    }
+
+    // MARK: Store
+
+    /// Adds stored incidents that it does not have. Nothing that was observed before `now` resolves them.
+    /// - Parameter needsStoring: whether they come from somewhere else than their records.
+    package mutating func restore(_ incidents: [Incident], needsStoring: Bool = false, at now: Int64) {
+        var known = Set(active.map(\.id))
+        for var incident in incidents.ordered(by: { $0.start < $1.start }) where !archive.contains(incident.id) {
+            guard known.insert(incident.id).inserted else { continue }
+            for index in incident.symptoms.indices { incident.symptoms[index].lastFailing = now }
+            if needsStoring {
+                incident.lastConfirmed = now
+                changed.insert(incident.id)
+            }
+            if incident.isFinished { addToArchive(incident) } else { active.append(incident) }
+        }
+    }
+
+    /// The records to store; nil for those to delete.
+    package mutating func takeChanges() -> [(id: String, value: JSONValue?)] {
+        guard !changed.isEmpty else { return [] }
+        defer { changed = [] }
+        var records: [String: JSONValue] = [:]
+        for incident in active where changed.contains(incident.id) { records[incident.id] = incident.record }
+        if records.count < changed.count {
+            for incident in archive.incidents where changed.contains(incident.id) { records[incident.id] = incident.record }
+        }
+        return changed.ordered().map { ($0, records[$0]) }
+    }
+}
+
+extension Incident {
+    static let outageKind = "collector_down"
+
+    fileprivate var isFinished: Bool { end != nil && recipients.isEmpty }
+    fileprivate var outage: Range<Int64>? { rule.kind == Incident.outageKind ? start..<max(start, end ?? .max) : nil }
+}

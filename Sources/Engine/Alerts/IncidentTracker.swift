@@ -1,0 +1,265 @@
+// Turns conditions into incidents. A symptom is failing while it is reported and unknown otherwise; only `conclude` resolves it.
+//
+//     failing ◀──▶ unknown ──evidence of recovery──▶ resolved ──confirmed by all destinations──▶ archived
+//
+// It compares states instead of following events, so a new leader needs only the stored incidents to continue.
+
+internal import Bytes
+package import Definitions
+
+package struct IncidentTracker: Sendable {
+    /// Those that are open, and resolved ones that a destination has yet to confirm; the oldest first.
+    package internal(set) var active: [Incident] = []
+    /// Number of conditions that the last update left out because of the limits. They open incidents when there is room.
+    package private(set) var suppressedCount = 0
+    var archive = IncidentArchive()
+    /// The IDs of the incidents whose stored records are outdated.
+    var changed: Set<String> = []
+    /// The periods of the archived incidents of the collector.
+    var pastOutages: [String: Range<Int64>] = [:]
+    private var candidates: [AlertRule.Key: Candidates] = [:]
+
+    /// For each rule and urgency class. They bound the stored state.
+    package static let openMax = 500, conditionsMax = 5000
+    /// For all thresholds together, and each urgency class.
+    private static let openThresholdsMax = 5000
+    /// A rate near a limit must not cause a message at every poll.
+    private static let severityHold: Int64 = 300_000_000_000
+    private static let hour: Int64 = 3_600_000_000_000, unknownMax = 30 * 24 * hour
+
+    package init() {}
+
+    /// - Parameters:
+    ///   - rules: all of them, likely causes before their effects. Incidents of other rules are resolved.
+    ///   - wallTime: the time for the ends of mutes, if it is not `now`.
+    /// - Returns: the IDs of the incidents that it has opened.
+    package mutating func update(_ rules: [AlertRule], mutes: [MuteDefinition] = [], at now: Int64, wallTime: Int64? = nil) -> [String] {
+        let mutes = Mutes(definitions: mutes, now: wallTime ?? now)
+        let byKey = Dictionary(rules.map { ($0.key, $0) }, uniquingKeysWith: { first, _ in first })
+        var present: [Symptom.Key: AlertCondition] = [:]
+        for rule in rules { for condition in rule.conditions { present[Symptom.Key(rule: rule.key, hash: condition.hash)] = condition } }
+        candidates = candidates.filter { byKey[$0.key] != nil }
+        suppressedCount = 0
+        var index = OpenIndex()
+        for position in active.indices where active[position].end == nil {
+            guard byKey[active[position].rule] != nil else {
+                resolve(position, Recovery(at: now, because: "the rule was removed"))
+                continue
+            }
+            follow(position, present, byKey, at: now)
+            updateMute(position, mutes)
+            index.add(active[position], at: position)
+        }
+        let firstNew = active.count
+        for rule in rules where !rule.conditions.isEmpty || candidates[rule.key] != nil {
+            let unowned = rule.conditions.compactMap { present.removeValue(forKey: Symptom.Key(rule: rule.key, hash: $0.hash)) }
+                .filter { !index.owned.contains(Symptom.Key(rule: rule.key, hash: $0.hash)) }
+            place(unowned, of: rule, &index, mutes, at: now)
+        }
+        for position in active.indices where active[position].end == nil {
+            updateSeverity(position, at: now)
+            if active[position].state == .failing { addRecipients(position, byKey[active[position].rule]?.destinations ?? [:]) }
+        }
+        let opened = active[firstNew...].map(\.id)
+        archiveFinished()
+        return opened
+    }
+
+    /// The symptoms that need evidence of recovery.
+    package var unknownSymptoms: [Symptom] { active.flatMap { $0.end == nil ? $0.symptoms.filter { $0.state == .unknown } : [] } }
+
+    /// Resolves symptoms, and the incidents that have no other cause.
+    package mutating func conclude(_ recoveries: [Symptom.Key: Recovery], at now: Int64) {
+        for position in active.indices where active[position].end == nil {
+            for (number, symptom) in active[position].symptoms.enumerated() where symptom.state == .unknown {
+                guard let recovery = recoveries[symptom.key] else { continue }
+                active[position].symptoms[number].state = .resolved
+                noteSymptomChange(position)
+                guard !symptom.condition.isSecondary, recovery.time >= active[position].recovery?.time ?? .min else { continue }
+                active[position].recovery = Recovery(at: min(recovery.time, now), because: recovery.reason)
+            }
+            if !active[position].symptoms.contains(where: \.isActiveCause) {
+                resolve(position, active[position].recovery ?? Recovery(at: now))
+            } else if active[position].state == .unknown, now - IncidentTracker.unknownMax > active[position].lastConfirmed {
+                resolve(position, Recovery(at: now, because: "its state was unknown for 30 days"))
+            }
+        }
+        archiveFinished()
+    }
+
+    mutating func resolve(_ position: Int, _ recovery: Recovery) {
+        active[position].resolve(recovery)
+        changed.insert(active[position].id)
+    }
+
+    // MARK: Following open incidents
+
+    private mutating func follow(
+        _ position: Int, _ present: [Symptom.Key: AlertCondition], _ rules: [AlertRule.Key: AlertRule], at now: Int64
+    ) {
+        // What has outlasted its supposed cause becomes an incident of its own.
+        let count = active[position].symptoms.count
+        active[position].symptoms.removeAll { $0.condition.isSecondary && present[$0.key]?.isSecondary == false }
+        if active[position].symptoms.count < count {
+            active[position].count -= count - active[position].symptoms.count
+            changed.insert(active[position].id)
+        }
+        for number in active[position].symptoms.indices where active[position].symptoms[number].state != .resolved {
+            var symptom = active[position].symptoms[number]
+            defer { active[position].symptoms[number] = symptom }
+            guard let condition = present[symptom.key] else {
+                symptom.state = .unknown
+                symptom.lastFailing = min(symptom.lastFailing, now)
+                continue
+            }
+            symptom.state = .failing
+            symptom.lastFailing = rules[symptom.rule]?.observed ?? now
+            symptom.condition.update(from: condition)
+        }
+        guard active[position].state == .failing || now < active[position].lastConfirmed,
+            abs(now / 2 - active[position].lastConfirmed / 2) > 12 * IncidentTracker.hour
+        else { return }
+        active[position].lastConfirmed = now
+        changed.insert(active[position].id)
+    }
+
+    private mutating func updateMute(_ position: Int, _ mutes: Mutes) {
+        let causes = active[position].symptoms.lazy.filter { $0.isActiveCause && $0.isDescribed }
+        let isMuted =
+            causes.isEmpty
+            ? active[position].isMuted && !mutes.definitions.isEmpty : causes.allSatisfy { mutes.contains($0.condition, of: $0.rule) }
+        guard isMuted != active[position].isMuted else { return }
+        active[position].isMuted = isMuted
+        changed.insert(active[position].id)
+    }
+
+    private mutating func updateSeverity(_ position: Int, at now: Int64) {
+        let current = active[position].severity
+        guard let severity = active[position].symptoms.lazy.filter(\.isActiveCause).map(\.condition.severity).max(), severity != current,
+            active[position].state == .failing
+        else { return active[position].milderSince = nil }
+        if severity < current {
+            let since = min(active[position].milderSince ?? now, now)
+            active[position].milderSince = since
+            guard now - since >= IncidentTracker.severityHold else { return }
+        }
+        active[position].change(to: severity, at: now)
+        changed.insert(active[position].id)
+    }
+
+    /// Also covers destinations that were added since, or whose severity the incident has reached since.
+    private mutating func addRecipients(_ position: Int, _ destinations: [String: AlertSeverity]) {
+        guard !active[position].isMuted else { return }
+        for (name, lowest) in destinations where active[position].severity >= lowest && active[position].recipients[name] == nil {
+            active[position].recipients[name] = Incident.Recipient()
+            changed.insert(active[position].id)
+        }
+    }
+
+    /// The record of a storm is large. Its symptoms are not worth a write each, since they are checked again after a restart.
+    private mutating func noteSymptomChange(_ position: Int) {
+        if active[position].symptoms.count <= Incident.symptomsListedMax { changed.insert(active[position].id) }
+    }
+
+    // MARK: Placing new conditions
+
+    private mutating func place(_ conditions: [AlertCondition], of rule: AlertRule, _ index: inout OpenIndex, _ mutes: Mutes, at now: Int64)
+    {
+        var state = candidates.removeValue(forKey: rule.key) ?? Candidates(), independent: [AlertCondition] = []
+        defer { if !state.isEmpty { candidates[rule.key] = state } }
+        for condition in conditions {
+            let hasJoined = join(condition, of: rule, &index, mutes, at: now)
+            if hasJoined || condition.isSecondary { state.remove(condition.hash) } else { independent.append(condition) }
+        }
+        suppressedCount += state.admit(independent, of: rule, used: index.conditionCounts[rule.key] ?? [:], mutes, at: now)
+        let ready = state.takeReady(of: rule, at: now).filter { !join($0, of: rule, &index, mutes, at: now) }
+        // A group is notified or not as a whole, so it must not mix what is muted or merely informative with what is not.
+        let parts = Dictionary(grouping: ready) { (mutes.contains($0, of: rule.key) ? 2 : 0) + ($0.severity == .info ? 1 : 0) }
+        for (part, conditions) in parts.ordered(by: { $0.key < $1.key }) {
+            for causes in Candidates.groups(Array(conditions.prefix(IncidentTracker.conditionsMax)), of: rule) {
+                open(causes, of: rule, isMuted: part >= 2, &index, at: now)
+            }
+        }
+    }
+
+    /// - Returns: whether an open incident has the same cause.
+    private mutating func join(_ condition: AlertCondition, of rule: AlertRule, _ index: inout OpenIndex, _ mutes: Mutes, at now: Int64)
+        -> Bool
+    {
+        let position = condition.subjects.flatMap { index.incidentsOfSubject[$0] ?? [] }.first { position in
+            let incident = active[position]
+            guard incident.symptoms.count < IncidentTracker.conditionsMax else { return false }
+            // A message about many links says nothing about another kind of fault on one of them.
+            return condition.isSecondary
+                || (incident.groupSize == 1 || incident.rule == rule.key) && (incident.severity == .info) == (condition.severity == .info)
+                    && incident.isMuted == mutes.contains(condition, of: rule.key)
+        }
+        guard let position else { return false }
+        var symptom = Symptom(rule: rule.key, condition: condition, lastFailing: rule.observed ?? now)
+        symptom.condition.since = condition.since ?? now
+        if let number = active[position].symptoms.firstIndex(where: { $0.key == symptom.key }) {
+            // The first symptom is the incident's identity, and must stay.
+            guard number > 0 || !condition.isSecondary else { return true }
+            active[position].symptoms[number] = symptom
+        } else {
+            active[position].symptoms.append(symptom)
+            active[position].count += 1
+        }
+        index.add(symptom, isMuted: active[position].isMuted, at: position)
+        noteSymptomChange(position)
+        return true
+    }
+
+    private mutating func open(_ causes: [[AlertCondition]], of rule: AlertRule, isMuted: Bool, _ index: inout OpenIndex, at now: Int64) {
+        let urgency = UrgencyClass(severity: causes[0][0].severity, isMuted: isMuted)
+        guard index.incidentCounts[rule.key]?[urgency] ?? 0 < IncidentTracker.openMax,
+            rule.key.source != .threshold || index.thresholdCounts[urgency] ?? 0 < IncidentTracker.openThresholdsMax
+        else { return suppressedCount += causes.joined().count }
+        var variant = 0
+        while contains(Incident.id(rule.key, causes[0][0], variant: variant)) { variant += 1 }
+        var incident = Incident(id: Incident.id(rule.key, causes[0][0], variant: variant), rule.key, causes, observed: rule.observed ?? now)
+        incident.isMuted = isMuted
+        index.add(incident, at: active.count)
+        active.append(incident)
+        changed.insert(incident.id)
+    }
+
+    func contains(_ id: String) -> Bool { archive.contains(id) || active.contains { $0.id == id } }
+}
+
+/// What the open incidents have, during one update. Positions are indices into `active`.
+private struct OpenIndex {
+    private(set) var owned: Set<Symptom.Key> = []
+    private(set) var incidentsOfSubject: [String: [Int]] = [:]
+    private(set) var incidentCounts: [AlertRule.Key: [UrgencyClass: Int]] = [:], conditionCounts: [AlertRule.Key: [UrgencyClass: Int]] = [:]
+    private(set) var thresholdCounts: [UrgencyClass: Int] = [:]
+
+    mutating func add(_ incident: Incident, at position: Int) {
+        let urgency = UrgencyClass(severity: incident.severity, isMuted: incident.isMuted)
+        incidentCounts[incident.rule, default: [:]][urgency, default: 0] += 1
+        if incident.rule.source == .threshold { thresholdCounts[urgency, default: 0] += 1 }
+        for symptom in incident.symptoms where symptom.state != .resolved { add(symptom, isMuted: incident.isMuted, at: position) }
+    }
+
+    mutating func add(_ symptom: Symptom, isMuted: Bool, at position: Int) {
+        owned.insert(symptom.key)
+        guard !symptom.condition.isSecondary else { return }
+        conditionCounts[symptom.rule, default: [:]][UrgencyClass(severity: symptom.condition.severity, isMuted: isMuted), default: 0] += 1
+        for subject in symptom.condition.subjects { incidentsOfSubject[subject, default: []].append(position) }
+    }
+}
+
+extension AlertCondition {
+    /// Retains its start, its role, and the details that only a query can find.
+    fileprivate mutating func update(from current: AlertCondition) {
+        severity = current.severity
+        magnitude = current.magnitude ?? magnitude
+        if current.isSecondary == isSecondary { subjects = current.subjects }
+        if current.location.node != nil || location.node == nil { location = current.location }
+        peer = current.peer ?? peer
+        if labels.count < current.labels.count { labels = current.labels }
+        guard !current.summary.isEmpty else { return }
+        summary = current.summary
+        value = current.value
+    }
+}

@@ -1,0 +1,122 @@
+// Reports links that are down or flapping, and recognizes the problems that they cause.
+
+internal import Bytes
+internal import ShardEngine
+
+struct LinkProblems {
+    /// A cable that has failed or has only just recovered.
+    private struct Failure {
+        let subjects: [String]
+        /// When the congestion that it causes may have begun.
+        let effects: ClosedRange<Int64>?
+    }
+
+    private let report: FabricReport
+    private(set) var problems: [FabricProblem] = [], symptoms: [FabricProblem] = []
+    /// Number of links to each silent switch that are down.
+    private(set) var linksDown: [IPAddress: Int] = [:]
+    private var failureAtPort: [Endpoint: Failure] = [:], failuresAtSwitch: [IPAddress: [Failure]] = [:]
+
+    /// How long a port without a known link is reported after going down.
+    private static let edgeLifetime = hour
+
+    init(_ report: FabricReport) {
+        self.report = report
+        let survey = report.survey
+        // An agent that is newer than the survey is checked after the next one. A LAG has only its members' faults.
+        let changed = report.faulty.devices.flatMap { device in
+            device.ports.filter(\.counters.hasChanged).compactMap { survey.inventory.endpoint(device.agent, $0.ifIndex) }
+        }
+        var checked: Set<Endpoint> = []
+        for end in changed + survey.portsDown where survey.inventory.lags[end] == nil {
+            let link = survey.linkAt[end].map { survey.links[$0] }
+            // Servers add and remove virtual interfaces all the time.
+            guard link != nil || !survey.inventory.devices[end.device].isHost else { continue }
+            if link != nil { noteRecovery(of: end) }
+            if checked.insert(link?.ends[0] ?? end).inserted { for cable in report.cables(at: end) { check(cable) } }
+        }
+    }
+
+    private func subjects(_ ports: [Endpoint]) -> [String] { ports.map { Subject.status(report.survey.inventory.location($0)) } }
+
+    /// The problems of a port outlast their cause by two polls.
+    private mutating func noteRecovery(of end: Endpoint) {
+        let agent = report.survey.inventory.devices[end.device].agent, interval = report.liveness.pollingInterval(agent)
+        guard let poll = report.port(end)?.counters, poll.status == .up, poll.hasChanged else { return }
+        let peer = report.survey.link(at: end)?.peer.map { report.survey.inventory.devices[$0.device].agent }
+        guard report.time - poll.statusSince < 4 * max(interval, peer.map(report.liveness.pollingInterval) ?? 0) else { return }
+        let failure = Failure(subjects: subjects([end]), effects: .min...poll.statusSince + 2 * interval)
+        failureAtPort[end] = failureAtPort[end] ?? failure
+        failuresAtSwitch[agent, default: []].append(failure)
+    }
+
+    private mutating func check(_ cable: LinkStatus) {
+        guard !cable.down.contains(where: { report.liveness.inventory.isRetired($0.agent, $0.end.ifIndex) }) else { return }
+        let ends = [cable.near.end] + (cable.far.count == 1 ? [cable.far[0].end] : []), isEdge = cable.link == nil
+        let inventory = report.survey.inventory, location = inventory.location(ends[0])
+        let peer = (ends.count == 2 ? ends[1] : report.survey.link(at: ends[0])?.peer).map(inventory.location)
+        let subject = peer.map { "The link between \(location) and \($0)" } ?? location.description
+        let since = cable.since ?? report.time, endsDown = Double(cable.down.count)
+        var subjects = subjects(ends), latest = since
+        func problem(
+            _ kind: FabricProblem.Kind, _ severity: FabricProblem.Severity, start: Int64, _ text: String, flaps: Int? = nil
+        ) -> FabricProblem {
+            var problem = FabricProblem(
+                kind, severity, at: location, start: start, "\(subject) \(text)",
+                evidence: ["transitions": flaps.map(Double.init) ?? .nan, "endsDown": endsDown])
+            problem.link = cable.link?.name
+            problem.peer = peer
+            problem.subjects = subjects
+            return problem
+        }
+        var earliest: Int64? = since
+        switch cable.verdict {
+        case .up: return
+        case .pending: break
+        case .shutDown:
+            // Congestion that maintenance causes is news to the operator.
+            earliest = nil
+            if !isEdge { problems.append(problem(.linkDown, .info, start: since, "is administratively down")) }
+        case .down:
+            guard !isEdge || report.time - since <= LinkProblems.edgeLifetime else { break }
+            problems.append(problem(.linkDown, isEdge ? .warning : .critical, start: since, "is down"))
+        case .flapping(let flaps):
+            earliest = flaps[0]
+            latest = report.time
+            let text = "has gone down or up \(flaps.count) times in 10 minutes"
+            problems.append(problem(.linkFlapping, isEdge ? .warning : .critical, start: flaps[0], text, flaps: flaps.count))
+        case .explained(let agent):
+            subjects.append(Subject.device(agent))
+            guard !isEdge else { break }
+            var symptom = problem(.linkDown, .critical, start: since, "is down")
+            symptom.isSymptom = true
+            symptoms.append(symptom)
+            linksDown[agent, default: 0] += 1
+        }
+        // Counters show the effects up to a poll before the status does, and an imbalance takes three.
+        let margin = cable.pollingInterval + 5 * second
+        let failure = Failure(subjects: subjects, effects: earliest.map { $0 - 2 * margin...max($0, latest) + 4 * margin })
+        for end in ends { failureAtPort[end] = failure }
+        if !isEdge { for agent in cable.agents { failuresAtSwitch[agent, default: []].append(failure) } }
+    }
+
+    /// The problem as a symptom, if a failed link explains it: its own, or for congestion another one of the same switch.
+    func attributed(_ problem: FabricProblem) -> FabricProblem {
+        guard !failureAtPort.isEmpty, problem.kind != .miscabling else { return problem }
+        let locations = [problem.location, problem.peer].compactMap(\.self)
+        let ends = locations.compactMap { at in
+            at.agent.flatMap { agent in at.ifIndex.flatMap { report.survey.inventory.endpoint(agent, $0) } }
+        }
+        var causes = ends.compactMap { failureAtPort[$0] }
+        if problem.kind.isCongestion, let end = ends.first, report.survey.linkAt[end] != nil {
+            causes += locations.compactMap(\.agent).flatMap { failuresAtSwitch[$0] ?? [] }.filter {
+                $0.effects?.contains(problem.start) == true
+            }
+        }
+        guard !causes.isEmpty else { return problem }
+        var symptom = problem
+        symptom.subjects = causes.prefix(8).flatMap(\.subjects)
+        symptom.isSymptom = true
+        return symptom
+    }
+}

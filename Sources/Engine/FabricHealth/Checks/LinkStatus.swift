@@ -1,0 +1,140 @@
+// Decides whether a cable is down. Its ends are polled at different times, and one end alone cannot tell a cut from a shutdown or a
+// reboot at the other, so a verdict waits for both unless one is conclusive.
+
+internal import Bytes
+internal import NetworkTopology
+internal import ShardEngine
+
+struct LinkStatus {
+    struct Port {
+        let end: Endpoint
+        let agent: IPAddress
+        let poll: PortPoll
+        /// Recent changes between up and not up, except those that a shutdown or a reboot explains.
+        var transitions: [Int64]
+        /// Whether it was up at the poll before its status last changed.
+        let wasUp: Bool
+
+        var isDown: Bool { poll.status == .down || poll.status == .disabled }
+    }
+
+    enum Verdict {
+        case up, shutDown, down
+        case flapping([Int64])
+        /// An end is down, and it is not known yet why.
+        case pending
+        /// A switch at one end is silent, or has only just returned.
+        case explained(by: IPAddress)
+    }
+
+    /// The port at which the status is reported, and the ports at the other end: several if it is one of a LAG's members.
+    let near: Port, far: [Port]
+    /// Of both ends, also if one has no known port.
+    let agents: [IPAddress]
+    let link: FabricLink?
+    let report: FabricReport
+
+    /// Down, up and down again.
+    static let flapsMin = 3
+    /// Agents report cached values.
+    private static let staleness = 5 * second
+    /// How long ports may take to come up after their switch has returned, and after they were enabled.
+    private static let bootTime = 60 * second, negotiationTime = 30 * second
+
+    var ports: [Port] { [near] + far }
+    var down: [Port] { ports.filter(\.isDown) }
+    var since: Int64? { down.map(\.poll.statusSince).min() }
+    var pollingInterval: Int64 { agents.map(report.liveness.pollingInterval).max() ?? 0 }
+
+    var verdict: Verdict {
+        let down = down, flaps = ports.map(\.transitions).max { $0.count < $1.count } ?? []
+        if down.contains(where: { $0.poll.status == .disabled }) { return .shutDown }
+        if let polled = down.map(\.poll.polled).min() {
+            let cause = agents.first { report.liveness.isSilent($0) || polled < LinkStatus.endOfBoot($0, report) }
+            if let cause { return .explained(by: cause) }
+        }
+        if flaps.count >= LinkStatus.flapsMin { return .flapping(flaps) }
+        guard let since else { return .up }
+        let isNegotiating = down.contains { !$0.wasUp && $0.poll.polled - $0.poll.statusSince < LinkStatus.negotiationTime }
+        let waits = agents.contains { agent in !down.contains { $0.agent == agent } && !hasConfirmed(agent, since: since) }
+        return isNegotiating || waits ? .pending : .down
+    }
+
+    /// Whether the end that is not down has had its chance to report a shutdown.
+    private func hasConfirmed(_ agent: IPAddress, since: Int64) -> Bool {
+        let interval = report.liveness.pollingInterval(agent), up = ports.filter { $0.agent == agent && $0.poll.status == .up }
+        guard report.liveness.inventory.switches[agent] != nil || !up.isEmpty else { return true }
+        // It may be up because the link has just returned, and the other end not know that yet.
+        let disagreement = max(since, up.map(\.poll.statusSince).max() ?? since) + LinkStatus.staleness
+        guard down.allSatisfy({ $0.poll.polled >= disagreement + (up.isEmpty ? 0 : interval) }) else { return false }
+        return !up.isEmpty && up.allSatisfy { $0.poll.polled >= disagreement } || report.wouldHavePolled(agent, since: since)
+    }
+
+    static func endOfBoot(_ agent: IPAddress, _ report: FabricReport) -> Int64 {
+        (report.liveness.contacts[agent]?.returned ?? .min) + bootTime
+    }
+}
+
+extension FabricReport {
+    /// Whether an agent has been heard for so long that it evidently does not report a port. Some omit those that are down.
+    func wouldHavePolled(_ agent: IPAddress, since: Int64) -> Bool {
+        guard let heard = liveness.heard(agent), liveness.pollingInterval(agent) > 0 else { return false }
+        return heard.upperBound - max(since, heard.lowerBound) > silenceLimit(liveness.pollingInterval(agent))
+    }
+
+    /// The latest that is known about a port.
+    func port(_ end: Endpoint) -> PortState? {
+        let agent = survey.inventory.devices[end.device].agent
+        return faulty.endpoint(agent, end.ifIndex).flatMap { faulty[$0] } ?? survey.inventory[end]
+    }
+
+    /// A configured link has only one end while the other switch reports no ports, but the inventory knows that switch.
+    func agents(of link: FabricLink) -> [IPAddress] {
+        let agents = link.ends.map { survey.inventory.devices[$0.device].agent }
+        guard agents.count == 1, let configured = survey.topology.link(named: link.name) else { return agents }
+        let named = [configured.end1.node, configured.end2.node].compactMap { node in
+            survey.topology.node(named: node)?.agent ?? survey.agentOfNode[node]
+        }
+        return agents + named.filter { $0 != agents[0] }.prefix(1)
+    }
+
+    /// The cables of a link, or of the port alone if it has none. Those of a LAG that are up and stable are left out.
+    func cables(at end: Endpoint) -> [LinkStatus] {
+        let link = survey.linkAt[end].map { survey.links[$0] }
+        let agents = link.map(agents(of:)) ?? [survey.inventory.devices[end.device].agent]
+        let sides = ports(of: link?.ends.map(survey.inventory.physicalPorts) ?? [[end]], agents)
+        func cable(_ near: LinkStatus.Port, _ far: [LinkStatus.Port]) -> LinkStatus {
+            LinkStatus(near: near, far: far, agents: agents, link: link, report: self)
+        }
+        guard sides.contains(where: { $0.count > 1 }) else { return [cable(sides[0][0], sides.dropFirst().flatMap(\.self))] }
+        // Which members face each other is unknown, but the ends of a cable go down together.
+        let affected = sides.map { side in
+            side.filter(\.isDown).ordered { ($0.poll.statusSince, $0.end) < ($1.poll.statusSince, $1.end) }
+                + side.filter { !$0.isDown && $0.transitions.count >= LinkStatus.flapsMin }
+        }
+        guard sides.count == 2 else { return affected[0].map { cable($0, []) } }
+        let unpaired = [0, 1].flatMap { side in
+            let others = sides[1 - side].filter { !$0.isDown && $0.transitions.count < LinkStatus.flapsMin }
+            return affected[side].dropFirst(affected[1 - side].count).map { cable($0, others) }
+        }
+        return zip(affected[0], affected[1]).map { cable($0, [$1]) } + unpaired
+    }
+
+    private func ports(of sides: [[Endpoint]], _ agents: [IPAddress]) -> [[LinkStatus.Port]] {
+        let interval = agents.map(liveness.pollingInterval).max() ?? 0
+        let shutdown = sides.joined().compactMap { end in
+            shutdowns[FabricProblem.Location(agent: survey.inventory.devices[end.device].agent, node: "", ifIndex: end.ifIndex)]
+        }
+        let excused = (shutdown + agents.map { LinkStatus.endOfBoot($0, self) }).max() ?? .min
+        let oldest = max(time - PortFaults.transitionLifetime, excused + 2 * interval)
+        return sides.map { side in
+            side.map { end in
+                let agent = survey.inventory.devices[end.device].agent, state = liveness.isSilent(agent) ? nil : port(end)
+                let transitions = state?.faults?.transitions ?? [], poll = state?.counters ?? PortPoll.unknown
+                return LinkStatus.Port(
+                    end: end, agent: agent, poll: poll, transitions: transitions.filter { $0 >= oldest },
+                    wasUp: transitions.last == poll.statusSince)
+            }
+        }
+    }
+}

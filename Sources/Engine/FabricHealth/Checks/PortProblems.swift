@@ -1,0 +1,95 @@
+// Turns the faults that agents' ports have now into problems, using the links of the last survey.
+
+internal import Bytes
+internal import ShardEngine
+
+struct PortProblems {
+    private let report: FabricReport
+    private(set) var problems: [FabricProblem] = []
+
+    init(_ report: FabricReport) {
+        self.report = report
+        let inventory = report.survey.inventory
+        for device in report.faulty.devices {
+            for port in device.ports where port.counters.status != .disabled {
+                // An agent that is newer than the survey is checked after the next one. A LAG has only its members' faults.
+                guard let end = inventory.endpoint(device.agent, port.ifIndex), inventory.lags[end] == nil else { continue }
+                // A module without a fibre is dark.
+                for fault in port.faults?.active ?? [] where port.counters.status == .up || fault.kind.problemKind != .opticalPower {
+                    add(fault, at: end)
+                }
+            }
+        }
+    }
+
+    private mutating func add(_ fault: PortFault, at end: Endpoint) {
+        let survey = report.survey
+        // Both ends of a link see these; the sender reports them.
+        let counterpart: PortFault.Kind? =
+            fault.kind == .inputSaturation ? .outputSaturation : fault.kind == .pauseSent ? .pauseReceived : nil
+        if let counterpart, let peer = survey.link(at: end)?.peer {
+            let senders = survey.inventory.physicalPorts(peer).compactMap(report.port)
+            if senders.contains(where: { $0.faults?.active.contains { $0.kind == counterpart } == true }) { return }
+            // The sender's next poll will show it too, or its problem has just ended.
+            let agent = survey.inventory.devices[peer.device].agent, polled = report.port(end)?.counters.polled ?? 0
+            let isConfirmed =
+                polled - fault.start > 3 * max(report.liveness.pollingInterval(agent), survey.inventory.devices[end.device].pollingInterval)
+            if !isConfirmed || fault.isFading, !survey.inventory.devices[peer.device].isHost { return }
+        }
+        var problem = fault.problem(at: survey.inventory.location(end))
+        if let (name, peer) = survey.link(at: end) {
+            problem.link = name
+            problem.peer = peer.map(survey.inventory.location)
+        }
+        problem.findSubjects()
+        problems.append(problem)
+    }
+}
+
+extension PortFault.Kind {
+    var problemKind: FabricProblem.Kind {
+        switch self {
+        case .inputErrors, .outputErrors: .errors
+        case .inputDiscards, .outputDiscards: .discards
+        case .inputSaturation, .outputSaturation: .saturation
+        case .pauseReceived, .pauseSent: .pfcPause
+        case .receivePower, .transmitPower: .opticalPower
+        }
+    }
+}
+
+extension PortFault {
+    fileprivate func problem(at location: FabricProblem.Location) -> FabricProblem {
+        let isInput = [.inputErrors, .inputDiscards, .inputSaturation, .pauseReceived, .receivePower].contains(kind)
+        let direction = isInput ? "input" : "output", share = value / reference
+        func problem(_ kind: FabricProblem.Kind, isCritical: Bool, _ text: String, _ evidence: KeyValuePairs<String, Double>)
+            -> FabricProblem
+        {
+            FabricProblem(
+                kind, isCritical ? .critical : .warning, at: location, variant: isInput ? "in" : "out", start: start, "\(location) \(text)",
+                evidence: evidence)
+        }
+        switch kind {
+        case .inputErrors, .outputErrors, .inputDiscards, .outputDiscards:
+            let isError = kind == .inputErrors || kind == .outputErrors
+            return problem(
+                isError ? .errors : .discards, isCritical: share >= (isError ? 0.001 : 0.01) && value >= 10,
+                "has \(value.brief) \(direction) \(isError ? "errors" : "discards") per second, \(share.percent) of its packets",
+                ["packetsPerSecond": value, "percent": 100 * share])
+        case .inputSaturation, .outputSaturation:
+            return problem(
+                .saturation, isCritical: false, "has an \(direction) utilization of \(share.percent)",
+                ["utilization": 100 * share, "bitsPerSecond": value, "speed": reference])
+        case .pauseReceived, .pauseSent:
+            return problem(
+                .pfcPause, isCritical: detail != 0 || reference >= 0.5,
+                "\(isInput ? "receives" : "sends") \(value.brief) PFC pause frames per second\(detail != 0 ? " and reports a pause storm" : "")",
+                ["framesPerSecond": value, "pausedPercent": isInput ? 100 * reference : .nan])
+        case .receivePower, .transmitPower:
+            return problem(
+                .opticalPower, isCritical: share < 0.1,
+                "\(isInput ? "receives" : "transmits") \(value.brief) µW on lane \(detail); expected \(reference.brief) µW",
+                ["lane": Double(detail), "microwatts": value, "expectedMicrowatts": reference])
+        }
+    }
+}

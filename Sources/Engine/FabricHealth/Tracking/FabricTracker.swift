@@ -1,0 +1,183 @@
+// Combines the responses of shards with the stored inventory and Weir's own health into reports.
+
+package import Bytes
+package import JSON
+package import NetworkTopology
+package import ShardEngine
+
+package struct FabricReport: Sendable {
+    /// Unit: nanoseconds since the Unix epoch.
+    package fileprivate(set) var time: Int64 = 0
+    /// Ranked.
+    package fileprivate(set) var problems: [FabricProblem] = []
+    /// Links that are down because a switch is. They are not problems of their own.
+    package fileprivate(set) var symptoms: [FabricProblem] = []
+    /// Whether all shards responded and all datagrams are received. Otherwise problems may be missing.
+    package fileprivate(set) var isComplete = false
+    package fileprivate(set) var survey: FabricSurvey
+    package fileprivate(set) var liveness = Liveness()
+    fileprivate(set) var collector = CollectorHealth()
+    /// The agents with faults, with only those ports. They are newer than the survey's.
+    fileprivate(set) var faulty = Inventory([])
+    /// When ports were last seen shut down.
+    fileprivate(set) var shutdowns: [FabricProblem.Location: Int64] = [:]
+
+    package func location(agent: IPAddress, ifIndex: UInt32?) -> FabricProblem.Location {
+        survey.inventory.location(agent: agent, ifIndex: ifIndex)
+    }
+
+    package var pastOutages: [FabricProblem.Past] { collector.pastOutages }
+    /// Since when Weir has received all datagrams; nil during an outage.
+    package var listeningSince: Int64? { collector.healthySince }
+}
+
+package struct FabricTracker: Sendable {
+    package private(set) var report: FabricReport
+    /// The last time at which all was well, for the next process or leader.
+    private var lastListening: Int64?
+    private var wasWarming = false
+
+    package init() {
+        let survey = FabricSurvey([], isComplete: false, topology: .empty, reported: [], stored: StoredInventory(), after: nil, at: 0)
+        report = FabricReport(survey: survey)
+    }
+
+    /// Called with each page of the next survey, whose ports replace those of the last one: the fabric is then in memory only once.
+    /// A silent switch retains its last known ports.
+    package mutating func replacePorts(of devices: [DeviceState], at now: Int64) {
+        for device in devices where !device.isSilent(at: now) {
+            if let index = report.survey.inventory.indexOfAgent[device.agent] {
+                report.survey.inventory.devices[index].ports = device.ports
+            }
+        }
+    }
+
+    /// Repeats the checks that need all ports. Call `update` next.
+    /// - Parameter devices: with all their ports, ordered by agent.
+    package mutating func survey(
+        _ devices: [DeviceState], isComplete: Bool, topology: Topology, reported: [ReportedNeighbor] = [], at now: Int64
+    ) {
+        report.liveness.inventory.admit(devices, at: now)
+        report.survey = FabricSurvey(
+            withAbsentSwitches(devices, at: now), isComplete: isComplete, topology: topology, reported: reported,
+            stored: report.liveness.inventory, after: report.survey, at: now)
+        report.survey.removeSeries()
+        // A missing shard may hide the evidence that makes a link ambiguous.
+        if isComplete { report.liveness.inventory.remember(linksOf: report.survey) }
+    }
+
+    /// The names and ports of a switch expire before the switch does, so one that is not heard retains its last known state.
+    private func withAbsentSwitches(_ devices: [DeviceState], at now: Int64) -> [DeviceState] {
+        let stored = report.liveness.inventory, previous = report.survey.inventory
+        func lastKnown(_ agent: IPAddress) -> DeviceState? { previous.indexOfAgent[agent].map { previous.devices[$0] } }
+        let present = devices.compactMap { device -> DeviceState? in
+            var current = device
+            if device.isSilent(at: now) {
+                guard stored.retired[device.agent] == nil else { return nil }
+                current = lastKnown(device.agent).flatMap { $0.ports.isEmpty ? nil : $0 } ?? device
+                current.lastArrival = device.lastArrival
+            }
+            current.hostName = current.hostName ?? stored.switches[device.agent]?.hostName
+            return current
+        }
+        let agents = Set(devices.map(\.agent))
+        let absent = stored.switches.filter { !agents.contains($0.key) }.map { agent, record in
+            lastKnown(agent)
+                ?? DeviceState(
+                    agent: agent, firstArrival: record.firstSeen, lastArrival: record.lastSeen, pollingInterval: record.pollingInterval,
+                    hostName: record.hostName, node: record.node)
+        }
+        return absent.isEmpty ? present : (present + absent).ordered { $0.agent < $1.agent }
+    }
+
+    /// - Parameter devices: with at least their faulty ports, ordered by agent.
+    package mutating func update(_ devices: [DeviceState], _ status: CollectorStatus = CollectorStatus(), at now: Int64) {
+        report.time = now
+        report.liveness.note(devices, isShardMissing: !status.isComplete || status.isWarming && !wasWarming, at: now)
+        wasWarming = status.isWarming
+        var collector = report.collector
+        collector.update(status, &report.liveness, oldestArrival: devices.map(\.firstArrival).min(), at: now)
+        report.collector = collector
+        report.liveness.findSilentSwitches(at: now)
+        report.isComplete = collector.healthySince != nil && report.survey.isComplete && status.hasInventory
+        if collector.healthySince != nil, report.liveness.newestArrival > .min { lastListening = report.liveness.newestArrival }
+        notePorts(of: devices, at: now)
+
+        let links = LinkProblems(report), faults = PortProblems(report).problems + report.survey.problems
+        let problems = [collector.problem].compactMap(\.self) + silentSwitches(links) + links.problems + faults.map(links.attributed)
+        report.problems = problems.ranked
+        report.symptoms = links.symptoms
+    }
+
+    private mutating func notePorts(of devices: [DeviceState], at now: Int64) {
+        var faulty: [DeviceState] = []
+        for var device in devices {
+            if let index = report.survey.inventory.indexOfAgent[device.agent] {
+                report.survey.inventory.devices[index].lastArrival = device.lastArrival
+                if device.pollingInterval > 0 { report.survey.inventory.devices[index].pollingInterval = device.pollingInterval }
+            }
+            device.ports = device.ports.filter { $0.faults != nil }
+            device.series = []
+            if !device.ports.isEmpty, !report.liveness.isSilent(device.agent) { faulty.append(device) }
+            for port in device.ports where port.counters.status == .disabled {
+                report.shutdowns[FabricProblem.Location(agent: device.agent, node: "", ifIndex: port.ifIndex)] = port.counters.polled
+            }
+        }
+        report.faulty = Inventory(faulty)
+        report.shutdowns = report.shutdowns.filter { abs(now - $0.value) < 2 * PortFaults.transitionLifetime }
+    }
+
+    private func silentSwitches(_ links: LinkProblems) -> [FabricProblem] {
+        report.liveness.inventory.switches.filter(\.value.isSilent).map { agent, record in
+            let location = report.survey.inventory.location(agent: agent, ifIndex: nil), down = links.linksDown[agent] ?? 0
+            var problem = FabricProblem(
+                .switchSilent, .critical, at: location, start: record.lastSeen,
+                "\(location) has stopped sending sFlow\(down > 0 ? ", and its neighbors report \(down) of its links down" : "")",
+                evidence: ["pollingSeconds": (Double(record.pollingInterval) / 1e9).rounded(), "linksDown": Double(down)])
+            problem.subjects = [Subject.device(agent)]
+            return problem
+        }
+    }
+
+    // MARK: Retiring
+
+    /// Forgets a switch and its links until it reports again. Call `survey` next.
+    /// - Returns: false if it is not in the inventory.
+    package mutating func retire(switch agent: IPAddress) -> Bool {
+        guard report.liveness.inventory.switches[agent] != nil else { return false }
+        let survey = report.survey
+        for link in survey.links where report.agents(of: link).contains(agent) {
+            report.liveness.inventory.retire(link, in: survey.inventory)
+        }
+        report.liveness.inventory.retire(agent, because: "the switch was retired", at: report.time)
+        return true
+    }
+
+    /// Forgets a link, and ignores its ports until they come up. Call `survey` next.
+    /// - Returns: false if there is no such link.
+    package mutating func retire(link name: String) -> Bool {
+        let survey = report.survey, links = (survey.links + survey.remembered + survey.confirmed).filter { $0.name == name }
+        for link in links { report.liveness.inventory.retire(link, in: survey.inventory) }
+        return !links.isEmpty
+    }
+
+    // MARK: Storing
+
+    /// - Parameter collector: an earlier `collectorRecord`.
+    package mutating func restore(_ switches: [IPAddress: StoredInventory.Switch], collector: JSONValue?, at now: Int64) {
+        let stored = collector?.object, former = stored?["lastListening"]?.nanoseconds
+        report.liveness.inventory.restore(switches, lastListening: former.map { min($0, now) })
+        report.collector.restore(ingestNodes: stored?["ingestNodes"], lastListening: former, at: now)
+        lastListening = lastListening ?? former
+    }
+
+    package mutating func takeInventoryChanges() -> [(agent: IPAddress, record: StoredInventory.Switch?)] {
+        report.liveness.inventory.takeChanges()
+    }
+
+    /// What the next process needs to recognize an outage; nil while there is no switch to miss.
+    package var collectorRecord: JSONValue? {
+        guard !report.liveness.inventory.switches.isEmpty else { return nil }
+        return .members(["lastListening": lastListening.map(JSONValue.time), "ingestNodes": report.collector.record])
+    }
+}

@@ -1,0 +1,143 @@
+// Decides which switches are silent. Silence counts only for time in which Weir could have heard the switch, and ends only with a datagram.
+
+package import Bytes
+internal import ShardEngine
+
+/// Unit: nanoseconds, as of all times in this module.
+let second: Int64 = 1_000_000_000, hour = 3_600 * second
+
+/// Two missed polls.
+func silenceLimit(_ pollingInterval: Int64) -> Int64 { max(10 * second, pollingInterval / 2 * 5) }
+
+package struct Liveness: Sendable {
+    struct Contact: Sendable {
+        var lastArrival: Int64
+        /// The first datagram after the last interruption, whether the agent's or Weir's.
+        var heardSince: Int64
+        /// The last time at which its shard was missing, or nobody at all was heard.
+        var excusedUntil = Int64.min
+        /// When it came back from silence or a reboot.
+        var returned = Int64.min
+        /// The polling interval that its shard reports, and since when that is about the same.
+        var interval: (length: Int64, since: Int64)
+        var isPresent = true
+    }
+
+    package internal(set) var inventory = StoredInventory()
+    /// The agents that shards have, and the switches of the inventory.
+    private(set) var contacts: [IPAddress: Contact] = [:]
+    /// The arrival of the latest datagram from anywhere.
+    private(set) var newestArrival = Int64.min
+    /// The last time at which datagrams of any agent may have been lost.
+    private(set) var listeningSince = Int64.min
+
+    /// Among at least this many switches, silence everywhere has a common cause near Weir.
+    static let quorum = 3
+
+    /// - Parameter isShardMissing: whether agents may be absent from `devices` although they are sending.
+    mutating func note(_ devices: [DeviceState], isShardMissing: Bool, at now: Int64) {
+        let before = contacts, previous = min(newestArrival, now)
+        contacts = Dictionary(minimumCapacity: devices.count)
+        newestArrival = max(previous, devices.map { min($0.lastArrival, now) }.max() ?? .min)
+        listeningSince = min(listeningSince, now)
+        for device in devices { note(device, before[device.agent], at: now) }
+        for (agent, record) in inventory.switches {
+            if contacts[agent] == nil {
+                var contact = before[agent] ?? Contact(lastArrival: record.lastSeen, heardSince: now, excusedUntil: now, interval: (0, now))
+                contact.isPresent = false
+                // The clock may have been set back.
+                contact.lastArrival = min(contact.lastArrival, now)
+                contact.excusedUntil = isShardMissing ? now : min(contact.excusedUntil, now)
+                contacts[agent] = contact
+            }
+            // A poll that was due while nobody was heard does not count. This applies once, or an idle network would excuse it forever.
+            if previous > .min, newestArrival - previous > record.pollingInterval / 4 * 5 + 2 * second, let contact = contacts[agent],
+                contact.excusedUntil < contact.lastArrival, contact.lastArrival <= previous
+            {
+                contacts[agent]?.excusedUntil = newestArrival
+            }
+        }
+    }
+
+    private mutating func note(_ device: DeviceState, _ known: Contact?, at now: Int64) {
+        let arrival = device.lastArrival, record = inventory.switches[device.agent]
+        var contact = known ?? Contact(lastArrival: arrival, heardSince: device.firstArrival, interval: (device.pollingInterval, arrival))
+        let usual = record?.pollingInterval ?? contact.interval.length
+        if usual > 0 && arrival - contact.lastArrival > silenceLimit(usual) { contact.heardSince = arrival }
+        if contact.lastArrival <= listeningSince { contact.heardSince = arrival }
+        contact.heardSince = min(arrival, max(contact.heardSince, device.firstArrival))
+        contact.excusedUntil = min(contact.excusedUntil, now)
+        contact.returned = min(contact.returned, now)
+        contact.lastArrival = arrival
+        contact.isPresent = true
+        if abs(device.pollingInterval - contact.interval.length) > contact.interval.length / 4 || arrival < contact.interval.since {
+            contact.interval = (device.pollingInterval, arrival)
+        }
+        // Counters that begin again with the port down: the switch has rebooted.
+        for port in device.ports where port.counters.status == .down && port.counters.hasChanged {
+            if port.counters.polled == port.counters.statusSince, port.counters.inputRate.isNaN {
+                contact.returned = max(contact.returned, port.counters.polled)
+            }
+        }
+        defer { contacts[device.agent] = contact }
+        guard let record else { return }
+        // Stored times have whole milliseconds.
+        if record.isSilent, abs(arrival - record.lastSeen) >= 1_000_000, now - arrival <= silenceLimit(usual) {
+            contact.returned = arrival
+            inventory.change(device.agent) { $0.isSilent = false }
+        }
+        if inventory.switches[device.agent]?.isSilent == false { inventory.note(arrival: arrival, from: device.agent) }
+        // An outage lengthens the interval that a shard measures, and a burst of status changes shortens it.
+        let (length, since) = contact.interval
+        if length > 0, abs(length - usual) > usual / 10, arrival - since > max(length, usual) / 2 * 3 {
+            inventory.change(device.agent) { $0.pollingInterval = length }
+        }
+    }
+
+    /// Called whenever datagrams of any agent may have been lost.
+    mutating func interrupt(at now: Int64) { listeningSince = now }
+
+    mutating func findSilentSwitches(at now: Int64) {
+        let reporting = inventory.switches.filter { !$0.value.isSilent }
+        // Datagrams are processed in order, so those of others prove that the switch's are not waiting in a queue.
+        let heardUntil = reporting.count < Liveness.quorum ? now : newestArrival
+        for (agent, record) in reporting {
+            guard let contact = contacts[agent] else { continue }
+            let since = max(contact.lastArrival, contact.excusedUntil, listeningSince)
+            if heardUntil > since, heardUntil - since > silenceLimit(max(record.pollingInterval, contact.interval.length)) {
+                inventory.change(agent) { $0.isSilent = true }
+            }
+        }
+    }
+
+    /// The polling intervals of the switches that are expected to report, the shortest first.
+    var expectedIntervals: [Int64] { inventory.switches.values.filter { !$0.isSilent }.map(\.pollingInterval).ordered() }
+
+    /// Number of switches that are expected to report, and have not done so since a time.
+    /// - Parameter now: if set, only those count that have missed two polls.
+    func unheardCount(since time: Int64, overdueAt now: Int64? = nil) -> Int {
+        inventory.switches.count { agent, record in
+            let arrival = contacts[agent]?.lastArrival ?? record.lastSeen
+            return !record.isSilent && arrival <= time && now.map { $0 - arrival > silenceLimit(record.pollingInterval) } ?? true
+        }
+    }
+
+    func isSilent(_ agent: IPAddress) -> Bool { inventory.switches[agent]?.isSilent ?? false }
+
+    func isReporting(_ agent: IPAddress, at now: Int64) -> Bool {
+        heard(agent).map { now - $0.upperBound <= silenceLimit(pollingInterval(agent)) } ?? false
+    }
+
+    /// 0 if it is unknown.
+    package func pollingInterval(_ agent: IPAddress) -> Int64 {
+        inventory.switches[agent]?.pollingInterval ?? contacts[agent]?.interval.length ?? 0
+    }
+
+    /// The latest period in which an agent was heard without interruption; nil if no shard has the agent.
+    package func heard(_ agent: IPAddress) -> ClosedRange<Int64>? {
+        contacts[agent].flatMap { $0.isPresent ? $0.heardSince...$0.lastArrival : nil }
+    }
+
+    /// Why a switch has left the inventory, if it did so lately.
+    package func retirement(of agent: IPAddress) -> String? { inventory.retired[agent]?.reason }
+}

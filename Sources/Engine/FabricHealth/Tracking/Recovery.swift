@@ -1,0 +1,102 @@
+// Decides whether a problem that is no longer reported is over. Its absence proves nothing: the agent, a shard or Weir itself may be
+// away. Each kind has its own evidence.
+
+package import Bytes
+internal import NetworkTopology
+internal import ShardEngine
+
+package enum CheckState: Equatable, Sendable {
+    case failing, unknown
+    /// - Parameter reason: why it has ended, unless it has recovered.
+    case ok(since: Int64, reason: String? = nil)
+}
+
+extension FabricReport {
+    /// A flapping link must be stable for this long.
+    private static let stableTime = 300 * second
+
+    /// - Parameters:
+    ///   - value: the problem's `magnitude`.
+    ///   - lastFailing: when the problem was last reported. Only later polls count.
+    package func state(of kind: FabricProblem.Kind, agent: IPAddress?, ifIndex: UInt32?, value: Double?, lastFailing: Int64) -> CheckState {
+        if kind == .collectorDown {
+            guard let since = listeningSince, time - since >= CollectorHealth.hold, collector.problem == nil,
+                liveness.newestArrival >= since || liveness.expectedIntervals.isEmpty
+            else { return .unknown }
+            return .ok(since: since)
+        }
+        guard let agent else { return .unknown }
+        if let reason = liveness.retirement(of: agent) { return .ok(since: time, reason: reason) }
+        if kind == .switchSilent {
+            guard !liveness.isSilent(agent), liveness.isReporting(agent, at: time), let heard = liveness.heard(agent) else {
+                return .unknown
+            }
+            return .ok(since: heard.lowerBound)
+        }
+        guard let ifIndex, let end = survey.inventory.endpoint(agent, ifIndex) else { return .unknown }
+        let ends = [end] + (survey.peers[end].map { [$0] } ?? [])
+        if ends.contains(where: { liveness.inventory.isRetired(survey.inventory.devices[$0.device].agent, $0.ifIndex) }) {
+            return .ok(since: time, reason: "the link was retired or replaced")
+        }
+        if kind == .linkDown || kind == .linkFlapping { return linkState(at: ends, wasFlapping: kind == .linkFlapping, lastFailing) }
+        let polls = survey.inventory.physicalPorts(end).compactMap(survey.inventory.counters)
+        guard let polled = polls.map(\.polled).max(), polled > lastFailing else { return .unknown }
+        if ends.contains(where: { survey.inventory.counters($0)?.status == .disabled }) {
+            return .ok(since: polled, reason: "the port was shut down")
+        }
+        let interval = liveness.pollingInterval(agent), up = polls.filter { $0.status == .up }
+        // Two polls with rates, and a long wait if the agent does not count octets.
+        let hasRates = up.allSatisfy {
+            !$0.outputRate.isNaN && !$0.previousOutputRate.isNaN && $0.polled - $0.statusSince > interval / 2 * 3
+        }
+        guard !up.isEmpty, hasRates || interval > 0 && up.allSatisfy({ $0.polled - max($0.statusSince, lastFailing) > 10 * interval }),
+            showsRecovery(from: kind, at: end, value: value)
+        else { return .unknown }
+        return .ok(since: polled - 2 * interval)
+    }
+
+    private func linkState(at ends: [Endpoint], wasFlapping: Bool, _ lastFailing: Int64) -> CheckState {
+        let agents = ends.map { survey.inventory.devices[$0.device].agent }
+        let polls = zip(ends, agents).map { end, agent in (agent: agent, poll: port(end)?.counters ?? PortPoll.unknown) }
+        let current = polls.filter { $0.poll.status != .unknown && liveness.isReporting($0.agent, at: time) }.map(\.poll)
+        if survey.linkAt[ends[0]] == nil || wasFlapping, let shut = current.first(where: { $0.status == .disabled }) {
+            return .ok(since: shut.statusSince, reason: "the port was shut down")
+        }
+        if current.contains(where: { $0.status != .up }) { return .failing }
+        // A link that flaps is up at some polls.
+        let hold = wasFlapping ? FabricReport.stableTime : (agents.map(liveness.pollingInterval).max() ?? 0) / 2 * 3
+        let isUp = polls.allSatisfy { agent, poll in
+            if poll.status == .unknown { return wouldHavePolled(agent, since: lastFailing) }
+            return poll.status == .up && poll.polled > lastFailing && poll.polled - poll.statusSince > hold
+        }
+        guard isUp, hold > 0, let since = current.map(\.statusSince).max() else { return .unknown }
+        return .ok(since: since)
+    }
+
+    /// Whether the check that found a problem could have found it again.
+    private func showsRecovery(from kind: FabricProblem.Kind, at end: Endpoint, value: Double?) -> Bool {
+        let inventory = survey.inventory
+        switch kind {
+        case .silentLoss:
+            // A small loss takes a long window to show.
+            let share = (value ?? 0) / 100, windows = survey.lossWindows[end] ?? []
+            let proof =
+                windows.first { $0.lost + $0.detectable < share * $0.sent } ?? (windows.count == LossWindow.count ? windows.last : nil)
+            return proof.map { $0.lost <= max(share / 2, 0.0005) * $0.sent } ?? false
+        case .miscabling:
+            let names = survey.confirmedLink(at: end)?.ends.map(inventory.configuredLinkNames)
+            return survey.topology.links.isEmpty || names.map { $0[0].contains(where: $0[1].contains) } ?? false
+        case .ecmpImbalance, .lagImbalance:
+            let location = inventory.location(end)
+            if let group = survey.groups.first(where: {
+                $0.members.contains { $0.location == location } && $0.isLAG == (kind == .lagImbalance)
+            }) {
+                return group.isBalanced
+            }
+            return inventory.physicalPorts(end).compactMap(inventory.counters).allSatisfy { !($0.outputRate >= 0.1 * $0.speed) }
+        default:
+            // The fault may be hidden, because the other end reports it or the agent is not heard.
+            return inventory[end]?.faults?.active.contains { $0.kind.problemKind == kind } != true
+        }
+    }
+}

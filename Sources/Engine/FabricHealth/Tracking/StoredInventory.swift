@@ -1,0 +1,188 @@
+// The switches and links that Weir has seen. Shards forget an agent minutes after its last datagram, and everything when they restart;
+// this remains until it is retired, so that a dead switch or a cut cable does not simply disappear.
+
+package import Bytes
+internal import ShardEngine
+
+package struct StoredInventory: Sendable {
+    /// All times and intervals are in nanoseconds.
+    package struct Switch: Equatable, Sendable {
+        var hostName: String?, node: String?
+        var pollingInterval: Int64
+        var firstSeen: Int64, lastSeen: Int64
+        var isSilent = false
+        /// The discovered links of which it is the first end, by its ifIndex.
+        var links: [UInt32: Link] = [:]
+        /// The LAG of each member. Some agents omit it while the member is down.
+        var lagOfMember: [UInt32: UInt32] = [:]
+        /// Ports that are expected to be down, because their link was retired. They are checked again once they come up.
+        var retiredPorts: Set<UInt32> = []
+    }
+
+    struct Link: Equatable, Sendable {
+        var peer: IPAddress, peerIfIndex: UInt32
+        var portName: String?, peerPortName: String?
+        var lastSeen: Int64
+    }
+
+    package private(set) var switches: [IPAddress: Switch] = [:]
+    /// Why switches have left the inventory. It is only needed until their incidents have ended and their shards have forgotten them.
+    private(set) var retired: [IPAddress: (time: Int64, reason: String)] = [:]
+    /// The switches whose stored records are outdated, and when each was last written.
+    private var changed: Set<IPAddress> = [], written: [IPAddress: Int64] = [:]
+
+    static let retention = 30 * 24 * hour
+    /// These bound the memory that forged datagrams can occupy.
+    package static let switchesMax = 20_000, linksMax = 200_000, portsMax = 2_000
+    /// A record is rewritten this often if only its times have changed.
+    private static let refreshInterval = 6 * hour
+
+    /// Adds stored switches. What is already known about them is newer, but may lack what has not been heard since the start.
+    /// - Parameter lastListening: when Weir last confirmed that the switches that were not silent were reporting.
+    mutating func restore(_ stored: [IPAddress: Switch], lastListening: Int64?) {
+        for (agent, var record) in stored {
+            written[agent] = record.lastSeen
+            if !record.isSilent { record.lastSeen = max(record.lastSeen, lastListening ?? 0) }
+            if let current = switches[agent] {
+                record.lastSeen = current.lastSeen
+                record.isSilent = current.isSilent
+                record.links.merge(current.links) { $1 }
+            }
+            switches[agent] = record
+        }
+    }
+
+    /// The switches to store; nil for those to delete.
+    mutating func takeChanges() -> [(agent: IPAddress, record: Switch?)] {
+        defer { changed = [] }
+        for agent in changed { written[agent] = switches[agent]?.lastSeen }
+        return changed.ordered().map { ($0, switches[$0]) }
+    }
+
+    /// For changes that must be stored.
+    mutating func change(_ agent: IPAddress, _ body: (inout Switch) -> Void) {
+        guard var record = switches[agent] else { return }
+        body(&record)
+        guard record != switches[agent] else { return }
+        switches[agent] = record
+        changed.insert(agent)
+    }
+
+    mutating func note(arrival: Int64, from agent: IPAddress) {
+        switches[agent]?.lastSeen = arrival
+        if let last = written[agent], abs(arrival - last) > StoredInventory.refreshInterval { changed.insert(agent) }
+    }
+
+    /// Adds the switches among all devices, updates their names, and removes those that have expired or changed their address.
+    mutating func admit(_ devices: [DeviceState], at now: Int64) {
+        retired = retired.filter { abs(now - $0.value.time) < hour }
+        var appeared: [String: Int64] = [:]
+        for device in devices where !device.isHost || device.node != nil {
+            if switches[device.agent] == nil, device.pollingInterval > 0, switches.count < StoredInventory.switchesMax,
+                device.lastArrival > retired[device.agent]?.time ?? .min
+            {
+                switches[device.agent] = Switch(
+                    pollingInterval: device.pollingInterval, firstSeen: device.firstArrival, lastSeen: device.lastArrival)
+                retired[device.agent] = nil
+                changed.insert(device.agent)
+            }
+            if !device.isSilent(at: now) || switches[device.agent]?.hostName == nil { change(device.agent) { $0.describe(device) } }
+            guard let name = device.hostName else { continue }
+            appeared[name] = max(appeared[name] ?? .min, switches[device.agent]?.firstSeen ?? device.firstArrival)
+        }
+        // A server is taken for a switch until it has sent enough to tell them apart.
+        for device in devices where device.isHost && device.node == nil && !device.isSilent(at: now) {
+            guard let record = switches[device.agent], record.node == nil, record.firstSeen == device.firstArrival else { continue }
+            retire(device.agent, because: "the agent is a server", at: now)
+        }
+        for (agent, record) in switches where now - record.lastSeen > silenceLimit(record.pollingInterval) {
+            if record.hostName.flatMap({ appeared[$0] }) ?? .min > record.lastSeen {
+                retire(agent, because: "the switch reports under a new address", at: now)
+            } else if record.isSilent, now - record.lastSeen > StoredInventory.retention {
+                retire(agent, because: "the switch was not heard for 30 days", at: now)
+            }
+        }
+    }
+
+    // MARK: Links
+
+    /// Stores the links that a survey has confirmed, and removes those that they replace or that have expired.
+    mutating func remember(linksOf survey: FabricSurvey) {
+        let inventory = survey.inventory
+        for (agent, record) in switches {
+            for (ifIndex, link) in record.links {
+                let ends = [inventory.endpoint(agent, ifIndex), inventory.endpoint(link.peer, link.peerIfIndex)].compactMap(\.self)
+                let others = ends.flatMap { [$0] + inventory.physicalPorts($0) }.compactMap(survey.confirmedLink)
+                if others.contains(where: { $0.ends != ends }) {
+                    change(agent) { $0.links[ifIndex] = nil }
+                    // Otherwise only the level has changed, between a LAG and its members.
+                    if others.contains(where: { $0.ends.map(\.device) != ends.map(\.device) }) { retirePorts(ends, in: inventory) }
+                } else if ends.count == 2, let polled = inventory.lastUp(ends) {
+                    switches[agent]?.links[ifIndex]?.lastSeen = polled
+                } else if survey.time - link.lastSeen > StoredInventory.retention {
+                    change(agent) { $0.links[ifIndex] = nil }
+                    retirePorts(ends, in: inventory)
+                }
+            }
+        }
+        var count = switches.values.reduce(0) { $0 + $1.links.count }
+        for link in survey.confirmed {
+            let near = inventory.location(link.ends[0]), far = inventory.location(link.ends[1])
+            guard let agent = near.agent, let peer = far.agent, let record = switches[agent], switches[peer] != nil else { continue }
+            let known = record.links[link.ends[0].ifIndex]
+            guard known != nil || count < StoredInventory.linksMax && record.links.count < StoredInventory.portsMax else { continue }
+            let current = Link(
+                peer: peer, peerIfIndex: link.ends[1].ifIndex, portName: near.port, peerPortName: far.port,
+                lastSeen: known?.lastSeen ?? survey.time)
+            if known == nil { count += 1 }
+            if known != current { change(agent) { $0.links[link.ends[0].ifIndex] = current } }
+        }
+    }
+
+    // MARK: Retiring
+
+    mutating func retire(_ agent: IPAddress, because reason: String, at now: Int64) {
+        switches[agent] = nil
+        retired[agent] = (now, reason)
+        changed.insert(agent)
+        for (other, record) in switches where record.links.values.contains(where: { $0.peer == agent }) {
+            change(other) { $0.links = $0.links.filter { $0.value.peer != agent } }
+        }
+    }
+
+    mutating func retire(_ link: FabricLink, in inventory: Inventory) {
+        change(inventory.devices[link.ends[0].device].agent) { $0.links[link.ends[0].ifIndex] = nil }
+        retirePorts(link.ends, in: inventory)
+    }
+
+    private mutating func retirePorts(_ ends: [Endpoint], in inventory: Inventory) {
+        for port in ends.flatMap(inventory.physicalPorts) where inventory.counters(port)?.status != .up {
+            change(inventory.devices[port.device].agent) { record in
+                if record.retiredPorts.count < StoredInventory.portsMax { record.retiredPorts.insert(port.ifIndex) }
+            }
+        }
+    }
+
+    func isRetired(_ agent: IPAddress, _ ifIndex: UInt32) -> Bool { switches[agent]?.retiredPorts.contains(ifIndex) ?? false }
+}
+
+extension StoredInventory.Switch {
+    fileprivate mutating func describe(_ device: DeviceState) {
+        hostName = device.hostName ?? hostName
+        if device.node != nil || device.hostName != nil { node = device.node }
+        for index in device.ports.indices where device.ports[index].counters.status == .up {
+            let ifIndex = device.ports[index].ifIndex, lag = device.ports[index].aggregation?.ifIndex
+            if !retiredPorts.isEmpty { retiredPorts.remove(ifIndex) }
+            guard lag != ifIndex, lag != nil || !lagOfMember.isEmpty, lag != lagOfMember[ifIndex] else { continue }
+            if lag == nil || lagOfMember.count < StoredInventory.portsMax { lagOfMember[ifIndex] = lag }
+        }
+    }
+}
+
+extension Inventory {
+    /// The latest time at which polls showed all of these ends up.
+    fileprivate func lastUp(_ ends: [Endpoint]) -> Int64? {
+        let polls = ends.map { physicalPorts($0).compactMap(counters).filter { $0.status == .up }.map(\.polled).max() }
+        return polls.contains(nil) ? nil : polls.compactMap(\.self).min()
+    }
+}

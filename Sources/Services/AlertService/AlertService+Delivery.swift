@@ -1,0 +1,93 @@
+// Sends what the outlets choose. Each destination has its own task, so that an unresponsive one delays no other.
+
+internal import Alerts
+internal import Bytes
+internal import Clocks
+package import Definitions
+internal import Logging
+package import Notifications
+internal import Supervision
+
+extension AlertService {
+    /// Number of destinations with an attempt under way.
+    package var activeSenderCount: Int { outlets.values.count { $0.sender != nil } }
+
+    /// Sends a firing and a resolved test notification, without retries.
+    package func test(_ name: String, _ destination: NotificationDefinition) async -> DeliveryError? {
+        let now = clock.now(), alert = Incident.test(destination: name, url: "\(console)/html/index.html", at: now)
+        // Only these receivers would keep an incident open.
+        for status in [AlertStatus.firing] + ([.pagerduty, .alertmanager].contains(destination.format) ? [.resolved] : []) {
+            let message = AlertMessage(alert, status, to: name, destination, at: now)
+            if let error = await notifier.attempt(message, to: Notifier.Destination(name, destination.address)) { return error }
+        }
+        return nil
+    }
+
+    /// A changed definition is tried at once.
+    func follow(_ destinations: [String: NotificationDefinition]) {
+        for (name, outlet) in outlets where destinations[name] != outlet.definition {
+            outlet.sender?.cancel()
+            notifier.cancel(name, keepingStatistics: destinations[name] != nil)
+            outlets[name] = nil
+        }
+        for (name, definition) in destinations where outlets[name] == nil { outlets[name] = Outlet(name, definition) }
+    }
+
+    func dispatch() {
+        for name in outlets.keys.ordered() {
+            reportBacklog(of: name)
+            if outlets[name]?.sender == nil, nextWork(for: name) != nil { outlets[name]?.sender = Task { await send(to: name) } }
+        }
+    }
+
+    func giveUpUndelivered(at now: Int64) {
+        for (name, all) in Dictionary(grouping: tracker.giveUpUndelivered(at: now), by: \.self) {
+            logger.error("Gave up notifying of resolved incidents", metadata: ["destination": "\(name)", "incidents": "\(all.count)"])
+            reportBacklog(of: name, givenUp: all.count)
+        }
+    }
+
+    private func nextWork(for name: String) -> Outlet.Work? {
+        let incidents = tracker.active, held = incomplete.union(unstored)
+        return outlets[name]?.next(among: incidents, except: held, at: clock.elapsed())
+    }
+
+    private func reportBacklog(of name: String, givenUp: Int = 0) {
+        guard let outlet = outlets[name] else { return }
+        notifier.report(backlog: tracker.active.count { outlet.due($0) != nil }, givenUp: givenUp, of: name)
+    }
+
+    /// Ends when the destination is up to date or has failed. A later evaluation then starts the retry.
+    private func send(to name: String) async {
+        // A leader that was suspended may have been replaced, and its successor has sent what is due here.
+        while await leader.isLeader, !Task.isCancelled, let work = nextWork(for: name), let outlet = outlets[name],
+            let (message, severity) = message(for: work, to: outlet)
+        {
+            let error = await notifier.attempt(message, to: Notifier.Destination(name, outlet.definition.address), isFinal: false)
+            guard !Task.isCancelled else { return }
+            outlets[name]?.finish(work, with: error, at: clock.elapsed())
+            if let error {
+                if outlet.failures == 0 {
+                    logger.warning("Failed to send notification; retrying", metadata: ["destination": "\(name)", "error": "\(error)"])
+                }
+                continue
+            }
+            if outlet.failures > 0 { logger.notice("Notifications are delivered again", metadata: ["destination": "\(name)"]) }
+            if case .incident(let id, let status) = work { tracker.confirm(status, of: id, severity: severity, to: name) }
+            reportBacklog(of: name)
+        }
+        guard !Task.isCancelled else { return }
+        outlets[name]?.sender = nil
+        startStoring()
+    }
+
+    private func message(for work: Outlet.Work, to outlet: Outlet) -> (AlertMessage, AlertSeverity)? {
+        let now = clock.now(), name = outlet.name, definition = outlet.definition
+        switch work {
+        case .incident(let id, let status):
+            return tracker.active.first { $0.id == id }.map { (AlertMessage($0, status, to: name, definition, at: now), $0.severity) }
+        case .refresh: return (AlertMessage(refreshing: outlet.confirmed(among: tracker.active), to: name, definition, at: now), .info)
+        case .heartbeat: return (AlertMessage(heartbeatTo: definition, url: "\(console)/html/index.html", at: now), .info)
+        }
+    }
+}

@@ -1,0 +1,66 @@
+// Where incidents outlive a process. They are not definitions: they change by themselves, and a backup of them would resolve or repeat
+// alerts of the past.
+
+internal import Alerts
+internal import JSON
+internal import Logging
+internal import RecordStorage
+
+actor IncidentStorage {
+    private let backend: RecordBackend
+    private let records: RecordStore
+    private let logger: Logger
+    /// Whether the alert document of release 0.2 has alerts. It is emptied once they are stored as incidents.
+    private var isMigrating = false
+    private var storedOutages: [Range<Int64>]?
+
+    private static let alertsKey = "alerts"
+    /// A copy for the other coordinators, which also serve the history.
+    private static let outagesKey = "outages"
+
+    init(in backend: RecordBackend, logger: Logger) {
+        self.backend = backend
+        self.logger = logger
+        records = RecordStore("incidents", in: backend, logger: logger)
+    }
+
+    func load() async throws -> (stored: [Incident], migrated: [Incident]) {
+        let document = try await backend.read(IncidentStorage.alertsKey), migrated = document.flatMap(Incident.migrate)
+        if document != nil, migrated == nil { logger.warning("The stored alerts are damaged; alerts that fire will be sent again") }
+        isMigrating = migrated?.isEmpty == false
+        let stored = try await records.load().compactMap { id, value -> Incident? in
+            if let incident = Incident(record: value), incident.id == id { return incident }
+            logger.error("Skipped a damaged incident; it remains in the store", metadata: ["id": "\(id)"])
+            return nil
+        }
+        return (stored, migrated ?? [])
+    }
+
+    func write(_ changes: [(id: String, value: JSONValue?)], outages: [Range<Int64>]) async throws {
+        await records.apply(changes)
+        try await records.flush()
+        if isMigrating {
+            try await backend.write(IncidentStorage.alertsKey, Incident.emptyAlertDocument)
+            isMigrating = false
+        }
+        guard outages != storedOutages ?? [] else { return }
+        let bounds = outages.flatMap { [$0.lowerBound, $0.upperBound] }.map { JSONValue.string(String($0)) }
+        try await backend.write(IncidentStorage.outagesKey, JSONValue.array(bounds).bytes(indent: 0))
+        storedOutages = outages
+    }
+
+    /// What the leader has written.
+    func readOutages() async throws -> [Range<Int64>] {
+        guard let bytes = try await backend.read(IncidentStorage.outagesKey),
+            case .array(let elements) = try RelaxedJSON.parse(bytes, sizeMax: 1 << 20)
+        else { return [] }
+        let bounds = elements.map { if case .string(let text) = $0 { Int64(text) ?? 0 } else { Int64(0) } }
+        return stride(from: 1, to: bounds.count, by: 2).map { bounds[$0 - 1]..<max(bounds[$0 - 1], bounds[$0]) }
+    }
+
+    func unload() async {
+        isMigrating = false
+        storedOutages = nil
+        await records.unload()
+    }
+}

@@ -1,0 +1,91 @@
+// Chooses the next message for one destination by comparing what it should know with what it has confirmed. Nothing is queued, so an
+// outage of any length loses nothing, and no message is outdated when it is sent.
+
+internal import Alerts
+internal import Bytes
+internal import Definitions
+internal import Notifications
+
+struct Outlet {
+    enum Work: Hashable {
+        case incident(id: String, AlertStatus)
+        /// Alertmanager resolves what is not repeated.
+        case refresh
+        case heartbeat
+    }
+
+    let name: String
+    let definition: NotificationDefinition
+    var sender: Task<Void, Never>?
+    /// Number of consecutive failures.
+    private(set) var failures = 0
+    /// All times are monotonic.
+    private var retryTime = Duration.zero
+    private var lastRefresh: Duration?, lastHeartbeat: Duration?
+    /// What has failed since the last success. Others go first, in case the failure is the message's.
+    private var failed: Set<Work> = []
+    /// When messages that the receiver has rejected are repeated.
+    private var rejected: [Work: Duration] = [:]
+
+    private static let backoffSecondsMax = 30, retryAfterSecondsMax = 60
+    private static let rejectionDelay = Duration.seconds(60)
+
+    init(_ name: String, _ definition: NotificationDefinition) {
+        self.name = name
+        self.definition = definition
+    }
+
+    func due(_ incident: Incident) -> AlertStatus? { incident.due(to: name, acceptsAcknowledgement: definition.format == .pagerduty) }
+
+    /// The open incidents that it knows.
+    func confirmed(among incidents: [Incident]) -> [Incident] { incidents.filter { $0.end == nil && $0.recipients[name]?.severity != nil } }
+
+    /// Open incidents first, and among them the most severe.
+    /// - Parameter held: IDs of incidents that must not be sent yet.
+    mutating func next(among incidents: [Incident], except held: Set<String>, at now: Duration) -> Work? {
+        guard now >= retryTime else { return nil }
+        rejected = rejected.filter { $0.value > now }
+        // Alertmanager cannot tell two incidents of one cause apart, so the later one waits for the end of the earlier one.
+        var chains: [(work: Work, urgency: (Int, AlertSeverity))] = [], chainOfCause: [Symptom.Key: Int] = [:]
+        for incident in incidents where !held.contains(incident.id) {
+            guard let status = due(incident), rejected[.incident(id: incident.id, status)] == nil else { continue }
+            let urgency = (incident.end == nil ? 1 : 0, incident.severity)
+            if let index = chainOfCause[incident.symptoms[0].key] {
+                if urgency > chains[index].urgency { chains[index].urgency = urgency }
+            } else {
+                chainOfCause[incident.symptoms[0].key] = chains.count
+                chains.append((.incident(id: incident.id, status), urgency))
+            }
+        }
+        let messages = chains.indices.ordered {
+            chains[$0].urgency != chains[$1].urgency ? chains[$0].urgency > chains[$1].urgency : $0 < $1
+        }
+        let all = periodicWork(incidents, at: now).filter { rejected[$0] == nil } + messages.map { chains[$0].work }
+        if all.allSatisfy(failed.contains) { failed = [] }
+        return all.first { !failed.contains($0) }
+    }
+
+    private mutating func periodicWork(_ incidents: [Incident], at now: Duration) -> [Work] {
+        var work: [Work] = []
+        if let seconds = definition.heartbeat, lastHeartbeat.map({ now - $0 >= .seconds(seconds) }) ?? true { work.append(.heartbeat) }
+        if definition.format == .alertmanager, lastRefresh.map({ now - $0 >= .nanoseconds(AlertMessage.refreshInterval) }) ?? true {
+            if confirmed(among: incidents).isEmpty { lastRefresh = now } else { work.append(.refresh) }
+        }
+        return work
+    }
+
+    mutating func finish(_ work: Work, with error: DeliveryError?, at now: Duration) {
+        guard let error else {
+            if work == .refresh { lastRefresh = now }
+            if work == .heartbeat { lastHeartbeat = now }
+            failures = 0
+            failed = []
+            return
+        }
+        failures += 1
+        guard !error.isRejection else { return rejected[work] = now + Outlet.rejectionDelay }
+        let backoff = min(1 << min(failures - 1, 5), Outlet.backoffSecondsMax)
+        retryTime = now + .seconds(max(backoff, min(error.retryAfterSeconds, Outlet.retryAfterSecondsMax)))
+        failed.insert(work)
+    }
+}

@@ -1,0 +1,74 @@
+// Decides whether a threshold that is no longer triggered has recovered. It also stops being triggered when its agent goes silent, when a
+// shard loses its state, and when Weir restarts.
+
+internal import Alerts
+internal import Bytes
+internal import Definitions
+internal import FabricHealth
+internal import Queries
+internal import QueryDistribution
+internal import ShardEngine
+
+struct ThresholdRecovery: Sendable {
+    let queries: QueryCoordinator
+    let observation: AlertSources.Observation
+    let threshold: ThresholdDefinition
+    let now: Int64
+
+    private static let second: Int64 = 1_000_000_000
+
+    private var report: FabricReport { observation.report }
+
+    func recoveries(of symptoms: [Symptom]) async -> [Symptom.Key: Recovery] {
+        let isFlow = observation.set.flows[threshold.metric] != nil
+        let agents = symptoms.map { $0.condition.location.agent.flatMap { IPAddress($0) } }
+        let rows =
+            isFlow ? nil : await MetricRows(threshold.metric, at: symptoms.map(\.condition.location), queries, at: observation.instant)
+        var found: [Symptom.Key: Recovery] = [:]
+        for (symptom, agent) in zip(symptoms, agents) {
+            if let metric = symptom.condition.labels["metric"], metric != threshold.metric {
+                found[symptom.key] = Recovery(at: now, because: "the rule was changed")
+            } else if let reason = agent.flatMap(report.liveness.retirement) {
+                found[symptom.key] = Recovery(at: now, because: reason)
+            } else if isFlow {
+                found[symptom.key] = flowRecovery(of: symptom, agent)
+            } else if let agent {
+                found[symptom.key] = rows.flatMap { counterRecovery(of: symptom, agent, $0.reading(at: symptom.condition.location)) }
+            } else {
+                found[symptom.key] = report.recovery(ofUnlocated: symptom)
+            }
+        }
+        return found
+    }
+
+    /// A flow ends by disappearing, so the evidence is that its agent is still heard.
+    private func flowRecovery(of symptom: Symptom, _ agent: IPAddress?) -> Recovery? {
+        var heardSince = Int64.min
+        if let agent, report.liveness.pollingInterval(agent) > 0 {
+            // At the end of a capture, the agent's last datagram is as late as any can be.
+            guard let heard = report.liveness.heard(agent), heard.upperBound >= min(symptom.lastFailing, report.time) else { return nil }
+            heardSince = heard.lowerBound
+        } else if now - symptom.lastFailing < 5 * ThresholdRecovery.second {
+            // It may be too early to know that an ingest node has failed.
+            return nil
+        }
+        return report.hasSettled(for: symptom, heardSince: heardSince, at: now) ? Recovery(at: symptom.lastFailing) : nil
+    }
+
+    private func counterRecovery(of symptom: Symptom, _ agent: IPAddress, _ reading: (value: Double, arrival: Int64)?) -> Recovery? {
+        guard let heard = report.liveness.heard(agent) else { return nil }
+        let isUninterrupted = heard.lowerBound <= symptom.condition.since ?? .min
+        if let reading, reading.value <= threshold.value {
+            // A shard that has started afresh does not know that the timeout is running.
+            let timeout = Int64(min(threshold.timeout ?? 0, 3600) * 1e9)
+            return isUninterrupted || now - heard.lowerBound >= timeout ? Recovery(at: reading.arrival) : nil
+        }
+        // After an interruption, names that a filter needs and slow counters take a while to return.
+        let patience = max(3 * report.liveness.pollingInterval(agent), (isUninterrupted ? 10 : 600) * ThresholdRecovery.second)
+        guard report.listeningSince != nil, heard.upperBound - max(heard.lowerBound, symptom.lastFailing) > patience else { return nil }
+        guard let reading else { return Recovery(at: now, because: "the metric is no longer reported") }
+        let isChecked =
+            reading.arrival > symptom.lastFailing && observation.instant.nanoseconds - reading.arrival > ThresholdRecovery.second
+        return isChecked ? Recovery(at: now, because: "the threshold no longer applies to the data source") : nil
+    }
+}

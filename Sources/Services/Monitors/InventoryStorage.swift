@@ -1,0 +1,52 @@
+// Where the inventory outlives a process: one record for each switch, and a small one that says until when Weir was listening.
+
+internal import Bytes
+internal import FabricHealth
+internal import JSON
+internal import Logging
+internal import RecordStorage
+
+actor InventoryStorage {
+    private let switches: RecordStore, collector: RecordStore
+    private let logger: Logger
+    private var lastCollectorWrite: Duration?
+
+    /// After a crash, the recorded outage begins up to this much too early.
+    private static let collectorInterval = Duration.seconds(10)
+    private static let collectorID = "collector"
+
+    init(in backend: RecordBackend, logger: Logger) {
+        switches = RecordStore("inventory", in: backend, logger: logger)
+        collector = RecordStore("collector", in: backend, logger: logger)
+        self.logger = logger
+    }
+
+    func load() async throws -> (switches: [IPAddress: StoredInventory.Switch], collector: JSONValue?) {
+        var found: [IPAddress: StoredInventory.Switch] = [:]
+        for (id, value) in try await switches.load() {
+            guard let agent = IPAddress(id), let record = StoredInventory.Switch(record: value) else {
+                logger.error("Skipped a damaged record of the inventory", metadata: ["id": "\(id)"])
+                continue
+            }
+            found[agent] = record
+        }
+        return (found, try await collector.load().first { $0.id == InventoryStorage.collectorID }?.value)
+    }
+
+    /// - Parameter elapsed: the monotonic time; nil to write the collector's record in any case.
+    func write(_ changes: [(agent: IPAddress, record: StoredInventory.Switch?)], collector record: JSONValue?, at elapsed: Duration?)
+        async throws
+    {
+        await switches.apply(changes.map { ($0.agent.description, $0.record?.record) })
+        try await switches.flush()
+        if let elapsed, let last = lastCollectorWrite, elapsed - last < InventoryStorage.collectorInterval { return }
+        await collector.apply([(InventoryStorage.collectorID, record)])
+        try await collector.flush()
+        if record != nil { lastCollectorWrite = elapsed }
+    }
+
+    func unload() async {
+        await switches.unload()
+        await collector.unload()
+    }
+}
