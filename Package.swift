@@ -250,8 +250,8 @@ let package = Package(
         module(
             "API/Access",
             [
-                "Bytes", "CCrypt", "Clocks", "ClusterStore", "COpenSSL", "DataFiles", "HTTPRouter", "JSON", "Secrets", "Transport", nioCore,
-                logging,
+                "Bytes", "CCrypt", "Clocks", "ClusterStore", "COpenSSL", "DataFiles", "HTTPRouter", "JSON", "RecordStorage", "Secrets",
+                "Supervision", "Transport", nioCore, logging,
             ], common + requests),
         module("API/CPages"),
         module(
@@ -267,8 +267,9 @@ let package = Package(
                 "ClusterLeadership", "ClusterRPC", "ClusterStore", "CSocket", "DataFiles", "DatagramForwarding", "Datagrams", "Definitions",
                 "Diagnosis", "EventLogs", "FlowExport", "FlowLanguage", "History", "HistoryStorage", "HTTPRouter", "Ingest", "JSON",
                 "Membership", "Monitors", "NetworkTopology", "Notifications", "OutboundHTTP", "Packets", "Prometheus", "ProtectionService",
-                "Queries", "QueryDistribution", "Resolver", "RestAPI", "ScriptRuntime", "Secrets", "Settings", "SFlow", "ShardEngine",
-                "Simulator", "SNMP", "SNMPPolling", "Supervision", "Timestamps", "Transport", "WebUI", "Worker", nioCore, nioPosix, logging,
+                "Queries", "QueryDistribution", "RecordStorage", "Resolver", "RestAPI", "ScriptRuntime", "Secrets", "Settings", "SFlow",
+                "ShardEngine", "Simulator", "SNMP", "SNMPPolling", "Supervision", "Timestamps", "Transport", "WebUI", "Worker", nioCore,
+                nioPosix, logging,
             ]),
 
         .testTarget(
@@ -280,7 +281,10 @@ let package = Package(
             swiftSettings: common),
         .testTarget(
             name: "AccessTests",
-            dependencies: ["Access", "Bytes", "HTTPRouter", "JSON", "Secrets", "SeededRandom", "Transport", nioCore, logging, memoryLog],
+            dependencies: [
+                "Access", "Bytes", "HTTPRouter", "JSON", "RecordStorage", "Secrets", "SeededRandom", "Supervision", "Transport", nioCore,
+                logging, memoryLog,
+            ],
             swiftSettings: common),
         .testTarget(name: "AlertsTests", dependencies: ["Alerts", "Definitions", "JSON", "SeededRandom"], swiftSettings: common),
         .testTarget(
@@ -407,8 +411,8 @@ let package = Package(
         .testTarget(
             name: "ClusterStoreTests",
             dependencies: [
-                "ActiveDefinitions", "Clocks", "ClusterLeadership", "ClusterStore", "Definitions", "FairWaiting", "SeededRandom",
-                "Timestamps", nioCore, nioPosix, logging,
+                "ActiveDefinitions", "BGP", "Bytes", "Clocks", "ClusterLeadership", "ClusterStore", "Definitions", "FairWaiting",
+                "SeededRandom", "Timestamps", nioCore, nioPosix, logging,
             ],
             exclude: ["fake_kubernetes.py"], swiftSettings: common),
         .testTarget(name: "ScriptRuntimeTests", dependencies: ["ScriptRuntime", "SeededRandom"], swiftSettings: common),

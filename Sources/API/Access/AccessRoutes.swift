@@ -8,13 +8,18 @@ internal import Transport
 
 package struct AccessRoutes: Sendable {
     private let policy: AccessPolicy
+    private let auditStorage: AuditStorage?
     private let indent: Int
 
     private static let group = "Security"
     private static let loginBytesMax = 4096
     private static let objects = #"{"type":"array","items":{"type":"object"}}"#
 
-    package init(_ policy: AccessPolicy, indent: Int) { (self.policy, self.indent) = (policy, indent) }
+    package init(_ policy: AccessPolicy, auditStorage: AuditStorage? = nil, indent: Int) {
+        self.policy = policy
+        self.auditStorage = auditStorage
+        self.indent = indent
+    }
 
     /// What the console needs; the pages of applications do too, even with the REST API off.
     package var sessionRoutes: [Route] { [login, logout, session] }
@@ -86,11 +91,14 @@ package struct AccessRoutes: Sendable {
         Route(
             .get, "/audit/json", needs: .protect, group: AccessRoutes.group, summary: "Get the audit log",
             details: """
-                Recent changes, the latest first, with the `previous` and the new `value` (null if there is none). Entries are held in \
-                memory, in a cluster by the leader, since the time in the header `Weir-Audit-Since` (milliseconds); the log has all.
+                Recent changes, the latest first, with the `previous` and the new `value` (null if there is none). Entries are stored \
+                in the data directory or the cluster store, and begin at the time in the header `Weir-Audit-Since` (milliseconds). The \
+                server's log has all of them.
                 """,
             answer: .json(schema: AccessRoutes.objects)
         ) { _ in
+            // While the store is unavailable, the header shows that older entries are missing.
+            _ = try? await auditStorage?.load()
             var response = list(policy.audit.entries) { entry, json in
                 json.member("id", entry.id)
                 json.member("timestamp", entry.timestamp)
@@ -101,7 +109,7 @@ package struct AccessRoutes: Sendable {
                 if let previous = entry.previous { json.member("previous") { $0.raw(previous) } }
                 if let current = entry.current { json.member("value") { $0.raw(current) } }
             }
-            response.headers.add("weir-audit-since", "\(policy.audit.started)")
+            response.headers.add("weir-audit-since", "\(policy.audit.since)")
             return response
         }
     }

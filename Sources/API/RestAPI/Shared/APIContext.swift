@@ -7,6 +7,7 @@ package import EventLogs
 internal import HTTPRouter
 package import History
 package import Ingest
+package import JSON
 package import Membership
 package import Monitors
 internal import Queries
@@ -38,6 +39,8 @@ package struct APIContext: Sendable {
     /// The reports of all processes that forward datagrams.
     package var forwardingReports: @Sendable () -> [ForwardingStatistics] = { [] }
     package var jobs: @Sendable () -> [JobStatus] = { [] }
+    /// The configuration changes in a range of nanoseconds since the Unix epoch, the latest first.
+    package var changes: @Sendable (Range<Int64>) -> [JSONValue] = { _ in [] }
     package var fabricThresholds: FabricThresholds?
     package var alerts: AlertService?
     package var history: HistoryCoordinator {

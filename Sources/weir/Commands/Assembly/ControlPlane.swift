@@ -16,6 +16,7 @@ internal import Notifications
 internal import ProtectionService
 internal import Queries
 internal import QueryDistribution
+internal import RecordStorage
 internal import SNMPPolling
 internal import Settings
 internal import ShardEngine
@@ -32,6 +33,7 @@ struct ControlPlane: Sendable {
         var ingest: @Sendable () -> IngestCounters.Snapshot
         var forwarding: @Sendable () -> [ForwardingStatistics]
         var alertStore: AlertStore
+        var records: RecordBackend
         /// nil in a single server.
         var cluster: ClusterView?
         /// nil when BGP is disabled.

@@ -28,6 +28,8 @@ final class PublicServer: Sendable {
     private let alerts: AlertService
     /// They use the API, so they start after the server and stop before it.
     let jobs: [Job]
+    /// It writes when it stops, so it stops after the scripts if possible, but before a coordinator resigns.
+    let auditJob: Job
 
     /// Time that requests in progress may take when the server stops. Unit: seconds.
     private static let drainSeconds = 5.0
@@ -59,10 +61,13 @@ final class PublicServer: Sendable {
         context.forwardingReports = node.forwarding
         context.fabricThresholds = control.fabricThresholds
         context.alerts = control.alerts
+        context.changes = { access.audit.changes(in: $0) }
         context.jobs = { control.supervisor.statuses }
         context.scriptsAreHealthy = { applications.isHealthy }
 
-        let accessRoutes = AccessRoutes(access, indent: context.indent)
+        let auditStorage = AuditStorage(access.audit, in: node.records, leader: control.supervisor.leader, logger: logger)
+        auditJob = auditStorage.job
+        let accessRoutes = AccessRoutes(access, auditStorage: auditStorage, indent: context.indent)
         func routes(_ context: APIContext, withAPI: Bool) -> [Route] {
             let own = ApplicationRoutes.routes(applications, indent: context.indent)
             guard withAPI else { return own }

@@ -20,6 +20,7 @@ internal import Membership
 internal import NIOCore
 internal import NIOPosix
 internal import Prometheus
+internal import RecordStorage
 internal import RestAPI
 internal import Settings
 internal import ShardEngine
@@ -68,7 +69,8 @@ struct CoordinatorCommand {
             ControlPlane.Node(
                 hosts: { view.hosts }, historyHosts: { view.historyHosts }, clock: view.clock, events: events, definitions: definitions,
                 ingest: { view.snapshot?.received ?? IngestCounters(allowLists: AllowLists(isListening: false)).snapshot },
-                forwarding: { view.snapshot?.members.flatMap(\.forwarding) ?? [] }, alertStore: .cluster(store), cluster: view,
+                forwarding: { view.snapshot?.members.flatMap(\.forwarding) ?? [] }, alertStore: .cluster(store),
+                records: .cluster(store), cluster: view,
                 speaker: speaker, logEvents: { await late.node?.log($0) }, publishTenantPorts: { await late.node?.publish($0) },
                 publishDeviceNames: { await late.node?.publish($0, isComplete: $1) },
                 followerLosses: { await late.node?.followerLosses ?? 0 }),
@@ -91,8 +93,8 @@ struct CoordinatorCommand {
             configuration(name: name, address, define), store: store, definitions: definitions,
             keptDefinitions: keptDefinitions, events: events, view: view, peers: peers, logger: logger)
         late.node = node
-        // The election stops first, so that another coordinator can take over at once.
-        supervisor.start(control.jobs + http.jobs + [Job(continuous: "leader-election") { _ in await node.run() }])
+        // The election stops as soon as the audit log is stored, so that another coordinator can take over at once.
+        supervisor.start(control.jobs + http.jobs + [Job(continuous: "leader-election") { _ in await node.run() }, http.auditJob])
         say("ready role=coordinator name=\(name) http=\(httpPort) cluster=\(clusterPort)\(bgpPort.map { " bgp=\($0)" } ?? "")\n")
 
         let reason = await ends.wait()

@@ -18,6 +18,7 @@ internal import HistoryStorage
 internal import Ingest
 internal import Logging
 internal import NetworkTopology
+internal import RecordStorage
 internal import RestAPI
 internal import Settings
 internal import ShardEngine
@@ -54,7 +55,8 @@ struct ServeCommand {
         let node = ControlPlane.Node(
             hosts: { pool.hosts }, historyHosts: { [pool.history ?? DisabledHistory()] }, clock: clock, events: events,
             definitions: definitions, ingest: { counters.snapshot }, forwarding: { collectors.statistics },
-            alertStore: settings.dataDir.map(AlertStore.directory) ?? .memory, speaker: speaker,
+            alertStore: settings.dataDir.map(AlertStore.directory) ?? .memory,
+            records: settings.dataDir.map(RecordBackend.directory) ?? .none, speaker: speaker,
             logEvents: { if !$0.isEmpty { events.accept(Outbox(events: $0), of: 0) } }, publishTenantPorts: { collectors.set($0) },
             publishDeviceNames: { names, _ in if settings.snmpIfname { await pool.setDeviceNames(names) } })
         let control = try ControlPlane(settings, node, supervisor: supervisor, logger: logger)
@@ -82,7 +84,7 @@ struct ServeCommand {
         if let demo = early?.source as? DemoSource { await onFileThread { () throws(Never) in demo.simulatePast(into: pool) } }
         await pool.drain()
         let port = try await http.start(), bgpPort = try await speaker?.start()
-        supervisor.start(pool.jobs(memoryMax: memoryMax(settings), logger: logger) + control.jobs + http.jobs)
+        supervisor.start(pool.jobs(memoryMax: memoryMax(settings), logger: logger) + control.jobs + [http.auditJob] + http.jobs)
         let (source, sflow) = try early ?? openSource()
         say("ready role=serve http=\(port) sflow=\(sflow)\(bgpPort.map { " bgp=\($0)" } ?? "")\n")
         tellServiceManagerReady()
