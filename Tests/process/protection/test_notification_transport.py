@@ -1,4 +1,4 @@
-"""Attack notifications reach web hooks behind redirects, and rsyslog with mutual TLS; failures are logged."""
+"""Attack notifications reach web hooks, and rsyslog with mutual TLS; failures are logged."""
 
 import shutil
 
@@ -28,8 +28,8 @@ def test_web_hooks():
             "--notify", broken.url.replace("//", "//a:secret@") + "/500?secret") as server:
         failure(server, broken.url)
         equal("no secret is logged", [line for line in server.errors if "secret" in line], [])
-        first, second = moved.requests[:2]
-        equal("a redirect is followed", [second.method, second.path, second.body, second.headers["authorization"]], ["POST", "/new", first.body, "Basic YTpi"])
+        check("a redirect is a failure", "redirects are not followed" in failure(server, moved.url), server.errors)
+        equal("and is not followed", {(request.path, request.headers["authorization"]) for request in moved.requests}, {("/307?/new", "Basic YTpi")})
         bodies = [request.body for request in large.requests]
         check("a large response causes no retry", bodies and len(set(bodies)) == len(bodies), bodies)
 

@@ -46,10 +46,10 @@ def test_webhooks_lack_the_role_protect(directory):
         attack = f"http://127.0.0.1:{server.http}/protection/attacks/x/json"
         equal("the operator is permitted, but there is no attack", server.ask("/protection/attacks/x/json", "POST").status, 404)
         with redirecting(attack) as (redirect, _):
-            for name, url in {"directly": attack, "after a redirect": redirect}.items():
+            for name, url, status in [("directly", attack, "403"), ("at a redirect", redirect, "307: redirects are not followed")]:
                 defined, tested = relayed(
                     server, ["PUT", "/notification/own/json", json.dumps({"url": url})], ["POST", "/notification/own/test/json"])
-                check(f"the webhook is refused {name}", defined[0] == 204 and "HTTP status 403" in tested[1], (defined, tested))
+                check(f"the webhook is refused {name}", defined[0] == 204 and f"HTTP status {status}" in tested[1], (defined, tested))
 
 
 def test_scripts_cannot_shed_their_role_limit(directory):
