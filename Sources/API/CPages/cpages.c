@@ -71,6 +71,9 @@ static const unsigned char components_flow_panel_js[] = {
 static const unsigned char components_heat_map_js[] = {
 #embed "../WebUI/Pages/components/heat-map.js"
 };
+static const unsigned char components_incident_table_js[] = {
+#embed "../WebUI/Pages/components/incident-table.js"
+};
 static const unsigned char components_mentions_js[] = {
 #embed "../WebUI/Pages/components/mentions.js"
 };
@@ -366,6 +369,7 @@ static const struct cpages_file files[] = {
     FILE_OF("components/fabric-tiers.js", components_fabric_tiers_js),
     FILE_OF("components/flow-panel.js", components_flow_panel_js),
     FILE_OF("components/heat-map.js", components_heat_map_js),
+    FILE_OF("components/incident-table.js", components_incident_table_js),
     FILE_OF("components/mentions.js", components_mentions_js),
     FILE_OF("components/navigation.js", components_navigation_js),
     FILE_OF("components/problem-table.js", components_problem_table_js),

@@ -8,12 +8,19 @@ import {button, byId, element, render, sentence} from './elements.js';
 /**
  * Shows a modal dialog. Cancel has the focus, so that Enter does no harm.
  * @param {string} action the button's label, such as "Withdraw" @param {string} question @param {string} consequence
+ * @param {HTMLElement} [fields] inputs that the caller reads afterwards
  * @returns {Promise<boolean>}
  */
-export function confirmed(action, question, consequence) {
+export function confirmed(action, question, consequence, fields) {
   const dialog = element('dialog', {class: 'panel confirm', 'aria-label': question},
-    element('form', {method: 'dialog'}, element('h2', {}, sentence(question)), element('p', {}, sentence(consequence)),
+    element('form', {method: 'dialog'}, element('h2', {}, sentence(question)), element('p', {}, sentence(consequence)), fields,
       element('div', {class: 'buttons more'}, element('button', {autofocus: true}, 'Cancel'), element('button', {class: 'danger', value: 'yes'}, action))));
+  // Enter in a field would press the first button, which is Cancel.
+  fields?.addEventListener('keydown', event => {
+    if (event.key !== 'Enter' || !(event.target instanceof HTMLInputElement)) return;
+    event.preventDefault();
+    dialog.close('yes');
+  });
   document.body.append(dialog);
   dialog.showModal();
   return new Promise(resolve => dialog.addEventListener('close', () => {

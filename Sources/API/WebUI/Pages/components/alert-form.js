@@ -15,13 +15,13 @@ const presets = {
   none: {title: 'Only fabric problems or attacks', metrics: []},
 };
 
-/** @type {Record<string, {title: string, label: string, hint: string}>} */
+/** @type {Record<string, {title: string, label: string, hint: string, hasHeartbeat?: boolean}>} */
 const formats = {
   slack: {title: 'Slack', label: 'Incoming webhook URL', hint: 'from Slack\'s app settings'},
   pagerduty: {title: 'PagerDuty', label: 'Events API v2 URL', hint: 'of your service region; ends in /v2/enqueue'},
-  alertmanager: {title: 'Alertmanager', label: 'URL', hint: 'with its port, usually 9093'},
-  json: {title: 'Webhook', label: 'URL', hint: 'receives JSON by POST'},
-  syslog: {title: 'Syslog', label: 'URL', hint: 'udp://HOST:514, tcp://… or tls://…'},
+  alertmanager: {title: 'Alertmanager', label: 'URL', hint: 'with its port, usually 9093', hasHeartbeat: true},
+  json: {title: 'Webhook', label: 'URL', hint: 'receives JSON by POST', hasHeartbeat: true},
+  syslog: {title: 'Syslog', label: 'URL', hint: 'udp://HOST:514, tcp://… or tls://…', hasHeartbeat: true},
 };
 
 /** Seconds below the threshold before an alert is resolved, so that it does not flap. */
@@ -35,11 +35,12 @@ function unusedName(wanted, taken) {
 }
 
 /** @param {Record<string, HTMLInputElement>} fields @returns {Promise<string>} its name */
-async function createDestination({format, url, routingKey, problems, attacks}) {
+async function createDestination({format, url, routingKey, problems, attacks, heartbeat}) {
   const name = unusedName(format.value, Object.keys(await get('notification/json')));
   await send(`notification/${segment(name)}/json`, {method: 'PUT', body: {
     format: format.value, url: url.value.trim(), key: format.value === 'pagerduty' ? routingKey.value.trim() : undefined,
     problems: problems.checked ? 'warning' : undefined, attacks: attacks.checked,
+    heartbeat: formats[format.value].hasHeartbeat && heartbeat.value ? Number(heartbeat.value) : undefined,
   }});
   return name;
 }
@@ -67,6 +68,7 @@ export function alertForm(reload) {
     toggle('condition', preset.metrics.length > 0);
     toggle('new-destination', fields.destination.value === '');
     toggle('key', fields.format.value === 'pagerduty');
+    toggle('heartbeat', format.hasHeartbeat ?? false);
     render(byId('unit'), preset.unit);
     render(byId('url-label'), format.label);
     fields.url.placeholder = format.hint;

@@ -18,7 +18,11 @@ const levels = {critical: 'bad', warning: 'warn'};
 export const severityBadge = severity => badge(severity, levels[severity] ?? '');
 
 /** @param {Problem} problem @param {import('../data/urls.js').Range} [times] */
-function problemURL({kind, location: {agent, ifindex}}, times) {
+export function problemURL({kind, location}, times) {
+  const {agent, ifindex} = location ?? {};
+  if (kind === 'collector_down') return pageURL('health', {}, times);
+  if (kind === 'ddos_attack') return pageURL('protection');
+  if (!agent && kind === 'threshold') return pageURL('events');
   if (!agent || kind === 'miscabling') return pageURL('topology', {}, times);
   return portURL(agent, ifindex, times);
 }

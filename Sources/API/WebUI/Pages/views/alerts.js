@@ -1,21 +1,22 @@
 // @ts-check
-// Firing alerts, the rules that raise them, and the destinations that are notified.
+// Firing alerts and incidents, the rules that raise them, the destinations that are notified, and mutes.
 
-import {count, duration, plain} from '../format.js';
+import {count, dateTime, duration, plain} from '../format.js';
 import {showCurl} from '../frame.js';
 import {segment} from '../server.js';
-import {get, namedRows, send} from '../data/api.js';
-import {around} from '../data/time-range.js';
+import {get, namedRows, send, unlessMissing} from '../data/api.js';
+import {around, serverTime} from '../data/time-range.js';
 import {pageURL, portURL} from '../data/urls.js';
 import {deleteColumn} from '../components/actions.js';
 import {alertForm} from '../components/alert-form.js';
 import {nameColumn, numberColumn, sentenceColumn, table, timeColumn, viewColumn, wide} from '../components/columns.js';
 import {badge, button, byId, element, notice, render, sentence} from '../components/elements.js';
+import {incidentTable} from '../components/incident-table.js';
 import {severityBadge} from '../components/problem-table.js';
 import {refresh} from '../components/refresh.js';
 
 /** @typedef {{id: string, source: string, name: string, severity: string, summary: string, start: number, labels: Record<string, string>}} Alert */
-/** @typedef {{name: string, format: string, problems?: string, attacks: boolean, state: {sent: number, failed: number, queued: number, lastError?: string}}} Destination */
+/** @typedef {{name: string, format: string, problems?: string, attacks: boolean, heartbeat?: number, state: {sent: number, failed: number, queued: number, lastError?: string}}} Destination */
 
 /** The alert's own `url` names the server as it knows itself, which a proxy may hide. @param {Alert} alert */
 function alertURL({source, name, start, labels}) {
@@ -34,6 +35,19 @@ const firing = table(byId('firing'), {
     wide(nameColumn('Rule', alert => alert.name)), timeColumn('Start', alert => alert.start, alertURL),
   ],
   empty: () => hasDestinations ? notice('No alert is firing.') : notice('Nobody is notified.', 'Alerts need a destination: create one below.'),
+});
+
+const incidents = incidentTable(byId('incidents'), () => reload(), () => notice('No incidents.'));
+
+const mutes = table(byId('mutes'), {
+  label: 'Mutes', key: row => row.name, sort: {column: 0, isDescending: false}, limit: 20,
+  columns: [
+    wide(nameColumn('Name', row => row.name)), sentenceColumn('Location', row => [...row.switches ?? [], ...row.ports ?? []].join(', ') || 'everywhere'),
+    sentenceColumn('Kinds', row => row.kinds?.join(', ') ?? 'all'), wide(sentenceColumn('Comment', row => row.comment ?? '')),
+    sentenceColumn('End', row => row.end ? `${dateTime(row.end)}${row.end <= serverTime() ? ' (expired)' : ''}` : 'none'),
+    deleteColumn('mute', 'Incidents that it matches are notified again.', name => `mute/${segment(name)}/json`, () => reload()),
+  ],
+  empty: () => notice('Nothing is muted.'),
 });
 
 const rules = table(byId('rules'), {
@@ -71,7 +85,8 @@ const destinations = table(byId('destinations'), {
   label: 'Destinations', key: row => row.name, sort: {column: 0, isDescending: false},
   columns: [
     nameColumn('Name', row => row.name), wide({title: 'Format', text: row => row.format}),
-    wide(sentenceColumn('Also gets', row => [row.problems && `problems from ${row.problems}`, row.attacks && 'attacks'].filter(Boolean).join(', '))),
+    wide(sentenceColumn('Also gets', row => [row.problems && `problems from ${row.problems}`, row.attacks && 'attacks',
+      row.heartbeat && `a heartbeat every ${duration(1_000 * row.heartbeat)}`].filter(Boolean).join(', '))),
     wide(numberColumn('Sent', row => row.state.sent, count)), viewColumn('Delivery', row => deliveryOf(row)[0], row => badge(...deliveryOf(row))),
     viewColumn('', undefined, ({name}) => button('Test', () => test(name), {class: 'small test', 'aria-label': `Test ${name}`})),
     deleteColumn('destination', 'It gets no more notifications, and its URL cannot be recovered.', name => `notification/${segment(name)}/json`, () => reload()),
@@ -80,7 +95,15 @@ const destinations = table(byId('destinations'), {
 });
 
 const reload = refresh(byId('state'), async signal => {
-  const [{alerts, suppressed}, thresholds, notifications] = await Promise.all(['alerts', 'threshold', 'notification'].map(path => get(`${path}/json`, {}, signal)));
+  const [{alerts, suppressed}, thresholds, notifications, muteDefinitions, timeline] = await Promise.all([
+    ...['alerts', 'threshold', 'notification', 'mute'].map(path => get(`${path}/json`, {}, signal)),
+    // During a rolling upgrade, the leader may not have this route yet.
+    unlessMissing(get('incidents/json', {}, signal)),
+  ]);
+  if (timeline) incidents.show(timeline.incidents);
+  render(byId('durability'), timeline?.durable === false &&
+    notice('Nothing survives a restart.', 'Incidents, destinations and mutes are held only in memory. Start Weir with --data-dir to store them.'));
+  mutes.show(namedRows(muteDefinitions));
   hasDestinations = Object.keys(notifications).length > 0;
   firing.show(alerts);
   render(byId('suppressed'), suppressed > 0 && `${count(suppressed)} more conditions exceed the limit`);
@@ -91,6 +114,7 @@ const reload = refresh(byId('state'), async signal => {
 const offerDestinations = alertForm(reload);
 
 showCurl([
-  ['Firing alerts', 'alerts/json'], ['Destinations', 'notification/json'],
+  ['Firing alerts', 'alerts/json'], ['Incidents', 'incidents/json'], ['Destinations', 'notification/json'],
+  ['Mute a switch', 'mute/maintenance/json', {method: 'PUT', body: {switches: ['leaf1'], comment: 'upgrade'}}],
   ['Notify a destination', 'threshold/busy/json', {method: 'PUT', body: {metric: 'ifoututilization', value: 80, notify: ['noc']}}],
 ]);

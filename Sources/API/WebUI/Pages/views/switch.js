@@ -1,21 +1,23 @@
 // @ts-check
-// One switch or other agent: its problems, traffic, uplink balance, ports, sFlow export and other metrics.
+// One switch or other agent: its problems, incidents, traffic, uplink balance, ports, sFlow export and other metrics.
 
 import {name} from '../dom.js';
-import {count, duration, isNumber, natural, nothing, percent, plain, scaled} from '../format.js';
+import {count, dateTime, duration, isNumber, natural, nothing, percent, plain, scaled} from '../format.js';
 import {showCurl} from '../frame.js';
 import {segment} from '../server.js';
 import {faultsText, lossPercent} from '../data/agents.js';
-import {get} from '../data/api.js';
+import {get, send, unlessMissing} from '../data/api.js';
 import {links, loadSharingGroups, peersOf} from '../data/fabric.js';
 import {flowsThrough} from '../data/flows.js';
 import {portKey, portMeans} from '../data/history.js';
 import {range} from '../data/time-range.js';
 import {hostURL, isPort, metricURL, parameter, portURL} from '../data/urls.js';
+import {change, confirmed} from '../components/actions.js';
 import {exported, locationColumn, nameColumn, numberColumn, table, utilizationColumn, viewColumn, wide} from '../components/columns.js';
-import {byId, element, figure, notice, render, setTitle} from '../components/elements.js';
+import {button, byId, element, figure, notice, render, setTitle} from '../components/elements.js';
 import {FlowPanel} from '../components/flow-panel.js';
 import {heatMap} from '../components/heat-map.js';
+import {showIncidentsAt} from '../components/incident-table.js';
 import {statusBadge} from '../components/mentions.js';
 import {showProblemsAt} from '../components/problem-table.js';
 import {refresh} from '../components/refresh.js';
@@ -136,15 +138,40 @@ function showSources(address, isSilent) {
   });
 }
 
+/** A switch that has expired from the agents, but not from the inventory. @param {{agent: string, name?: string, lastSeen: number, state: string}} known */
+function showAbsent({agent, name: hostName, lastSeen, state}) {
+  const title = hostName || agent;
+  const retire = async () => {
+    if (!await confirmed('Retire', `Retire '${title}'?`, 'It is removed from the inventory and no longer counts as silent. It returns if it sends sFlow again.')) return;
+    await change(() => send(`inventory/switch/${segment(agent)}/json`, {method: 'DELETE'}), () => {
+      reload();
+      reloadIncidents?.();
+    });
+  };
+  setTitle(title);
+  render(byId('title'), name(title));
+  render(byId('address'), agent);
+  render(byId('stage'), notice(state === 'silent' ? 'This switch is silent.' : 'The state of this switch is unknown.',
+    `It was last seen ${dateTime(lastSeen)}. `, button('Retire', retire)));
+}
+
 let isStarted = false, lastSeen = 0;
+/** @type {(() => void) | undefined} */
+let reloadIncidents;
 render(byId('title'), name(selector));
-refresh(byId('export'), async signal => {
+const reload = refresh(byId('export'), async signal => {
   const [address, agent] = selector ? Object.entries(await get('agents/json', {agent: selector}, signal))[0] ?? [] : [];
   byId('details').hidden = !address && !isStarted;
   if (!address) {
     lastSeen = Infinity;
-    return render(byId('stage'), notice(`Unknown agent '${selector.slice(0, 60)}'.`, 'It has never reported, or it expired after a period of inactivity.'));
+    /** @type {Parameters<typeof showAbsent>[0][]} */
+    const switches = (await unlessMissing(get('inventory/json', {}, signal)))?.switches ?? [];
+    const [known] = switches.filter(one => one.agent === selector || one.name === selector).sort((a, b) => b.lastSeen - a.lastSeen);
+    if (!known) return render(byId('stage'), notice(`Unknown agent '${selector.slice(0, 60)}'.`, 'It has never reported, was retired, or has been silent for 30 days.'));
+    reloadIncidents ??= showIncidentsAt(byId('incidents'), known.agent);
+    return showAbsent(known);
   }
+  reloadIncidents ??= showIncidentsAt(byId('incidents'), address);
   lastSeen = agent.lastSeen;
   showExport(address, agent);
   if (isStarted) return;
