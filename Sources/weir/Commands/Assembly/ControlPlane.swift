@@ -7,6 +7,7 @@ internal import Clocks
 internal import ClusterLeadership
 internal import Definitions
 internal import EventLogs
+internal import FabricHealth
 internal import History
 internal import Ingest
 internal import Logging
@@ -16,6 +17,7 @@ internal import Notifications
 internal import ProtectionService
 internal import Queries
 internal import QueryDistribution
+internal import RecordStorage
 internal import SNMPPolling
 internal import Settings
 internal import ShardEngine
@@ -31,7 +33,7 @@ struct ControlPlane: Sendable {
         var definitions: DefinitionService
         var ingest: @Sendable () -> IngestCounters.Snapshot
         var forwarding: @Sendable () -> [ForwardingStatistics]
-        var alertStore: AlertStore
+        var records: RecordBackend
         /// nil in a single server.
         var cluster: ClusterView?
         /// nil when BGP is disabled.
@@ -70,7 +72,9 @@ struct ControlPlane: Sendable {
         consoleFlows = TemporaryFlows(definitions, namePrefix: "web-", countMax: DefinitionLimits.consoleFlows, clock: clock)
         let snmp = snmpConfiguration(settings) { node.cluster?.hasReplayedAgents ?? (settings.replay != nil || settings.demo) }
         poller = SNMPPoller(snmp, queries: queries, clock: clock, logger: logger, publish: node.publishDeviceNames)
-        fabricMonitor = FabricMonitor(queries: queries) { [poller] in await poller.reportedNeighbors }
+        fabricMonitor = FabricMonitor(
+            queries: queries, records: node.records, collector: { node.collectorStatus }, logger: logger,
+            reportedNeighbors: { [poller] in await poller.reportedNeighbors })
         fabricThresholds = FabricThresholds(queries: queries, events: node.events, leader: leader, logEvents: node.logEvents)
 
         let notifications = try NotificationSettings(settings)
@@ -85,7 +89,8 @@ struct ControlPlane: Sendable {
         let sources = AlertSources(
             queries: queries, events: node.events, fabricThresholds: fabricThresholds, fabricMonitor: fabricMonitor
         ) { attacks.conditions }
-        alerts = AlertService(sources, store: node.alertStore, notifier: notifier, leader: leader, clock: clock, logger: logger)
+        alerts = AlertService(sources, records: node.records, notifier: notifier, leader: leader, clock: clock, logger: logger)
+        queries.history.outages = { [weak alerts] in alerts?.outages ?? [] }
 
         let adoption = settings.topologyAdopt ? TopologyAdoption(fabricMonitor, definitions, logger: logger) : nil
         jobs = [
@@ -94,6 +99,26 @@ struct ControlPlane: Sendable {
             TenantPortResolver(queries: queries, publish: node.publishTenantPorts).job, poller.job, fabricMonitor.job, adoption?.job,
             fabricThresholds.job, protector.job, alerts.job, EventPins(events: node.events, queries: queries).job,
         ].compactMap(\.self)
+    }
+}
+
+extension ControlPlane.Node {
+    /// Datagrams that wait for longer than this may be missed by the checks. Unit: milliseconds.
+    private static let lagMax = 5000
+
+    fileprivate var collectorStatus: CollectorStatus {
+        var status = CollectorStatus()
+        let counters = ingest()
+        status.received = counters.datagramsReceived
+        status.dropped = counters.droppedByKernel
+        // The time of a capture waits for its ingest node.
+        guard let cluster, !clock.isCapture else { return status }
+        status.ingestNodes = (cluster.snapshot?.members ?? []).filter { $0.join.role == .ingest && !$0.heartbeat.isDraining }.map {
+            member in
+            CollectorStatus.IngestNode(
+                name: member.join.name, isReceiving: member.state == .up && member.heartbeat.lagMilliseconds < Self.lagMax)
+        }
+        return status
     }
 }
 

@@ -1,7 +1,6 @@
 // `weir coordinator`: answers queries with the data of all workers of a cluster, and assigns shards to workers while it leads.
 
 internal import ActiveDefinitions
-internal import AlertService
 internal import Applications
 internal import BGPSpeaker
 internal import Clocks
@@ -20,6 +19,7 @@ internal import Membership
 internal import NIOCore
 internal import NIOPosix
 internal import Prometheus
+internal import RecordStorage
 internal import RestAPI
 internal import Settings
 internal import ShardEngine
@@ -68,7 +68,8 @@ struct CoordinatorCommand {
             ControlPlane.Node(
                 hosts: { view.hosts }, historyHosts: { view.historyHosts }, clock: view.clock, events: events, definitions: definitions,
                 ingest: { view.snapshot?.received ?? IngestCounters(allowLists: AllowLists(isListening: false)).snapshot },
-                forwarding: { view.snapshot?.members.flatMap(\.forwarding) ?? [] }, alertStore: .cluster(store), cluster: view,
+                forwarding: { view.snapshot?.members.flatMap(\.forwarding) ?? [] },
+                records: .cluster(store), cluster: view,
                 speaker: speaker, logEvents: { await late.node?.log($0) }, publishTenantPorts: { await late.node?.publish($0) },
                 publishDeviceNames: { await late.node?.publish($0, isComplete: $1) },
                 followerLosses: { await late.node?.followerLosses ?? 0 }),
@@ -91,8 +92,8 @@ struct CoordinatorCommand {
             configuration(name: name, address, define), store: store, definitions: definitions,
             keptDefinitions: keptDefinitions, events: events, view: view, peers: peers, logger: logger)
         late.node = node
-        // The election stops first, so that another coordinator can take over at once.
-        supervisor.start(control.jobs + http.jobs + [Job(continuous: "leader-election") { _ in await node.run() }])
+        // The election stops as soon as the audit log is stored, so that another coordinator can take over at once.
+        supervisor.start(control.jobs + http.jobs + [Job(continuous: "leader-election") { _ in await node.run() }, http.auditJob])
         say("ready role=coordinator name=\(name) http=\(httpPort) cluster=\(clusterPort)\(bgpPort.map { " bgp=\($0)" } ?? "")\n")
 
         let reason = await ends.wait()
