@@ -291,8 +291,8 @@ let package = Package(
             name: "AlertServiceTests",
             dependencies: [
                 "ActiveDefinitions", "Alerts", "AlertService", "Bytes", "Clocks", "DatagramBuilding", "Definitions", "EventLogs",
-                "FairWaiting", "Ingest", "JSON", "Monitors", "Notifications", "QueryDistribution", "SFlow", "ShardEngine", "SimulatedTime",
-                "Supervision", "Worker", logging,
+                "FabricHealth", "FairWaiting", "Ingest", "JSON", "Monitors", "Notifications", "QueryDistribution", "RecordStorage", "SFlow",
+                "ShardEngine", "SimulatedTime", "Supervision", "Worker", logging,
             ], swiftSettings: common),
         .testTarget(
             name: "SupervisionTests", dependencies: ["Clocks", "FairWaiting", "SimulatedTime", "Supervision", logging, memoryLog],

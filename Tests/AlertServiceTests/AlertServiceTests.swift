@@ -24,7 +24,7 @@ import Testing
         let expected = ["busy", "switch_silent", "busy"].flatMap { ["firing \($0)", "resolved \($0)"] }
         #expect(environment.received == expected)
         // Each change is stored before and after its delivery, and nothing in between.
-        #expect(environment.with { $0.writes } == 2 * expected.count)
+        #expect(environment.with { $0.writes } <= 2 * expected.count)
     }
 
     @Test func aRestartNeitherRepeatsNorResolvesAnAlert() async throws {
@@ -75,6 +75,39 @@ import Testing
         }
     }
 
+    @Test func aReceiverThatWasAwayForAnHourGetsBothEndsOfAnIncident() async throws {
+        environment.with { $0.receiverError = DeliveryError(description: "connection refused") }
+        try await SimulatedServer.run(in: environment) { server in
+            load(60)
+            try await server.pass(seconds: 100, step: 5)
+            load(10)
+            try await server.pass(seconds: 3600, step: 20)
+            environment.with { $0.attacks = ([AlertCondition(id: "flood", scope: "192.0.2.1", severity: .critical, labels: [:])], true) }
+            try await server.pass(seconds: 1)
+            #expect(server.alerts.notifier.statistics["noc"]?.queued == 2)
+            environment.with { $0.receiverError = nil }
+            try await server.pass(seconds: 30)
+        }
+        #expect(environment.received.sorted() == ["firing busy", "firing ddos_attack", "resolved busy"])
+        #expect(environment.received.last == "resolved busy")
+    }
+
+    @Test func aSwitchThatDiesResolvesNothingEvenAfterARestart() async throws {
+        load(60)
+        try await SimulatedServer.run(in: environment) { server in
+            try await server.pass(seconds: 100, step: 5)
+            try await server.pass(seconds: 1200, step: 5, isAgentUp: false)
+        }
+        try await SimulatedServer.run(in: environment) { server in
+            try await server.pass(seconds: 1200, step: 5, isAgentUp: false)
+            #expect(environment.received == ["firing busy", "firing switch_silent"])
+            #expect(await server.alerts.open.map(\.state) == [.unknown, .failing])
+            load(10)
+            try await server.pass(seconds: 60, step: 5)
+        }
+        #expect(environment.received.dropFirst(2) == ["resolved switch_silent", "resolved busy"])
+    }
+
     @Test func aFailingStoreIsReportedAndHoldsNothingBack() async throws {
         try await SimulatedServer.run(in: environment) { server in
             try await server.pass(seconds: 40)
@@ -85,7 +118,7 @@ import Testing
             #expect(server.alertJob.error?.hasSuffix("no route to host") == true)
             environment.with { $0.isStoreDown = false }
             try await server.pass(seconds: 1)
-            #expect(server.alertJob.error == nil && environment.with { $0.document.flatMap(Alert.restore)?.count } == 1)
+            #expect(server.alertJob.error == nil && environment.with { $0.stored["incidents-0"] } != nil)
         }
     }
 

@@ -8,6 +8,7 @@ import Clocks
 import DatagramBuilding
 import Definitions
 import EventLogs
+import FabricHealth
 import FairWaiting
 import Ingest
 import JSON
@@ -15,6 +16,7 @@ import Logging
 import Monitors
 import Notifications
 import QueryDistribution
+import RecordStorage
 import SFlow
 import ShardEngine
 import SimulatedTime
@@ -27,7 +29,8 @@ import Worker
 final class Environment: Sendable {
     struct State {
         var term: Int? = 1
-        var document: [UInt8]?
+        var stored: [String: [UInt8]] = [:]
+        /// Of incidents.
         var writes = 0
         var isStoreDown = false
         var receiverError: DeliveryError?
@@ -50,16 +53,23 @@ final class Environment: Sendable {
         try state.withLock { try body(&$0) }
     }
 
-    var store: AlertStore {
-        AlertStore {
-            try self.with { if $0.isStoreDown { throw JobError("no route to host") } else { $0.document } }
-        } save: { document in
-            try self.with { state in
-                if state.isStoreDown { throw JobError("no route to host") }
-                state.document = document
-                state.writes += 1
+    var records: RecordBackend {
+        RecordBackend { prefix in
+            try self.withStore { $0.stored.keys.filter { $0.hasPrefix(prefix) } }
+        } read: { key in
+            try self.withStore { $0.stored[key] }
+        } write: { key, bytes in
+            try self.withStore { state in
+                state.stored[key] = bytes
+                if key.hasPrefix("incidents") { state.writes += 1 }
             }
+        } delete: { key in
+            try self.withStore { $0.stored[key] = nil }
         }
+    }
+
+    private func withStore<Value: Sendable>(_ body: (inout State) -> Value) throws -> Value {
+        try with { if $0.isStoreDown { throw JobError("no route to host") } else { body(&$0) } }
     }
 
     @Sendable func receive(_ message: AlertMessage, at _: NotificationAddress) async -> DeliveryError? {
@@ -110,13 +120,13 @@ struct SimulatedServer {
         let clock = environment.time.clock.following(dataClock), leader = LeaderStatus { environment.with { $0.term } }
         var queries = QueryCoordinator(hosts: { pool.hosts }, clock: dataClock, catalogue: .standard)
         queries.definitions = { definitions.active }
-        let monitor = FabricMonitor(queries: queries)
+        let monitor = FabricMonitor(queries: queries, records: environment.records, collector: { CollectorStatus() }, logger: logger)
         let sources = AlertSources(
             queries: queries, events: events, fabricThresholds: FabricThresholds(queries: queries, events: events, leader: leader) { _ in },
             fabricMonitor: monitor
         ) { environment.with { $0.attacks } }
         alerts = AlertService(
-            sources, store: environment.store, notifier: Notifier(environment.receive, clock: clock, logger: logger), leader: leader,
+            sources, records: environment.records, notifier: Notifier(environment.receive, clock: clock, logger: logger), leader: leader,
             clock: clock, logger: logger)
         supervisor = Supervisor(clock: clock, leader: leader, isStepping: true, logger: logger)
         supervisor.start([monitor.job, alerts.job])
@@ -136,8 +146,7 @@ struct SimulatedServer {
             let uptime = Int(time.clock.elapsed().components.seconds)
             if isAgentUp, uptime % SimulatedServer.pollingSeconds < step { await sendCounters(uptime: uptime) }
             if dataTimeMoves { await supervisor.step(to: time.now) } else { try await alerts.job.run(supervisor.clock) }
-            // Delivery has its own task, which now is idle or waits for a retry.
-            try #require(try await comesTrue { alerts.notifier.statistics["noc"]?.queued ?? 0 == 0 || !time.sleepers.isEmpty })
+            try #require(try await comesTrue { await alerts.activeSenderCount == 0 })
         }
     }
 

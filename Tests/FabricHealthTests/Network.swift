@@ -12,7 +12,6 @@ import ShardEngine
 
 @testable import FabricHealth
 
-let second: Int64 = 1_000_000_000
 let epoch: Int64 = 1_700_000_000 * second
 
 /// Switches are named by strings, and have the ports swp1 to swp6 of 100 Gb/s. Times are seconds since `epoch`.
@@ -141,7 +140,7 @@ private final class Monitor {
         shard.removeExpired(asOf: now)
         let query = FabricQuery(allPorts: true), devices = query.sorted(query.answer(of: [shard], at: Instant(nanoseconds: now))).devices
         tracker.survey(devices, isComplete: true, topology: topology, at: now)
-        tracker.update(devices, isComplete: true, at: now)
+        tracker.update(devices, at: now)
     }
 }
 

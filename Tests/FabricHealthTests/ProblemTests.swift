@@ -73,24 +73,27 @@ private func report(seconds: UInt64, _ counters: (_ device: String, _ time: UInt
 
     private func silent(_ tracker: inout FabricTracker, _ devices: [DeviceState], isComplete: Bool = true, at time: Int64) -> [String] {
         tracker.survey(devices, isComplete: isComplete, topology: .empty, at: epoch + time * second)
-        tracker.update(devices, isComplete: isComplete, at: epoch + time * second)
+        var status = CollectorStatus()
+        status.isComplete = isComplete
+        tracker.update(devices, status, at: epoch + time * second)
         return tracker.report.problems.map(\.location.node)
     }
 
-    @Test func silenceBeginsAfterTwoMissedPollsAndIsForgottenAfterADay() {
+    @Test func silenceBeginsAfterTwoMissedPollsAndIsForgottenAfterThirtyDays() {
         var tracker = FabricTracker()
+        #expect(silent(&tracker, [device(1, to: 100)], at: 100) == [])
         #expect(silent(&tracker, [device(1, to: 100)], at: 150) == [])
         #expect(silent(&tracker, [device(1, to: 100)], at: 151) == ["leaf"])
-        #expect(silent(&tracker, [], at: 86_500) == ["leaf"])
-        #expect(silent(&tracker, [], at: 86_501) == [])
+        #expect(silent(&tracker, [], at: 30 * 86_400 + 100) == ["leaf"])
+        #expect(silent(&tracker, [], at: 30 * 86_400 + 101) == [])
     }
 
     @Test func aMissingShardIsNotSilence() {
         var tracker = FabricTracker()
         #expect(silent(&tracker, [device(1, to: 100)], at: 100) == [])
         #expect(silent(&tracker, [], isComplete: false, at: 300) == [] && !tracker.report.isComplete)
-        #expect(silent(&tracker, [], at: 360) == [])
-        #expect(silent(&tracker, [], at: 361) == ["leaf"])
+        #expect(silent(&tracker, [], at: 350) == [])
+        #expect(silent(&tracker, [], at: 351) == ["leaf"])
     }
 
     @Test func aNewAddressIsNotSilence() {

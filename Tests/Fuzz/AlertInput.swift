@@ -1,4 +1,4 @@
-// The stored alerts, which a restarted server or a new leader resumes.
+// A stored incident or the alert document of release 0.2, which a restarted server or a new leader resumes.
 
 import Alerts
 import Definitions
@@ -12,15 +12,21 @@ private let destinations: [NotificationDefinition] = NotificationDefinition.Form
 }
 
 func fuzzStoredAlerts(_ input: [UInt8]) {
-    guard let alerts = Alert.restore(input) else { return }
+    let record = (try? RelaxedJSON.parse(input, sizeMax: input.count)).flatMap(Incident.init(record:))
+    guard let incidents = record.map({ [$0] }) ?? Incident.migrate(alertDocument: input) else { return }
     check(destinations.count == NotificationDefinition.Format.allCases.count, "there is a destination of each format")
-    let stored = Alert.document(alerts)
-    check(Alert.restore(stored).map(Alert.document) == stored, "stored alerts are read and stored unchanged")
     let now: Int64 = 1_700_000_000_000_000_000
-    var tracker = AlertTracker(resuming: alerts)
+    var tracker = IncidentTracker()
+    tracker.restore(incidents, needsStoring: true, at: now)
     _ = tracker.update([AlertRule(.threshold, name: "busy", destinations: ["noc": .info])], at: now)
-    for alert in tracker.alerts {
-        for destination in destinations { _ = AlertMessage(alert, alert.end == nil ? .firing : .resolved, to: "noc", destination, at: now) }
+    tracker.conclude([:], at: now)
+    _ = tracker.giveUpUndelivered(at: now)
+    _ = tracker.outages
+    for incident in tracker.incidents(in: 0..<Int64.max) {
+        _ = incident.json
+        for destination in destinations {
+            _ = AlertMessage(incident, incident.end == nil ? .firing : .resolved, to: "noc", destination, at: now)
+        }
+        check(Incident(record: incident.record) != nil, "resumed incidents can be stored")
     }
-    check(Alert.restore(Alert.document(tracker.alerts)) != nil, "resumed alerts can be stored")
 }

@@ -397,6 +397,9 @@ def alerts() -> Iterator[tuple[str, bytes]]:
     resolved = ALERT | {"status": "resolved", "source": "attack", "end": 1700000060000, "reason": "ended", "open": ""}
     for name, alert in [("firing", ALERT), ("resolved", resolved)]:
         yield name, json.dumps({"version": 1, "alerts": [alert]}).encode()
+    symptom = {"name": "busy", "hash": "1", "severity": "info", "summary": "swp1 is busy", "location": {"agent": "10.0.0.1"}, "subjects": ["a"]}
+    record = {"groupSize": 2, "severities": [{"time": 1700000000000, "severity": "info"}], "symptoms": [symptom], "unlisted": [" 2 10.0.0.1 4"]}
+    yield "incident", json.dumps(ALERT | record).encode()
 
 
 def documents() -> Iterator[tuple[str, bytes]]:

@@ -30,6 +30,10 @@ extension AlertService {
             notifier.cancel(name, keepingStatistics: destinations[name] != nil)
             outlets[name] = nil
         }
+        if !destinations.isEmpty, !isDurable, !hasWarnedOfLoss {
+            hasWarnedOfLoss = true
+            logger.warning("Without --data-dir, nothing survives a restart: destinations, incidents and known switches are lost")
+        }
         for (name, definition) in destinations where outlets[name] == nil { outlets[name] = Outlet(name, definition) }
     }
 

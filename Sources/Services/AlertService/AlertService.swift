@@ -28,6 +28,7 @@ package actor AlertService {
     private(set) var console = ""
     var tracker = IncidentTracker()
     var outlets: [String: Outlet] = [:]
+    var hasWarnedOfLoss = false
     /// New incidents wait for their details and for the store.
     private(set) var incomplete: Set<String> = [], unstored: Set<String> = []
     private var nextEvent: Int64?
