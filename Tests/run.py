@@ -36,6 +36,7 @@ TYPED = [
 PROGRAM = SCRATCH / "release/release/weir"
 # Not `swift test`, which locks the build's folder.
 SWIFT_TESTS = [str(SCRATCH / "test/debug/weirPackageTests.xctest"), "--testing-library", "swift-testing"]
+INCIDENT_BENCH = SCRATCH / "release/release/incident-bench"
 FUZZER = SCRATCH / "fuzz/release/weir-fuzz"
 CORES = len(os.sched_getaffinity(0))
 # With more, a cluster would not get enough CPU time for its traffic.
@@ -236,7 +237,13 @@ class Run:
 
     def process(self, keyword: str = "", program: pathlib.Path | None = None) -> None:
         if program or self.build_program():
-            self.process_tests(program or PROGRAM, [str(self.process_folder), "-k", keyword])
+            tests = partial(self.process_tests, program or PROGRAM, [str(self.process_folder), "-k", keyword])
+            in_parallel([tests] if keyword or program else [tests, self.incident_bench], 2)
+
+    def incident_bench(self) -> None:
+        """It reuses the optimized modules of the program."""
+        if self.build("incident bench", "release", ["-c", "release", "--static-swift-stdlib", "--product", INCIDENT_BENCH.name], []):
+            self.report("incident bench", self.sessions.run([str(INCIDENT_BENCH), "--seeds", "0..<300"], 600, {}, low_priority=True))
 
     def retry_timeouts(self) -> None:
         """Reruns each test that timed out: once, alone, and with the same seed."""

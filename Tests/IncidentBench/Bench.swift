@@ -1,0 +1,110 @@
+// The command line of the incident bench, and its table of results.
+
+import Glibc
+
+@main
+struct Bench {
+    private var counts: [(name: String, value: Int)] = []
+    private var timesToPage: [Double] = [], undisturbed: [Double] = []
+    private var findingCount = 0
+
+    static func main() throws {
+        // The order of dictionaries must not differ between runs. The runtime reads this variable only at the start.
+        if getenv("SWIFT_DETERMINISTIC_HASHING") == nil {
+            setenv("SWIFT_DETERMINISTIC_HASHING", "1", 1)
+            execv("/proc/self/exe", CommandLine.unsafeArgv)
+        }
+        RunQueue.install()
+        let arguments = Array(CommandLine.arguments.dropFirst())
+        let numbers = arguments.dropFirst().first?.split(separator: "..<").map { Int($0) } ?? []
+        var bench = Bench()
+        switch (arguments.first, numbers.first ?? nil, numbers.last ?? nil) {
+        case ("--seeds", let first?, let end?) where first < end: for seed in first..<end { try bench.run(seed, isTraced: false) }
+        case ("--seed", let seed?, _): try bench.run(seed, isTraced: arguments.contains("--trace"))
+        case ("--week", _, _): try bench.runHealthy(days: 7)
+        case ("--days", let days?, _): try bench.runHealthy(days: days)
+        default:
+            print("Usage: incident-bench --seeds A..<B | --seed N [--trace] | --week | --days N")
+            exit(2)
+        }
+        bench.printTable()
+        exit(bench.findingCount == 0 ? 0 : 1)
+    }
+
+    private mutating func run(_ seed: Int, isTraced: Bool) throws {
+        let scenario = Scenario(seed: seed), simulation = try Simulation(scenario)
+        if isTraced {
+            for line in scenario.lines { print(line) }
+            simulation.observe = Bench.tracer()
+        }
+        let judge = simulation.runToEnd()
+        if isTraced {
+            for poll in simulation.lostPolls {
+                print("lost at \(Int(poll.time)):", poll.ports.map(scenario.fabric.name(ofPort:)).joined(separator: ", "))
+            }
+        }
+        add(judge, of: simulation, seed: seed)
+    }
+
+    private mutating func runHealthy(days: Int) throws {
+        let scenario = Scenario(days: days), simulation = try Simulation(scenario, step: 60)
+        simulation.run(until: Double(days) * 86_400)
+        count("ports", scenario.fabric.ports.count)
+        count("planned events", scenario.events.count + scenario.collectorEvents.count)
+        let judge = simulation.judge
+        add(judge, of: simulation, seed: scenario.seed)
+        // Not even the pages that a scenario tolerates.
+        findingCount += judge.pageCount
+    }
+
+    /// Prints the problems that appear and disappear, and the messages.
+    private static func tracer() -> (Simulation) -> Void {
+        var known: [String] = [], messageCount = 0
+        return { simulation in
+            let collector = simulation.collector, problems = collector.leader?.problems ?? []
+            for problem in known where !problems.contains(problem) { print("\(Int(collector.time))   - \(problem)") }
+            for problem in problems where !known.contains(problem) { print("\(Int(collector.time))   + \(problem)") }
+            for message in collector.receiver.messages[messageCount...] { print(message) }
+            known = problems
+            messageCount = collector.receiver.messages.count
+        }
+    }
+
+    private mutating func count(_ name: String, _ value: Int) {
+        if let index = counts.firstIndex(where: { $0.name == name }) { counts[index].value += value } else { counts.append((name, value)) }
+    }
+
+    private mutating func add(_ judge: Judge, of simulation: Simulation, seed: Int) {
+        let collector = simulation.collector
+        collector.stop()
+        for finding in judge.findings { print("seed \(seed): \(finding.kind.rawValue): \(finding.text)") }
+        findingCount += judge.findings.count
+        count("scenarios", 1)
+        count("simulated minutes", Int(collector.time / 60))
+        count("faults", judge.expectations.count)
+        count("detectable", judge.expectations.count(where: \.isDetectable))
+        count("ambiguous (not judged)", judge.expectations.count(where: \.isAmbiguous))
+        count("pages", judge.pageCount)
+        for kind in Finding.Kind.allCases { count(kind.rawValue, judge.findings.count { $0.kind == kind }) }
+        count("exact repetitions", collector.receiver.messages.count(where: \.isRepetition))
+        count("store bytes written", collector.store.bytesWritten)
+        timesToPage += judge.timesToPage.map(\.seconds)
+        undisturbed += judge.timesToPage.filter(\.expectation.isUndisturbed).map {
+            100 * $0.seconds / (2 * $0.expectation.pollingInterval + 10)
+        }
+    }
+
+    private func printTable() {
+        func percentiles(_ values: [Double]) -> String {
+            let sorted = values.sorted()
+            return sorted.isEmpty
+                ? "-" : [50, 90, 99, 100].map { "\(Int(sorted[(sorted.count - 1) * $0 / 100]))" }.joined(separator: " / ")
+        }
+        let rows =
+            counts.map { ($0.name, "\($0.value)") } + [
+                ("time to page p50/p90/p99/max, s", percentiles(timesToPage)),
+                ("undisturbed, % of 2 polls + 10 s", percentiles(undisturbed)), ("CPU seconds", "\(clock() / 1_000_000)"),
+            ]
+        for (name, value) in rows { print(name + String(repeating: " ", count: 34 - name.count) + value) }
+    }
+}

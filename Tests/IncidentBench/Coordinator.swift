@@ -1,0 +1,111 @@
+// The control plane of one process: the real monitor, alerts, record stores and delivery under a supervisor.
+
+import AlertService
+import Alerts
+import Clocks
+import EventLogs
+import FabricHealth
+import Logging
+import Monitors
+import Notifications
+import QueryDistribution
+import RecordStorage
+import ShardEngine
+import Supervision
+
+final class Coordinator: @unchecked Sendable {
+    let events = EventLog(eventsMax: 1_000, flowsMax: 1)
+    private let dataClock = StateClock(.capture)
+    private let timers = Timers()
+    private var supervisor: Supervisor?
+    private var monitor: FabricMonitor?
+    private var isAlive = true
+    private let isStepped: Bool
+    /// nil unless it leads.
+    var term: Int?
+
+    init(in collector: Collector, isStepped: Bool) {
+        self.isStepped = isStepped
+        let logger = Logger(label: "bench") { _ in SwiftLogNoOpLogHandler() }, leader = LeaderStatus { self.term }
+        let clock = JobClock(
+            now: { collector.now }, elapsed: { .seconds(Int(collector.time)) },
+            sleep: { [timers] in await timers.sleep(until: collector.time + Double($0.nanoseconds) / 1e9) }
+        ).following(dataClock)
+        dataClock.advance(to: collector.now)
+        var queries = QueryCoordinator(hosts: { collector.hosts }, clock: dataClock, catalogue: .standard)
+        queries.definitions = { collector.definitions }
+        let records = collector.store.backend { self.isAlive && self.term != nil }
+        let monitor = FabricMonitor(queries: queries, records: records, collector: { collector.status }, logger: logger)
+        let thresholds = FabricThresholds(queries: queries, events: events, leader: leader) { _ in }
+        let sources = AlertSources(queries: queries, events: events, fabricThresholds: thresholds, fabricMonitor: monitor) { ([], true) }
+        let transport: Notifier.Transport = { [self] message, _ in
+            guard isAlive else { return DeliveryError(description: "the process has ended") }
+            let reply = collector.receiver.receive(message.text, at: collector.time)
+            if reply.delay > 0 { await timers.sleep(until: collector.time + reply.delay) }
+            return reply.error
+        }
+        let alerts = AlertService(
+            sources, records: records, notifier: Notifier(transport, clock: clock, logger: logger), leader: leader, clock: clock,
+            logger: logger)
+        self.monitor = monitor
+        supervisor = Supervisor(clock: clock, leader: leader, isStepping: isStepped, logger: logger)
+        supervisor?.start([monitor.job, alerts.job])
+    }
+
+    /// Runs the jobs that are due.
+    func run(at time: Double, now: Int64) {
+        dataClock.advance(to: now)
+        if isStepped, let supervisor { Task { await supervisor.step(to: now) } }
+        timers.wake(at: time)
+    }
+
+    /// A killed process is stopped too, to free its memory, but cannot reach the store or the receiver any more.
+    func stop(isOrderly: Bool) {
+        guard let supervisor else { return }
+        isAlive = isOrderly
+        Task {
+            await supervisor.stop()
+            self.supervisor = nil
+        }
+        RunQueue.drain()
+        isAlive = false
+        for _ in 0..<1_000 where self.supervisor != nil { timers.wake(at: .infinity) }
+        precondition(self.supervisor == nil, "BUG: the supervisor does not stop")
+        timers.wake(at: .infinity)
+        monitor = nil
+    }
+
+    /// For traces.
+    var problems: [String] {
+        guard let monitor else { return [] }
+        nonisolated(unsafe) var found: [FabricProblem] = []
+        Task { found = await monitor.report.problems + monitor.report.symptoms }
+        RunQueue.drain()
+        return found.map { "\($0.kind.rawValue) \($0.location) \($0.severity.rawValue)\($0.isSymptom ? " (symptom)" : "")" }
+    }
+}
+
+/// The data directory or the cluster store.
+final class Store: @unchecked Sendable {
+    private var values: [String: [UInt8]] = [:]
+    var isAvailable = true
+    private(set) var bytesWritten = 0
+
+    func backend(mayAccess: @escaping @Sendable () -> Bool) -> RecordBackend {
+        @Sendable func check() throws { if !isAvailable || !mayAccess() { throw JobError("the store is unavailable") } }
+        return RecordBackend { prefix in
+            try check()
+            return self.values.keys.filter { $0.hasPrefix(prefix) }
+        } read: { key in
+            try check()
+            return self.values[key]
+        } write: { key, bytes in
+            try check()
+            self.values[key] = bytes
+            self.bytesWritten += bytes.count
+        } delete: { key in
+            try check()
+            self.values[key] = nil
+        }
+    }
+}
