@@ -186,6 +186,41 @@ func json(_ text: String) throws -> JSONValue { try RelaxedJSON.parse(Array(text
         #expect(bench.sent.map(\.alert.summary) == ["port 2 of 1", "port 1 of 1"])
     }
 
+    @Test func theEffectsOfMaintenanceElsewhereAreSent() throws {
+        var bench = Bench(), cause = condition(1, 1), near = condition(1, 2), far = condition(2, 1)
+        cause.subjects = ["switch"]
+        near.subjects = ["switch"]
+        far.subjects = ["switch"]
+        near.isSecondary = true
+        far.isSecondary = true
+        bench.mutes = [try MuteDefinition(json: json("{switches:['1']}"))]
+        bench.run([cause], seconds: 5)
+        bench.run([cause, near, far], seconds: 10)
+        #expect(bench.sent.map(\.alert.summary) == ["port 1 of 2"])
+    }
+
+    @Test func aResolutionWithAnOldEndIsStillSent() {
+        var bench = Bench()
+        bench.run([condition(1, 1)], seconds: 5)
+        bench.hasEvidence = false
+        bench.run([], seconds: 3 * 86_400, step: 86_400)
+        bench.hasEvidence = true
+        bench.run([], delivers: false)
+        #expect(bench.tracker.giveUpUndelivered(at: bench.now) == [])
+        #expect(bench.tracker.giveUpUndelivered(at: bench.now + 86_401 * second) == ["noc"])
+    }
+
+    @Test func incidentsInAnUnknownStateMakeRoomAtTheLimit() {
+        var bench = Bench()
+        bench.hasEvidence = false
+        bench.rule.groupWait = 0
+        bench.rule.groupSizeMin = .max
+        bench.run((0..<IncidentTracker.openMax + 1).map { condition($0, 1) }, delivers: false)
+        #expect(bench.tracker.suppressedCount == 1)
+        bench.run([condition(9999, 1)], delivers: false)
+        #expect(bench.tracker.suppressedCount == 0 && bench.incidents.count { $0.end != nil } == 1)
+    }
+
     @Test func closingWhatStillFailsOpensAnotherIncident() {
         var bench = Bench(), lasting = condition(1, 1)
         lasting.since = bench.now

@@ -94,7 +94,7 @@ package struct Incident: Equatable, Sendable {
     /// The destinations that must follow it. Each is removed when it has confirmed the resolution.
     package internal(set) var recipients: [String: Recipient] = [:]
 
-    /// When a cause was last observed, to the day.
+    /// When a cause was last observed, to the day; or when the incident was resolved, which can be long after its end.
     var lastConfirmed: Int64
     /// Since when its causes are less severe than the incident.
     var milderSince: Int64?
@@ -134,7 +134,8 @@ package struct Incident: Equatable, Sendable {
         milderSince = nil
     }
 
-    mutating func resolve(_ recovery: Recovery) {
+    mutating func resolve(_ recovery: Recovery, at now: Int64) {
+        lastConfirmed = now
         end = max(start, recovery.time)
         reason = recovery.reason
         symptoms = Array(symptoms.prefix(Incident.symptomsListedMax))

@@ -29,7 +29,7 @@ extension IncidentTracker {
         else { return }
         var incident = Incident(id: id, rule, [[condition]], observed: end)
         incident.symptoms[0].state = .resolved
-        incident.resolve(Recovery(at: end))
+        incident.resolve(Recovery(at: end), at: end)
         changed.insert(id)
         addToArchive(incident)
     }
@@ -49,7 +49,7 @@ extension IncidentTracker {
 
     /// For an incident whose recovery cannot be observed. A condition that is still reported opens a new one.
     package mutating func close(_ id: String, by user: String, at now: Int64) -> Outcome {
-        changeOpen(id) { $0.resolve(Recovery(at: now, because: "\(user.shortened(to: 256)) closed it")) }
+        changeOpen(id) { $0.resolve(Recovery(at: now, because: "\(user.shortened(to: 256)) closed it"), at: now) }
     }
 
     private mutating func changeOpen(_ id: String, _ change: (inout Incident) -> Void) -> Outcome {
@@ -85,7 +85,7 @@ extension IncidentTracker {
         let waiting = active.indices.filter { active[$0].end != nil }.ordered { (active[$0].severity, $0) < (active[$1].severity, $1) }
         var destinations: [String] = []
         for (rank, position) in waiting.enumerated() {
-            let resolved = max(active[position].end ?? now, active[position].lastConfirmed)
+            let resolved = active[position].lastConfirmed
             guard rank < waiting.count - IncidentTracker.undeliveredMax || now - IncidentTracker.undeliveredAgeMax > resolved else {
                 continue
             }

@@ -43,7 +43,7 @@ package struct IncidentTracker: Sendable {
         var index = OpenIndex()
         for position in active.indices where active[position].end == nil {
             guard byKey[active[position].rule] != nil else {
-                resolve(position, Recovery(at: now, because: "the rule was removed"))
+                resolve(position, Recovery(at: now, because: "the rule was removed"), at: now)
                 continue
             }
             follow(position, present, byKey, at: now)
@@ -79,16 +79,16 @@ package struct IncidentTracker: Sendable {
                 active[position].recovery = Recovery(at: min(recovery.time, now), because: recovery.reason)
             }
             if !active[position].symptoms.contains(where: \.isActiveCause) {
-                resolve(position, active[position].recovery ?? Recovery(at: now))
+                resolve(position, active[position].recovery ?? Recovery(at: now), at: now)
             } else if active[position].state == .unknown, now - IncidentTracker.unknownMax > active[position].lastConfirmed {
-                resolve(position, Recovery(at: now, because: "its state was unknown for 30 days"))
+                resolve(position, Recovery(at: now, because: "its state was unknown for 30 days"), at: now)
             }
         }
         archiveFinished()
     }
 
-    mutating func resolve(_ position: Int, _ recovery: Recovery) {
-        active[position].resolve(recovery)
+    private mutating func resolve(_ position: Int, _ recovery: Recovery, at now: Int64) {
+        active[position].resolve(recovery, at: now)
         changed.insert(active[position].id)
     }
 
@@ -167,7 +167,11 @@ package struct IncidentTracker: Sendable {
     {
         var state = candidates.removeValue(forKey: rule.key) ?? Candidates(), independent: [AlertCondition] = []
         defer { if !state.isEmpty { candidates[rule.key] = state } }
-        for condition in conditions {
+        for var condition in conditions {
+            if condition.isSecondary, isBeyondMute(condition, index, mutes) {
+                condition.isSecondary = false
+                condition.subjects = []
+            }
             let hasJoined = join(condition, of: rule, &index, mutes, at: now)
             if hasJoined || condition.isSecondary { state.remove(condition.hash) } else { independent.append(condition) }
         }
@@ -182,13 +186,19 @@ package struct IncidentTracker: Sendable {
         }
     }
 
+    /// Whether only muted incidents explain it, although it is somewhere else. Congestion that maintenance causes is news.
+    private func isBeyondMute(_ condition: AlertCondition, _ index: OpenIndex, _ mutes: Mutes) -> Bool {
+        let causes = condition.subjects.flatMap { index.incidentsOfSubject[$0] ?? [] }
+        return !causes.isEmpty && causes.allSatisfy { active[$0].isMuted && !mutes.contains(condition, of: active[$0].rule) }
+    }
+
     /// - Returns: whether an open incident has the same cause.
     private mutating func join(_ condition: AlertCondition, of rule: AlertRule, _ index: inout OpenIndex, _ mutes: Mutes, at now: Int64)
         -> Bool
     {
         let position = condition.subjects.flatMap { index.incidentsOfSubject[$0] ?? [] }.first { position in
             let incident = active[position]
-            guard incident.symptoms.count < IncidentTracker.conditionsMax else { return false }
+            guard incident.end == nil, incident.symptoms.count < IncidentTracker.conditionsMax else { return false }
             // A message about many links says nothing about another kind of fault on one of them.
             return condition.isSecondary
                 || (incident.groupSize == 1 || incident.rule == rule.key) && (incident.severity == .info) == (condition.severity == .info)
@@ -212,9 +222,13 @@ package struct IncidentTracker: Sendable {
 
     private mutating func open(_ causes: [[AlertCondition]], of rule: AlertRule, isMuted: Bool, _ index: inout OpenIndex, at now: Int64) {
         let urgency = UrgencyClass(severity: causes[0][0].severity, isMuted: isMuted)
-        guard index.incidentCounts[rule.key]?[urgency] ?? 0 < IncidentTracker.openMax,
-            rule.key.source != .threshold || index.thresholdCounts[urgency] ?? 0 < IncidentTracker.openThresholdsMax
-        else { return suppressedCount += causes.joined().count }
+        let isRuleFull = index.incidentCounts[rule.key]?[urgency] ?? 0 >= IncidentTracker.openMax
+        if isRuleFull || rule.key.source == .threshold && index.thresholdCounts[urgency] ?? 0 >= IncidentTracker.openThresholdsMax {
+            // Incidents of agents that are gone must not hold back what is failing now.
+            guard let oldest = index.unknown[rule.key]?[urgency]?.first else { return suppressedCount += causes.joined().count }
+            index.unknown[rule.key]?[urgency]?.removeFirst()
+            resolve(oldest, Recovery(at: now, because: "its state was unknown, and the limit of open incidents was reached"), at: now)
+        }
         var variant = 0
         while contains(Incident.id(rule.key, causes[0][0], variant: variant)) { variant += 1 }
         var incident = Incident(id: Incident.id(rule.key, causes[0][0], variant: variant), rule.key, causes, observed: rule.observed ?? now)
@@ -227,32 +241,11 @@ package struct IncidentTracker: Sendable {
     func contains(_ id: String) -> Bool { archive.contains(id) || active.contains { $0.id == id } }
 }
 
-/// What the open incidents have, during one update. Positions are indices into `active`.
-private struct OpenIndex {
-    private(set) var owned: Set<Symptom.Key> = []
-    private(set) var incidentsOfSubject: [String: [Int]] = [:]
-    private(set) var incidentCounts: [AlertRule.Key: [UrgencyClass: Int]] = [:], conditionCounts: [AlertRule.Key: [UrgencyClass: Int]] = [:]
-    private(set) var thresholdCounts: [UrgencyClass: Int] = [:]
-
-    mutating func add(_ incident: Incident, at position: Int) {
-        let urgency = UrgencyClass(severity: incident.severity, isMuted: incident.isMuted)
-        incidentCounts[incident.rule, default: [:]][urgency, default: 0] += 1
-        if incident.rule.source == .threshold { thresholdCounts[urgency, default: 0] += 1 }
-        for symptom in incident.symptoms where symptom.state != .resolved { add(symptom, isMuted: incident.isMuted, at: position) }
-    }
-
-    mutating func add(_ symptom: Symptom, isMuted: Bool, at position: Int) {
-        owned.insert(symptom.key)
-        guard !symptom.condition.isSecondary else { return }
-        conditionCounts[symptom.rule, default: [:]][UrgencyClass(severity: symptom.condition.severity, isMuted: isMuted), default: 0] += 1
-        for subject in symptom.condition.subjects { incidentsOfSubject[subject, default: []].append(position) }
-    }
-}
-
 extension AlertCondition {
     /// Retains its start, its role, and the details that only a query can find.
     fileprivate mutating func update(from current: AlertCondition) {
-        severity = current.severity
+        // A link that was shut down does not become critical because a switch has failed since.
+        if isSecondary || !current.isSecondary { severity = current.severity }
         magnitude = current.magnitude ?? magnitude
         if current.isSecondary == isSecondary { subjects = current.subjects }
         if current.location.node != nil || location.node == nil { location = current.location }

@@ -59,7 +59,7 @@ package struct FabricProblem: Hashable, Sendable {
     package internal(set) var isSymptom = false
 
     /// What `FabricReport.state` needs to know about its size.
-    package var magnitude: Double? { evidence.first { $0.name == "lossPercent" }?.value }
+    package var magnitude: Double? { evidence.first { $0.name == "lossPercent" || $0.name == "utilization" }?.value }
 
     /// - Parameter variant: distinguishes problems of one kind at one location.
     init(

@@ -96,6 +96,9 @@ extension DeviceState {
         return low < ports.count && ports[low].ifIndex == ifIndex ? low : nil
     }
 
+    /// Even if a datagram was lost.
+    var hasPolledAllPorts: Bool { pollingInterval > 0 && lastArrival - firstArrival > 2 * pollingInterval }
+
     /// Whether it has missed two polls. Without counters, silence means nothing: an idle switch has no packets to sample.
     func isSilent(at now: Int64) -> Bool { pollingInterval > 0 && now - lastArrival > silenceLimit(pollingInterval) }
 }

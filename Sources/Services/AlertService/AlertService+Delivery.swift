@@ -40,6 +40,7 @@ extension AlertService {
     func dispatch() {
         for name in outlets.keys.ordered() {
             reportBacklog(of: name)
+            outlets[name]?.discardPlan()
             if outlets[name]?.sender == nil, nextWork(for: name) != nil { outlets[name]?.sender = Task { await send(to: name) } }
         }
     }
@@ -64,34 +65,45 @@ extension AlertService {
     /// Ends when the destination is up to date or has failed. A later evaluation then starts the retry.
     private func send(to name: String) async {
         // A leader that was suspended may have been replaced, and its successor has sent what is due here.
-        while await leader.isLeader, !Task.isCancelled, let work = nextWork(for: name), let outlet = outlets[name],
-            let (message, severity) = message(for: work, to: outlet)
-        {
-            let error = await notifier.attempt(message, to: Notifier.Destination(name, outlet.definition.address), isFinal: false)
-            guard !Task.isCancelled else { return }
-            outlets[name]?.finish(work, with: error, at: clock.elapsed())
-            if let error {
-                if outlet.failures == 0 {
-                    logger.warning("Failed to send notification; retrying", metadata: ["destination": "\(name)", "error": "\(error)"])
-                }
+        var isLeader = await leader.isLeader
+        while isLeader, !Task.isCancelled, let work = nextWork(for: name), let outlet = outlets[name] {
+            guard let (messages, severity) = messages(for: work, to: outlet) else {
+                outlets[name]?.discardPlan()
                 continue
             }
-            if outlet.failures > 0 { logger.notice("Notifications are delivered again", metadata: ["destination": "\(name)"]) }
-            if case .incident(let id, let status) = work { tracker.confirm(status, of: id, severity: severity, to: name) }
-            reportBacklog(of: name)
+            var error: DeliveryError?
+            for message in messages where error == nil {
+                error = await notifier.attempt(message, to: Notifier.Destination(name, outlet.definition.address), isFinal: false)
+            }
+            guard !Task.isCancelled else { return }
+            outlets[name]?.finish(work, with: error, at: clock.elapsed())
+            if let error, outlet.failures == 0 {
+                logger.warning("Failed to send notification; retrying", metadata: ["destination": "\(name)", "error": "\(error)"])
+            } else if error == nil, outlet.failures > 0 {
+                logger.notice("Notifications are delivered again", metadata: ["destination": "\(name)"])
+            }
+            if error == nil, case .incident(let id, let status) = work { tracker.confirm(status, of: id, severity: severity, to: name) }
+            isLeader = await leader.isLeader
         }
         guard !Task.isCancelled else { return }
         outlets[name]?.sender = nil
-        startStoring()
+        reportBacklog(of: name)
+        if isLeader { startStoring() }
     }
 
-    private func message(for work: Outlet.Work, to outlet: Outlet) -> (AlertMessage, AlertSeverity)? {
+    /// - Returns: also the severity that they state; nil if the work is no longer due.
+    private func messages(for work: Outlet.Work, to outlet: Outlet) -> ([AlertMessage], AlertSeverity)? {
         let now = clock.now(), name = outlet.name, definition = outlet.definition
         switch work {
         case .incident(let id, let status):
-            return tracker.active.first { $0.id == id }.map { (AlertMessage($0, status, to: name, definition, at: now), $0.severity) }
-        case .refresh: return (AlertMessage(refreshing: outlet.confirmed(among: tracker.active), to: name, definition, at: now), .info)
-        case .heartbeat: return (AlertMessage(heartbeatTo: definition, url: "\(console)/html/index.html", at: now), .info)
+            guard let incident = tracker.active.first(where: { $0.id == id }), outlet.due(incident) == status else { return nil }
+            return ([AlertMessage(incident, status, to: name, definition, at: now)], incident.severity)
+        case .refresh:
+            // Proxies limit the size of a request.
+            let known = outlet.confirmed(among: tracker.active), size = 200
+            let batches = stride(from: 0, to: known.count, by: size).map { Array(known[$0...].prefix(size)) }
+            return (batches.map { AlertMessage(refreshing: $0, to: name, definition, at: now) }, .info)
+        case .heartbeat: return ([AlertMessage(heartbeatTo: definition, url: "\(console)/html/index.html", at: now)], .info)
         }
     }
 }

@@ -9,6 +9,7 @@ internal import Bytes
 package import Clocks
 internal import Definitions
 package import Logging
+internal import Monitors
 package import Notifications
 internal import QueryDistribution
 package import RecordStorage
@@ -32,7 +33,9 @@ package actor AlertService {
     /// New incidents wait for their details and for the store.
     private(set) var incomplete: Set<String> = [], unstored: Set<String> = []
     private var nextEvent: Int64?
-    private var isLoaded = false, loadFailures = 0
+    private var isLoaded = false
+    /// Until then, evaluations wait for the stored incidents.
+    private var loadDeadline: Duration?
     private var storing: Task<Void, Never>?
     private var storeError: (any Error)?
     private var evaluationCount = 0, standbyCount = 0
@@ -40,7 +43,8 @@ package actor AlertService {
     /// The data time with the clock's elapsed time, when the data time last changed.
     private var lastChange: (data: Int64, elapsed: Duration)
 
-    private static let loadAttemptsMax = 10
+    /// The longest time for which the store can hold anything up.
+    private static let storePatience = Duration.seconds(10)
     /// Limit for scans of the history in one evaluation.
     private static let scansMax = 10
 
@@ -104,9 +108,12 @@ package actor AlertService {
         nextEvent = nextEvent ?? sources.nextEvent
         standbyCount = 0
         // Incidents matter more than their history: if the store stays unreadable, they start afresh and are merged later.
-        if !isLoaded, loadFailures < AlertService.loadAttemptsMax {
-            await storeNow()
-            try reportStoreError(if: loadFailures < AlertService.loadAttemptsMax)
+        let deadline = loadDeadline ?? clock.elapsed() + AlertService.storePatience
+        loadDeadline = deadline
+        if !isLoaded, clock.elapsed() < deadline {
+            startStoring()
+            await clock.wait(for: storing, atMost: deadline - clock.elapsed())
+            guard isLoaded else { return try reportStoreError() }
         }
         let set = sources.queries.definitions(), instant = sources.queries.now, now = alertTime(on: clock)
         follow(set.notifications.dictionary)
@@ -131,7 +138,7 @@ package actor AlertService {
         knownOutages.withLock { [outages = tracker.outages] in $0 = outages }
         startStoring()
         dispatch()
-        if clock.isStepped { await storeNow() }
+        if clock.isStepped { await storing?.value }
         try reportStoreError()
     }
 
@@ -176,7 +183,7 @@ package actor AlertService {
             tracker = IncidentTracker()
             nextEvent = nil
             isLoaded = false
-            loadFailures = 0
+            loadDeadline = nil
             await storage.unload()
         }
         defer { standbyCount += 1 }
@@ -195,8 +202,8 @@ package actor AlertService {
 
     // MARK: Storing
 
-    private func reportStoreError(if isFatal: Bool = true) throws {
-        guard let storeError, isFatal else { return }
+    private func reportStoreError() throws {
+        guard let storeError else { return }
         throw JobError(
             isLoaded
                 ? "failed to store the incidents, so a restart may repeat their notifications: \(storeError)"
@@ -212,18 +219,20 @@ package actor AlertService {
                 var failure: (any Error)?
                 do { try await store() } catch { failure = error }
                 guard !Task.isCancelled else { return }
-                if failure != nil, !isLoaded { loadFailures += 1 }
                 storeError = failure
                 storing = nil
                 dispatch()
             }
     }
 
-    /// Returns when the current state is stored, or that has failed.
+    /// Returns when the current state is stored, or that has failed or takes too long.
     private func storeNow() async {
-        await storing?.value
-        startStoring()
-        await storing?.value
+        for _ in 0..<(storing == nil ? 1 : 2) {
+            startStoring()
+            let task = storing
+            await clock.wait(for: task, atMost: AlertService.storePatience / 2)
+            guard storing != task else { return storeError = JobError("the store does not respond") }
+        }
     }
 
     private func store() async throws {

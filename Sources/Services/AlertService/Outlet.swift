@@ -27,6 +27,9 @@ struct Outlet {
     /// When messages that the receiver has rejected are repeated.
     private var rejected: [Work: Duration] = [:]
 
+    /// What is due, the most urgent last. A backlog is ordered once per evaluation, not for each message.
+    private var plan: [Work] = []
+
     private static let backoffSecondsMax = 30, retryAfterSecondsMax = 60
     private static let rejectionDelay = Duration.seconds(60)
 
@@ -40,10 +43,17 @@ struct Outlet {
     /// The open incidents that it knows.
     func confirmed(among incidents: [Incident]) -> [Incident] { incidents.filter { $0.end == nil && $0.recipients[name]?.severity != nil } }
 
-    /// Open incidents first, and among them the most severe.
+    mutating func discardPlan() { plan = [] }
+
     /// - Parameter held: IDs of incidents that must not be sent yet.
     mutating func next(among incidents: [Incident], except held: Set<String>, at now: Duration) -> Work? {
         guard now >= retryTime else { return nil }
+        if plan.isEmpty { plan = work(among: incidents, except: held, at: now).reversed() }
+        return plan.last
+    }
+
+    /// Open incidents first, and among them the most severe.
+    private mutating func work(among incidents: [Incident], except held: Set<String>, at now: Duration) -> [Work] {
         rejected = rejected.filter { $0.value > now }
         // Alertmanager cannot tell two incidents of one cause apart, so the later one waits for the end of the earlier one.
         var chains: [(work: Work, urgency: (Int, AlertSeverity))] = [], chainOfCause: [Symptom.Key: Int] = [:]
@@ -62,7 +72,7 @@ struct Outlet {
         }
         let all = periodicWork(incidents, at: now).filter { rejected[$0] == nil } + messages.map { chains[$0].work }
         if all.allSatisfy(failed.contains) { failed = [] }
-        return all.first { !failed.contains($0) }
+        return all.filter { !failed.contains($0) }
     }
 
     private mutating func periodicWork(_ incidents: [Incident], at now: Duration) -> [Work] {
@@ -75,6 +85,7 @@ struct Outlet {
     }
 
     mutating func finish(_ work: Work, with error: DeliveryError?, at now: Duration) {
+        if plan.last == work { plan.removeLast() } else { plan.removeAll { $0 == work } }
         guard let error else {
             if work == .refresh { lastRefresh = now }
             if work == .heartbeat { lastHeartbeat = now }
@@ -87,5 +98,6 @@ struct Outlet {
         let backoff = min(1 << min(failures - 1, 5), Outlet.backoffSecondsMax)
         retryTime = now + .seconds(max(backoff, min(error.retryAfterSeconds, Outlet.retryAfterSecondsMax)))
         failed.insert(work)
+        plan = []
     }
 }

@@ -29,7 +29,7 @@ extension FabricReport {
         guard agent != nil || kind == .collectorDown else { return recovery(ofUnlocated: symptom) }
         let state = state(
             of: kind, agent: agent, ifIndex: location.ifIndex.flatMap { UInt32($0) }, value: symptom.condition.magnitude,
-            lastFailing: symptom.lastFailing)
+            lastFailing: symptom.lastFailing, isShutdown: kind == .linkDown && symptom.condition.severity == .info)
         guard case .ok(let since, let reason) = state else { return nil }
         return Recovery(at: since, because: reason)
     }
@@ -57,14 +57,16 @@ extension FabricProblem {
         labels["port"] = location.port
         labels["peer"] = peer?.description
         labels["link"] = link
-        labels["direction"] = ["in", "out"].first { id.hasSuffix(":\($0)") }
+        labels["direction"] = ["in", "out"].first { self.id.hasSuffix(":\($0)") }
         let severity: AlertSeverity =
             switch severity {
             case .info: .info
             case .warning: .warning
             case .critical: .critical
             }
-        var condition = AlertCondition(id: id, scope: labels["agent"] ?? location.node, severity: severity, labels: labels)
+        // A shutdown or a mild imbalance may last for weeks. It must not keep the incident of a cut or of saturation open.
+        let variant = severity == .info && [.linkDown, .ecmpImbalance, .lagImbalance].contains(kind) ? " mild" : ""
+        var condition = AlertCondition(id: id + variant, scope: labels["agent"] ?? location.node, severity: severity, labels: labels)
         condition.summary = summary.shortened(to: 1024)
         condition.since = start
         condition.peer = peer.map(AlertLocation.init)

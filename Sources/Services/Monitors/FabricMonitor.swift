@@ -36,6 +36,7 @@ package actor FabricMonitor {
     /// When the last poll began, on both scales, and when it ended.
     private var lastPoll: (now: Int64, elapsed: Duration, end: Duration)?
     private var isLoaded = false
+    private var loadDeadline: Duration?
     /// Loads and writes do not hold up the checks.
     private var storing: Task<Void, Never>?
     private var storeError: (any Error)?
@@ -49,6 +50,8 @@ package actor FabricMonitor {
     private static let second: Int64 = 1_000_000_000
     /// A longer delay is a pause of the process, and a larger difference between the clocks is a step.
     private static let delayMax = Duration.seconds(5)
+    /// The longest time for which the store can hold anything up.
+    private static let storePatience = Duration.seconds(10)
 
     /// - Parameters:
     ///   - collector: the ingest nodes and their counters.
@@ -66,6 +69,9 @@ package actor FabricMonitor {
     /// The last evaluation.
     package var report: FabricReport { tracker.report }
 
+    /// Without the inventory, the links of a dead switch would look like unknown ones that have failed.
+    private var isAwaitingInventory: Bool { !isLoaded && loadDeadline.flatMap { end in clock.map { $0.elapsed() < end } } ?? true }
+
     /// One second per thousand ports.
     private var surveySeconds: Int { min(max(report.survey.portCount / 1_000, FabricMonitor.intervalSeconds), 300) }
 
@@ -79,10 +85,14 @@ package actor FabricMonitor {
     }
 
     private func refresh(on clock: JobClock) async throws {
-        if self.clock == nil {
-            await store()
-        }
         self.clock = clock
+        let deadline = loadDeadline ?? clock.elapsed() + FabricMonitor.storePatience
+        loadDeadline = deadline
+        if isAwaitingInventory {
+            storing = storing ?? Task { await store() }
+            await clock.wait(for: storing, atMost: deadline - clock.elapsed())
+            guard isLoaded else { throw JobError("failed to load the inventory: \(storeError ?? JobError("the store does not respond"))") }
+        }
         let instant = Instant(nanoseconds: clock.dataTime())
         secondsSinceSurvey += FabricMonitor.intervalSeconds
         let surveys = secondsSinceSurvey >= surveySeconds || isSurveyOutdated(at: instant)
@@ -94,11 +104,12 @@ package actor FabricMonitor {
     }
 
     private func reset() async {
-        guard clock != nil || report.time != 0 else { return }
+        guard clock != nil || isLoaded || storing != nil else { return }
         storing?.cancel()
         storing = nil
         storeError = nil
         isLoaded = false
+        loadDeadline = nil
         clock = nil
         lastPoll = nil
         tracker = FabricTracker()
@@ -109,6 +120,11 @@ package actor FabricMonitor {
     /// The report for a request, whose completeness is recorded.
     /// - Parameter needsSurvey: whether the last survey is too old in any case.
     package func current(needsSurvey: Bool = false) async -> FabricReport {
+        if isAwaitingInventory {
+            storing = storing ?? Task { await store() }
+            await (clock ?? .machine).wait(for: storing, atMost: .seconds(1))
+            guard isLoaded else { return report }
+        }
         let instant = queries.now
         let surveys = needsSurvey || report.survey.portCount <= FabricMonitor.smallFabric || isSurveyOutdated(at: instant)
         // A storm of problems takes longer to evaluate than a request should wait.
@@ -205,10 +221,10 @@ package actor FabricMonitor {
         return true
     }
 
-    private func store() async {
+    private func store(isFinal: Bool = false) async {
         var failure: (any Error)?
         do {
-            if isLoaded { try await write(isFinal: false) } else { try await load() }
+            if isLoaded { try await write(isFinal: isFinal) } else { try await load() }
         } catch {
             failure = error
         }
@@ -226,8 +242,13 @@ package actor FabricMonitor {
     }
 
     private func storeNow() async throws {
-        await storing?.value
-        if isLoaded { try await write(isFinal: true) }
+        let clock = clock ?? .machine
+        await clock.wait(for: storing, atMost: FabricMonitor.storePatience / 2)
+        guard isLoaded else { return }
+        let task = Task { await store(isFinal: true) }
+        storing = task
+        await clock.wait(for: task, atMost: FabricMonitor.storePatience / 2)
+        if let error = storing == task ? JobError("the store does not respond") : storeError { throw error }
     }
 
     private func write(isFinal: Bool) async throws {

@@ -55,7 +55,11 @@ package struct RecordBackend: Sendable {
         }
     }
 
-    package static func cluster(_ store: any ClusterStore) -> RecordBackend {
+    /// - Parameter isLeader: a coordinator that was suspended in the middle of a flush must not overwrite its successor's pages.
+    package static func cluster(_ store: any ClusterStore, isLeader: @escaping @Sendable () async -> Bool = { true }) -> RecordBackend {
+        @Sendable func confirmLeadership() async throws {
+            guard await isLeader() else { throw RecordStoreError(description: "another coordinator leads") }
+        }
         var backend = RecordBackend { prefix in
             try await store.keys(withPrefix: prefix)
         } read: { key in
@@ -66,8 +70,11 @@ package struct RecordBackend: Sendable {
                 return []
             }
         } write: { key, bytes in
-            _ = try await store.write(key, bytes, expecting: try await store.read(key)?.revision)
+            let revision = try await store.read(key)?.revision
+            try await confirmLeadership()
+            _ = try await store.write(key, bytes, expecting: revision)
         } delete: { key in
+            try await confirmLeadership()
             try await store.delete(key)
         }
         backend.needsCompression = !(store is KubernetesStore)

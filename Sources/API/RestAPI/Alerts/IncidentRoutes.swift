@@ -14,7 +14,7 @@ enum IncidentRoutes {
             list(context, service),
             action(
                 "acknowledge", summary: "Acknowledge an incident",
-                details: "Records that somebody is working on it, and tells PagerDuty. A rise of its severity clears the acknowledgement."
+                details: "Records that somebody is working on it, and notifies PagerDuty. A rise of its severity clears the acknowledgement."
             ) { try await service.acknowledge($0, by: $1) },
             action(
                 "close", summary: "Close an incident",
@@ -28,8 +28,8 @@ enum IncidentRoutes {
             .get, "/incidents/json", needs: .read, group: DefinitionKind.notification.group, summary: "List incidents",
             details: """
                 Weir extension. `incidents` has those that overlap the interval, and `changes` the configuration changes within it, both \
-                with the latest first. `durable` is false if nothing survives a restart, and `complete` while the stored incidents \
-                are not loaded.
+                with the latest first. `durable` is false if nothing survives a restart. `complete` is false until the stored \
+                incidents are loaded.
                 """,
             queryParameters: [
                 Route.Parameter("from", "Start of the interval; by default 24 hours before its end.", example: "-7d"),

@@ -9,6 +9,8 @@ struct LinkProblems {
         let subjects: [String]
         /// When the congestion that it causes may have begun.
         let effects: ClosedRange<Int64>?
+        /// While it is down, congestion of the links that carry its traffic may also begin later.
+        var link: FabricLink?
     }
 
     private let report: FabricReport
@@ -95,7 +97,8 @@ struct LinkProblems {
         }
         // Counters show the effects up to a poll before the status does, and an imbalance takes three.
         let margin = cable.pollingInterval + 5 * second
-        let failure = Failure(subjects: subjects, effects: earliest.map { $0 - 2 * margin...max($0, latest) + 4 * margin })
+        let failure = Failure(
+            subjects: subjects, effects: earliest.map { $0 - 2 * margin...max($0, latest) + 4 * margin }, link: cable.link)
         for end in ends { failureAtPort[end] = failure }
         if !isEdge { for agent in cable.agents { failuresAtSwitch[agent, default: []].append(failure) } }
     }
@@ -108,9 +111,11 @@ struct LinkProblems {
             at.agent.flatMap { agent in at.ifIndex.flatMap { report.survey.inventory.endpoint(agent, $0) } }
         }
         var causes = ends.compactMap { failureAtPort[$0] }
-        if problem.kind.isCongestion, let end = ends.first, report.survey.linkAt[end] != nil {
-            causes += locations.compactMap(\.agent).flatMap { failuresAtSwitch[$0] ?? [] }.filter {
-                $0.effects?.contains(problem.start) == true
+        if problem.kind.isCongestion, let end = ends.first, let index = report.survey.linkAt[end] {
+            causes += locations.compactMap(\.agent).flatMap { failuresAtSwitch[$0] ?? [] }.filter { failure in
+                guard let effects = failure.effects, problem.start >= effects.lowerBound else { return false }
+                return problem.start <= effects.upperBound
+                    || failure.link.map { report.survey.sharesLoad($0, report.survey.links[index]) } == true
             }
         }
         guard !causes.isEmpty else { return problem }

@@ -39,9 +39,12 @@ package struct LoadSharingGroup: Sendable {
         return mean > 0 ? busiest.utilization / mean : 1
     }
 
-    var isBalanced: Bool {
-        members.allSatisfy(\.isSettled)
-            && members.allSatisfy { $0.utilization < max(LoadSharingGroup.reported, 2 * (members.map(\.utilization).min() ?? 0)) }
+    /// Whether it is balanced, or clearly no longer serious.
+    /// - Parameter utilization: of the busiest member when the imbalance was last reported.
+    func hasRecovered(from utilization: Double) -> Bool {
+        let harmless = utilization >= LoadSharingGroup.serious ? LoadSharingGroup.serious * 0.75 : LoadSharingGroup.reported
+        let limit = max(harmless, 2 * (members.map(\.utilization).min() ?? 0))
+        return members.allSatisfy { $0.isSettled && max($0.rate, $0.previousRate) / $0.speed < limit }
     }
 
     /// The busiest member has more than twice the load of another. Two intervals must show it, because ports are polled at different times.
@@ -62,6 +65,10 @@ package struct LoadSharingGroup: Sendable {
             ])
         problem.peer = busiest.peer
         problem.findSubjects()
+        // The saturation of a LAG's member has the same cause.
+        problem.subjects += busiest.ifIndexes.dropFirst().map {
+            Subject.congestion(.init(agent: busiest.location.agent, node: "", ifIndex: $0))
+        }
         return problem
     }
 
@@ -86,7 +93,8 @@ package struct LoadSharingGroup: Sendable {
 
 extension Inventory {
     /// - Parameter peers: the other end of each link end.
-    func loadSharingGroups(peers: [Endpoint: Endpoint], at now: Int64) -> [LoadSharingGroup] {
+    /// - Returns: also the tier of each device.
+    func loadSharingGroups(peers: [Endpoint: Endpoint], at now: Int64) -> (groups: [LoadSharingGroup], tiers: [Int]) {
         var ends = [[(end: Endpoint, peer: Endpoint)]](repeating: [], count: devices.count)
         for (end, peer) in peers where !devices[peer.device].isHost { ends[end.device].append((end, peer)) }
         let tiers = tiers(ends)
@@ -108,7 +116,7 @@ extension Inventory {
             for (peer, links) in parallel.ordered(by: { $0.key < $1.key }) { add(names[peer], isLAG: false, nextHops(links)) }
         }
         for (lag, members) in lags.ordered(by: { $0.key < $1.key }) { add(location(lag).port ?? "", isLAG: true, members) }
-        return groups
+        return (groups, tiers)
     }
 
     /// nil unless it is up, with a known rate and speed.

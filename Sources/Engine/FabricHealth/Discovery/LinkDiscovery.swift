@@ -117,6 +117,9 @@ struct LinkDiscovery {
             guard lags[systems] == end, let other = lags[systems.reversed()],
                 inventory.physicalPorts(end).count == inventory.physicalPorts(other).count
             else { return nil }
+            // Until all ports have been polled, the only known members at the two ends may belong to different cables.
+            let isKnown = inventory.devices[end.device].hasPolledAllPorts && inventory.devices[other.device].hasPolledAllPorts
+            guard isKnown || inventory.lags[end] != nil else { return nil }
             return proposal(end, other, LinkEvidence(kind: .lag, seen: seen, addresses: systems))
         }
     }

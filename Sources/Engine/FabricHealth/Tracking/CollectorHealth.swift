@@ -106,7 +106,7 @@ struct CollectorHealth: Sendable {
         // A new installation has nothing to miss.
         if !liveness.contacts.isEmpty || !missing.isEmpty || outage != nil {
             if hasLostShard { note("A shard has lost its state", hasLostData: true, at: now) }
-            if isOverloaded { note("Weir is overloaded: the kernel drops most datagrams", hasLostData: true, at: now) }
+            if isOverloaded, status.pause == 0 { note("Weir is overloaded: the kernel drops most datagrams", hasLostData: true, at: now) }
             if status.ingestNodes != nil { checkIngestNodes(liveness, at: now) }
             // The last cause is shown, and a missing worker also holds up the ingest nodes.
             if !status.isComplete { note("Some shards do not respond, so Weir does not know the state of their agents", at: now) }

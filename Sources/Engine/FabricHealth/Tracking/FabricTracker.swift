@@ -150,6 +150,7 @@ package struct FabricTracker: Sendable {
             report.liveness.inventory.retire(link, in: survey.inventory)
         }
         report.liveness.inventory.retire(agent, because: "the switch was retired", at: report.time)
+        report.liveness.inventory.removeLinksToRetiredSwitches()
         return true
     }
 

@@ -18,7 +18,12 @@ extension FabricReport {
     /// - Parameters:
     ///   - value: the problem's `magnitude`.
     ///   - lastFailing: when the problem was last reported. Only later polls count.
-    package func state(of kind: FabricProblem.Kind, agent: IPAddress?, ifIndex: UInt32?, value: Double?, lastFailing: Int64) -> CheckState {
+    ///   - isShutdown: whether the problem was only that the link is shut down.
+    package func state(
+        of kind: FabricProblem.Kind, agent: IPAddress?, ifIndex: UInt32?, value: Double?, lastFailing: Int64, isShutdown: Bool
+    )
+        -> CheckState
+    {
         if kind == .collectorDown {
             guard let since = listeningSince, time - since >= CollectorHealth.hold, collector.problem == nil,
                 liveness.newestArrival >= since || liveness.expectedIntervals.isEmpty
@@ -38,8 +43,16 @@ extension FabricReport {
         if ends.contains(where: { liveness.inventory.isRetired(survey.inventory.devices[$0.device].agent, $0.ifIndex) }) {
             return .ok(since: time, reason: "the link was retired or replaced")
         }
-        if kind == .linkDown || kind == .linkFlapping { return linkState(at: ends, wasFlapping: kind == .linkFlapping, lastFailing) }
         let polls = survey.inventory.physicalPorts(end).compactMap(survey.inventory.counters)
+        // A virtual port has been deleted, or a breakout changed.
+        if ends.count == 1, polls.allSatisfy({ $0.polled <= lastFailing }), wouldHavePolled(agent, since: lastFailing),
+            let heard = liveness.heard(agent), heard.upperBound - max(heard.lowerBound, lastFailing) > 2 * FabricReport.stableTime
+        {
+            return .ok(since: time, reason: "the port is no longer reported")
+        }
+        if kind == .linkDown || kind == .linkFlapping {
+            return linkState(at: ends, wasFlapping: kind == .linkFlapping, wasShutDown: isShutdown, lastFailing)
+        }
         guard let polled = polls.map(\.polled).max(), polled > lastFailing else { return .unknown }
         if ends.contains(where: { survey.inventory.counters($0)?.status == .disabled }) {
             return .ok(since: polled, reason: "the port was shut down")
@@ -52,14 +65,17 @@ extension FabricReport {
         guard !up.isEmpty, hasRates || interval > 0 && up.allSatisfy({ $0.polled - max($0.statusSince, lastFailing) > 10 * interval }),
             showsRecovery(from: kind, at: end, value: value)
         else { return .unknown }
+        // Cached counters make a saturated port seem less so at some polls.
+        let isNearlySaturated = up.contains { max($0.outputRate + $0.previousOutputRate, 2 * $0.inputRate) > 2 * 0.75 * $0.speed }
+        if kind == .saturation, isNearlySaturated, polled - lastFailing < 10 * interval { return .unknown }
         return .ok(since: polled - 2 * interval)
     }
 
-    private func linkState(at ends: [Endpoint], wasFlapping: Bool, _ lastFailing: Int64) -> CheckState {
+    private func linkState(at ends: [Endpoint], wasFlapping: Bool, wasShutDown: Bool, _ lastFailing: Int64) -> CheckState {
         let agents = ends.map { survey.inventory.devices[$0.device].agent }
         let polls = zip(ends, agents).map { end, agent in (agent: agent, poll: port(end)?.counters ?? PortPoll.unknown) }
         let current = polls.filter { $0.poll.status != .unknown && liveness.isReporting($0.agent, at: time) }.map(\.poll)
-        if survey.linkAt[ends[0]] == nil || wasFlapping, let shut = current.first(where: { $0.status == .disabled }) {
+        if !wasShutDown, let shut = current.first(where: { $0.status == .disabled }) {
             return .ok(since: shut.statusSince, reason: "the port was shut down")
         }
         if current.contains(where: { $0.status != .up }) { return .failing }
@@ -67,7 +83,9 @@ extension FabricReport {
         let hold = wasFlapping ? FabricReport.stableTime : (agents.map(liveness.pollingInterval).max() ?? 0) / 2 * 3
         let isUp = polls.allSatisfy { agent, poll in
             if poll.status == .unknown { return wouldHavePolled(agent, since: lastFailing) }
-            return poll.status == .up && poll.polled > lastFailing && poll.polled - poll.statusSince > hold
+            // It may have been down while its agent was not heard.
+            let watched = max(poll.statusSince, liveness.heard(agent)?.lowerBound ?? .max)
+            return poll.status == .up && poll.polled > lastFailing && poll.polled - watched > hold
         }
         guard isUp, hold > 0, let since = current.map(\.statusSince).max() else { return .unknown }
         return .ok(since: since)
@@ -91,7 +109,7 @@ extension FabricReport {
             if let group = survey.groups.first(where: {
                 $0.members.contains { $0.location == location } && $0.isLAG == (kind == .lagImbalance)
             }) {
-                return group.isBalanced
+                return group.hasRecovered(from: (value ?? 0) / 100)
             }
             return inventory.physicalPorts(end).compactMap(inventory.counters).allSatisfy { !($0.outputRate >= 0.1 * $0.speed) }
         default:

@@ -34,6 +34,10 @@ package struct StoredInventory: Sendable {
     static let retention = 30 * 24 * hour
     /// These bound the memory that forged datagrams can occupy.
     package static let switchesMax = 20_000, linksMax = 200_000, portsMax = 2_000
+    /// Host names that identify no switch.
+    private static let defaultNames: Set = [
+        "", "localhost", "localhost.localdomain", "sonic", "cumulus", "switch", "router", "vyos", "openwrt",
+    ]
     /// A record is rewritten this often if only its times have changed.
     private static let refreshInterval = 6 * hour
 
@@ -87,16 +91,19 @@ package struct StoredInventory: Sendable {
                 changed.insert(device.agent)
             }
             if !device.isSilent(at: now) || switches[device.agent]?.hostName == nil { change(device.agent) { $0.describe(device) } }
-            guard let name = device.hostName else { continue }
+            guard let name = device.hostName, !StoredInventory.defaultNames.contains(name.lowercased()) else { continue }
             appeared[name] = max(appeared[name] ?? .min, switches[device.agent]?.firstSeen ?? device.firstArrival)
         }
+        let retiredCount = retired.count
+        defer { if retired.count > retiredCount { removeLinksToRetiredSwitches() } }
         // A server is taken for a switch until it has sent enough to tell them apart.
         for device in devices where device.isHost && device.node == nil && !device.isSilent(at: now) {
             guard let record = switches[device.agent], record.node == nil, record.firstSeen == device.firstArrival else { continue }
             retire(device.agent, because: "the agent is a server", at: now)
         }
+        let namesakes = Dictionary(switches.values.compactMap(\.hostName).map { ($0, 1) }, uniquingKeysWith: +)
         for (agent, record) in switches where now - record.lastSeen > silenceLimit(record.pollingInterval) {
-            if record.hostName.flatMap({ appeared[$0] }) ?? .min > record.lastSeen {
+            if let name = record.hostName, namesakes[name] ?? 0 <= 2, appeared[name] ?? .min > record.lastSeen {
                 retire(agent, because: "the switch reports under a new address", at: now)
             } else if record.isSilent, now - record.lastSeen > StoredInventory.retention {
                 retire(agent, because: "the switch was not heard for 30 days", at: now)
@@ -145,8 +152,13 @@ package struct StoredInventory: Sendable {
         switches[agent] = nil
         retired[agent] = (now, reason)
         changed.insert(agent)
-        for (other, record) in switches where record.links.values.contains(where: { $0.peer == agent }) {
-            change(other) { $0.links = $0.links.filter { $0.value.peer != agent } }
+    }
+
+    /// Call it after retiring switches.
+    mutating func removeLinksToRetiredSwitches() {
+        let retired = retired
+        for (agent, record) in switches where record.links.values.contains(where: { retired[$0.peer] != nil }) {
+            change(agent) { $0.links = $0.links.filter { retired[$0.value.peer] == nil } }
         }
     }
 

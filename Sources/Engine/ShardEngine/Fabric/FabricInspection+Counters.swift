@@ -159,11 +159,14 @@ extension PortCounters {
         let isTransition = last.status != .unknown && (last.status == .up) != (new == .up)
         if new != last.status { (last.status, last.statusSince) = (new, arrival) }
         if isTransition { (last.hasChanged, hasFaults) = (true, true) }
+        // The metric tables retain their last rates when counters begin again, as after a reboot.
+        let isReset =
+            series.start > 0 && totals?.sentOctets ?? 0 < self.totals.sentOctets && totals?.receivedOctets ?? 0 < self.totals.receivedOctets
         // Packets in flight are lost when a link goes down, which is not silent.
         count(new == .up ? totals : nil, at: arrival)
         (last.speed, last.previousOutputRate) = (speed > 0 ? Float(speed) : .nan, last.outputRate)
-        last.inputRate = Float(input)
-        last.outputRate = Float(output)
+        last.inputRate = isReset && new != .up ? .nan : Float(input)
+        last.outputRate = isReset && new != .up ? .nan : Float(output)
         last.polled = arrival
         return isTransition
     }

@@ -69,7 +69,7 @@ struct CoordinatorCommand {
                 hosts: { view.hosts }, historyHosts: { view.historyHosts }, clock: view.clock, events: events, definitions: definitions,
                 ingest: { view.snapshot?.received ?? IngestCounters(allowLists: AllowLists(isListening: false)).snapshot },
                 forwarding: { view.snapshot?.members.flatMap(\.forwarding) ?? [] },
-                records: .cluster(store), cluster: view,
+                records: .cluster(store) { await supervisor.leader.isLeader }, cluster: view,
                 speaker: speaker, logEvents: { await late.node?.log($0) }, publishTenantPorts: { await late.node?.publish($0) },
                 publishDeviceNames: { await late.node?.publish($0, isComplete: $1) },
                 followerLosses: { await late.node?.followerLosses ?? 0 }),
