@@ -17,8 +17,9 @@ package struct StoreStatus: Sendable {
 extension StoreUsage {
     package var reservedBytes: Int { min(capacityBytes / 5, 256 << 20) }
     var isLow: Bool { freeBytes < 2 * reservedBytes }
-    /// Until then, operators retain etcd's history for recovery.
-    var needsCompaction: Bool { usedBytes > min(capacityBytes / 4, 128 << 20) }
+    /// Below this usage, operators retain etcd's history for recovery.
+    var compactionThresholdBytes: Int { min(capacityBytes / 4, 128 << 20) }
+    var needsCompaction: Bool { usedBytes > compactionThresholdBytes }
 }
 
 actor StoreMaintenance {
@@ -56,7 +57,10 @@ actor StoreMaintenance {
         // Mitigations never wait for housekeeping.
         if reserveShare > 0 {
             if passCount == 0 { try? await measure() }
-            if isShort() { await reclaim(isUrgent: true) }
+            // A burst of writes cannot wait for the periodic pass, or until space is short. etcd's file never shrinks, and a large value
+            // needs contiguous free pages, so the file grows a little each time it is nearly full, and finally reaches the quota.
+            let isPassDue = status.usage.map { writtenBytes > $0.compactionThresholdBytes / 2 } ?? false
+            if isPassDue || isShort() { await reclaim(isUrgent: isShort()) }
             if isShort(), let usage = status.usage {
                 throw StoreFault(
                     .tooLarge,

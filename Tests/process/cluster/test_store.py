@@ -104,10 +104,14 @@ def test_large_definitions(directory, bgp, kind):
 
 @needs_etcd
 def test_a_dedicated_etcd_is_compacted(directory):
-    with Etcd(directory, "--quota-backend-bytes", str(QUOTA)) as etcd, clustered(workers=0, store=etcd.store) as cluster:
+    # Frequent commits fragment etcd's file, as a slow machine does.
+    options = "--quota-backend-bytes", str(QUOTA), "--backend-batch-interval", "10ms"
+    with Etcd(directory, *options) as etcd, clustered(workers=0, store=etcd.store) as cluster:
         node = leader(cluster)
         statuses = [put(node, "map/m", incompressible(400, seed)).status for seed in range(30)]
         equal("twice the quota is written", statuses, [204] * 30)
+        size = int(etcd.call("/v3/maintenance/status", {})["dbSize"])
+        check("etcd's file, which never shrinks, stays well below the quota", size < QUOTA * 0.7, size)
         check("compaction is logged", "Compacted the history of etcd" in cluster.log(), cluster.log)
 
 
