@@ -6,7 +6,8 @@ import Testing
 import Timestamps
 
 @Suite struct MuteTests {
-    private let port = MuteDefinition.Location(agent: "2001:db8::1", node: "core 1", ifIndex: "7", port: "swp1:2")
+    /// `IPAddress` describes itself in upper case.
+    private let port = MuteDefinition.Location(agent: "2001:DB8::1", node: "core 1", ifIndex: "7", port: "swp1:2")
 
     private func matches(_ text: String, _ locations: [MuteDefinition.Location], kind: String = "errors", at now: Int64 = 0) throws -> Bool
     {
@@ -21,7 +22,7 @@ import Timestamps
     ])
     func ports(text: String, isMatch: Bool) throws {
         #expect(try matches("{ports:'\(text)'}", [port]) == isMatch)
-        #expect(try !matches("{ports:'\(text)'}", [.init(agent: "2001:db8::1", node: "core 1", ifIndex: nil, port: nil)]))
+        #expect(try !matches("{ports:'\(text)'}", [.init(agent: "2001:DB8::1", node: "core 1", ifIndex: nil, port: nil)]))
     }
 
     @Test func switchesKindsAndEnd() throws {

@@ -64,11 +64,13 @@ def test_rollups_in_partitions(directory):
             for agent, first in itertools.product(range(agents), range(0, ports, 10)):
                 address, second = f"10.0.1.{agent}", 100 + 20 * poll + agent // 3
                 yield second, address, datagram(address, poll * 40 + first // 10 + 1, *samples[first:first + 10], uptime=1000 * second + 1)
+        # Rollups wait for late polls.
+        yield 600, "10.0.2.1", datagram("10.0.2.1", 1)
 
     with replayed(capture(directory / "a.pcap", datagrams()), "--history-memory", "16M", "--history-dir", directory / "history") as server:
-        result = server.json(f"/history/metric/ALL/sum:ifinoctets/json?from={START + 100_000}&to={START + 400_000}&step=100s")
-        equal("rollups were read", result["resolution"], 300_000)
-        equal("they have every port once", result["series"][0]["points"][1], agents * ports * 1e6)
+        query = f"/history/metric/ALL/sum:ifinoctets/json?from={START + 100_000}&to={START + 400_000}&step=100s"
+        wait_equal("rollups are read", lambda: server.json(query)["resolution"], 300_000, 30)
+        equal("they have every port once", server.json(query)["series"][0]["points"][1], agents * ports * 1e6)
 
 
 @pytest.mark.skipif(not shutil.which("promtool"), reason="Prometheus is not installed")
