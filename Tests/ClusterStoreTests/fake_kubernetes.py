@@ -1,11 +1,12 @@
-"""A Kubernetes API server with everything that the store uses: ConfigMaps and Leases in memory, with resource versions,
+"""A Kubernetes API server with everything that the store uses: ConfigMaps, Leases and Secrets in memory, with resource versions,
 conflicts, selectors, pages and watches. It can also cause faults on demand, which a real one cannot.
 
     fake_kubernetes.py [CERTIFICATE KEY]      prints its port; ends with its standard input
 
 POST /control accepts an object with any of: `tokens` (the accepted ones), `hanging` (tokens whose requests are not answered),
 `lost` (number of writes that are executed but not answered), `compact` (versions up to now can no longer be watched), `delete`
-(deletes all objects), `certificate` (reads the certificate's files again).
+(deletes all objects), `certificate` (reads the certificate's files again), `forbidden` (kinds that RBAC denies), `failing` (kinds
+that return status 500). GET /objects returns all objects.
 """
 
 import http.server
@@ -19,9 +20,9 @@ import urllib.parse
 changed = threading.Condition()
 objects = {}  # (kind, namespace, name) -> object
 events = []  # (version, kind, namespace, name, type, object)
-state = {"version": 100, "oldest": 100, "tokens": None, "hanging": [], "lost": 0}
-PATHS = re.compile(r"/(?:api/v1|apis/coordination\.k8s\.io/v1)/namespaces/([a-z0-9-]+)/(configmaps|leases)(?:/([a-z0-9.-]+))?$")
-KINDS = {"configmaps": ("v1", "ConfigMap"), "leases": ("coordination.k8s.io/v1", "Lease")}
+state = {"version": 100, "oldest": 100, "tokens": None, "hanging": [], "lost": 0, "forbidden": [], "failing": []}
+PATHS = re.compile(r"/(?:api/v1|apis/coordination\.k8s\.io/v1)/namespaces/([a-z0-9-]+)/(configmaps|leases|secrets)(?:/([a-z0-9.-]+))?$")
+KINDS = {"configmaps": ("v1", "ConfigMap"), "leases": ("coordination.k8s.io/v1", "Lease"), "secrets": ("v1", "Secret")}
 MICRO_TIME = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z$")
 
 
@@ -33,6 +34,8 @@ def check(kind, body):
     """The error that validation would report for an object; None if it is valid."""
     if body["apiVersion"] != KINDS[kind][0] or body["kind"] != KINDS[kind][1]:
         raise Refusal(400, "the API version or the kind is wrong")
+    if kind == "secrets":
+        return
     if kind == "configmaps":
         # Base64 has four characters for three bytes.
         if sum(len(text) // 4 * 3 - text.count("=") for text in body.get("binaryData", {}).values()) > 1 << 20:
@@ -96,6 +99,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
         body = json.loads(self.rfile.read(int(self.headers.get("content-length") or 0)) or "null")
         if url.path == "/control":
             return self.control(body)
+        if url.path == "/objects":
+            with changed:
+                return self.answer(200, list(objects.values()))
         token = self.headers.get("authorization", "").removeprefix("Bearer ")
         if state["tokens"] is not None and token not in state["tokens"]:
             raise Refusal(401, "Unauthorized")
@@ -106,6 +112,14 @@ class Handler(http.server.BaseHTTPRequestHandler):
             raise Refusal(404, "the server could not find the requested resource")
         namespace, kind, name = found.groups()
         query = dict(urllib.parse.parse_qsl(url.query))
+        if kind in state["forbidden"]:
+            raise Refusal(403, f'{kind} "{name}" is forbidden')
+        if kind in state["failing"]:
+            raise Refusal(500, "Internal error occurred")
+        if self.command == "GET" and name:
+            if not (item := objects.get((kind, namespace, name))):
+                raise Refusal(404, f'{kind} "{name}" not found')
+            return self.answer(200, item)
         if self.command == "DELETE":
             return self.delete(kind, namespace, name)
         if self.command == "GET" and "labelSelector" in query:

@@ -1,5 +1,5 @@
-# What coordinators may do with the API server: keep the map and the definitions (ConfigMaps), elect a leader (Lease). Workers
-# and ingest nodes get no token at all.
+# What coordinators may do with the API server: keep the map and the definitions (ConfigMaps), elect a leader (Lease), and use
+# the encryption key (one Secret). Workers and ingest nodes get no token at all.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -17,6 +17,17 @@ rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [list, create, update]
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: [weir-weir-encryption-key]
+    verbs: [get, update]
+---
+# The first coordinator stores a random key here, which encrypts the secrets in the ConfigMaps. It has no `data`, so that applying
+# this file again retains the key.
+apiVersion: v1
+kind: Secret
+metadata:
+  name: weir-weir-encryption-key
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

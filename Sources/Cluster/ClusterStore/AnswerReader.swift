@@ -3,7 +3,7 @@
 internal import JSON
 
 struct AnswerReader {
-    private let object: JSONObject
+    let object: JSONObject
     /// The server's name for error messages.
     private let source: String
 

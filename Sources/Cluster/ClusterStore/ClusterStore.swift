@@ -6,6 +6,9 @@ package protocol ClusterStore: Sendable {
     /// A value of up to this size can be written even if it is incompressible.
     var valueBytesMax: Int { get }
 
+    /// For encrypting secrets; nil if only Weir and its operators can read the store.
+    var keyring: Keyring? { get }
+
     /// The value of a key; nil when the key does not exist.
     func read(_ key: String) async throws(StoreFault) -> StoredValue?
 
@@ -39,6 +42,7 @@ package protocol ClusterStore: Sendable {
 }
 
 extension ClusterStore {
+    package var keyring: Keyring? { nil }
     package func usage() async throws(StoreFault) -> StoreUsage? { nil }
     package func compact() async throws(StoreFault) -> CompactionResult { .unnecessary }
     package func close() async {}

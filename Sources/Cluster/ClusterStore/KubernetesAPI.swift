@@ -11,6 +11,7 @@ struct KubernetesKind: Sendable {
 
     static let configMap = KubernetesKind(
         apiVersion: "v1", kind: "ConfigMap", path: "/api/v1/namespaces/{}/configmaps")
+    static let secret = KubernetesKind(apiVersion: "v1", kind: "Secret", path: "/api/v1/namespaces/{}/secrets")
     static let lease = KubernetesKind(
         apiVersion: "coordination.k8s.io/v1", kind: "Lease", path: "/apis/coordination.k8s.io/v1/namespaces/{}/leases")
 }
@@ -47,6 +48,16 @@ struct KubernetesAPI: Sendable {
         let position = try metadata.required("resourceVersion", metadata.text("resourceVersion"))
         guard let item = try list.objects("items").first else { return (nil, position) }
         return (try KubernetesObject(item), position)
+    }
+
+    /// Throws `.rejected` if the object does not exist.
+    func get(_ kind: KubernetesKind, _ name: String) async throws(StoreFault) -> KubernetesObject {
+        try KubernetesObject(try await send(.get, kind, "/" + name))
+    }
+
+    /// Replaces exactly the version that the object's metadata names.
+    func replace(_ kind: KubernetesKind, _ name: String, with object: JSONObject) async throws(StoreFault) {
+        _ = try await send(.put, kind, "/" + name, JSONValue.object(object).bytes(indent: 0))
     }
 
     /// Creates the object when `resourceVersion` is nil, and otherwise replaces exactly that version.

@@ -1,6 +1,6 @@
 // The store inside Kubernetes: each value is a ConfigMap of its own, gzip in its `binaryData`; the revision is the
 // object's resourceVersion. The service account may list, watch, create, update and delete ConfigMaps, and list,
-// create and update Leases, in its namespace.
+// create and update Leases, in its namespace. It may also get and update the Secret of the `Keyring`.
 
 package import Clocks
 internal import JSON
@@ -16,6 +16,7 @@ package final class KubernetesStore: ClusterStore {
 
     /// Leaves room for a second gzip header.
     package var valueBytesMax: Int { KubernetesStore.packedBytesMax - 1024 }
+    package let keyring: Keyring?
     private let prefix: String
     private let web: StoreClient
     private let lastCampaign = LastCampaign()
@@ -28,6 +29,8 @@ package final class KubernetesStore: ClusterStore {
         self.access = access
         self.prefix = prefix
         self.time = time
+        keyring = Keyring(
+            secretName: prefix + "encryption-key", api: KubernetesAPI(web: web, access: access, deadline: .seconds(2)), time: time)
     }
 
     package func close() async {

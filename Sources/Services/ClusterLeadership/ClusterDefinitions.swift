@@ -15,13 +15,36 @@ package actor ClusterDefinitions: DefinitionKeeper {
         var stored: DefinitionSections
         /// Whether the stored format is the best that a coordinator of a 0.1 release can get.
         var isFormatForOldRelease: Bool
+        /// The encrypted form of `stored.secretParts`, so that other changes do not encrypt them again. Empty if nothing is encrypted.
+        var encryptedParts: [DocumentPart]?
         /// False during the takeover, whose writes may use the reserve: rejecting them would leave the cluster without a leader.
         var enforcesReserve = false
     }
 
+    /// The followers that cannot read a feature of the stored format, which is not used while there may be any.
+    private struct OldFollowers {
+        /// Time that a follower may need to connect to a new leader, or to reconnect.
+        private static let reconnectTime = Duration.seconds(5)
+
+        /// The first version of the node protocol whose coordinators can read the feature.
+        let supportedSince: Int
+        private(set) var count = 0
+        private var expectedUntil = ContinuousClock.now
+
+        init(supportedSince: Int) { self.supportedSince = supportedSince }
+
+        var mayExist: Bool { count > 0 || .now < expectedUntil }
+
+        mutating func expect() { expectedUntil = .now + OldFollowers.reconnectTime }
+
+        mutating func add(_ difference: Int, protocolVersion: Int) {
+            guard protocolVersion < supportedSince else { return }
+            count += difference
+            expect()
+        }
+    }
+
     private static let key = "definitions"
-    /// Time that a follower may need to connect to a new leader, or to reconnect.
-    private static let reconnectTime = Duration.seconds(5)
     private static let retryPause = Duration.seconds(1)
 
     private let store: any ClusterStore
@@ -30,9 +53,13 @@ package actor ClusterDefinitions: DefinitionKeeper {
     private var term: Term?
     /// The last write that was started.
     private var writing: Task<Result<Void, StoreFault>, Never>?
-    /// Followers of a 0.1 release can read only a single value. That format is used while there are any, and until this time.
-    private var oldFollowerCount = 0
-    private var singleValueUntil = ContinuousClock.now
+    /// Releases before 0.2 read only a single value, and those before 0.3 only clear text.
+    private var withoutChunks = OldFollowers(supportedSince: 4)
+    private var withoutEncryption = OldFollowers(supportedSince: 5)
+    /// Of the last document that was read or written.
+    private var secrets = StoredSecrets()
+    /// The keys that were last tried on its unreadable secrets.
+    private var triedKeys: [EncryptionKey] = []
 
     package init(store: any ClusterStore, logger: Logger) {
         self.store = store
@@ -41,7 +68,61 @@ package actor ClusterDefinitions: DefinitionKeeper {
     }
 
     /// The stored definitions in the format of `--define`; nil when there are none.
-    package func read() async throws(StoreFault) -> [UInt8]? { try await reader.read()?.text }
+    package func read() async throws(StoreFault) -> [UInt8]? {
+        let text = try await readDecrypted()?.text
+        if let warning = unreadableWarning { throw StoreFault(.damaged, warning) }
+        return text
+    }
+
+    // MARK: Secrets
+
+    /// Follows the encryption key and publishes warnings, until the task is cancelled.
+    /// - Returns: true if secrets that were unreadable can be decrypted now. The definitions must then be loaded again.
+    func monitorSecrets(publish: @Sendable ([String]) -> Void) async -> Bool {
+        guard let keyring = store.keyring else { return false }
+        while true {
+            var warnings: [String] = []
+            if case .unavailable(let reason)? = try? await keyring.current() {
+                warnings.append(
+                    "Notification URLs and keys, and BGP passwords, are stored unencrypted in ConfigMaps. Apply the current "
+                        + "manifests, which create the Secret \(keyring.secretName) and grant access to it: \(reason)")
+            }
+            let keys = await keyring.knownKeys, canRecover = keys != triedKeys && secrets.canRecover(with: keys)
+            triedKeys = keys
+            if canRecover { return !Task.isCancelled }
+            publish(warnings + [unreadableWarning].compactMap(\.self))
+            guard (try? await Task.sleep(for: .seconds(1))) != nil else { return false }
+        }
+    }
+
+    private var unreadableWarning: String? {
+        secrets.unreadableSummary.map {
+            "Cannot decrypt the secrets of \($0), so these definitions do not work. Restore the Secret "
+                + "\(store.keyring?.secretName ?? "with the encryption key") and the access to it, or define them again."
+        }
+    }
+
+    /// The key for the next write, which never waits for the Secret.
+    private var encryptionKey: EncryptionKey? {
+        get async { withoutEncryption.mayExist ? nil : await store.keyring?.state?.key }
+    }
+
+    private func decrypt(_ stored: StoredDocument) async throws(StoreFault) -> [UInt8] {
+        triedKeys = await store.keyring?.knownKeys ?? []
+        var result = try secrets.decrypting(stored.text, with: triedKeys)
+        // The other definitions must work without the Secret; `monitorSecrets` tries it again.
+        if !result.secrets.unreadable.isEmpty, let keyring = store.keyring, (try? await keyring.load()) != nil {
+            triedKeys = await keyring.knownKeys
+            result = try secrets.decrypting(stored.text, with: triedKeys)
+        }
+        secrets = result.secrets
+        return result.document
+    }
+
+    private func readDecrypted() async throws(StoreFault) -> (stored: StoredDocument, text: [UInt8])? {
+        guard let stored = try await reader.read() else { return nil }
+        return (stored, try await decrypt(stored))
+    }
 
     // MARK: Following
 
@@ -56,15 +137,15 @@ package actor ClusterDefinitions: DefinitionKeeper {
         for await case .value(let value) in store.watch(ClusterDefinitions.key) where value == nil || value != adopted {
             // The watch does not repeat a value whose chunks could not be read.
             while !Task.isCancelled {
-                let document: StoredDocument?
+                let document: (stored: StoredDocument, text: [UInt8])?
                 do throws(StoreFault) {
-                    document = try await reader.read()
+                    document = try await readDecrypted()
                 } catch {
                     report(error)
                     try? await Task.sleep(for: ClusterDefinitions.retryPause)
                     continue
                 }
-                adopted = document?.value
+                adopted = document?.stored.value
                 reported = nil
                 do { try await adopt(document?.text) } catch { report(error) }
                 break
@@ -75,20 +156,26 @@ package actor ClusterDefinitions: DefinitionKeeper {
     // MARK: Leading
 
     package func loadKept(reservedMetricNames: Set<String>) async throws(StoreError) -> DefinitionStore.Loaded? {
-        let stored: StoredDocument?
+        _ = try? await store.keyring?.refresh()
+        let document: (stored: StoredDocument, text: [UInt8])?
         do throws(StoreFault) {
-            stored = try await reader.read()
+            document = try await readDecrypted()
         } catch {
             throw StoreError(
                 error.reason == .damaged ? .damaged : .system, "cannot read the definitions from the cluster store: \(error.message)")
         }
         var loaded: DefinitionStore.Loaded?
-        if let stored { loaded = try ClusterDefinitions.restore(stored.text, reservedMetricNames: reservedMetricNames) }
+        if let document { loaded = try ClusterDefinitions.restore(document.text, reservedMetricNames: reservedMetricNames) }
+        let stored = document?.stored
         let writer = DocumentWriter(ClusterDefinitions.key, in: store, replacing: stored)
         term = Term(
             writer: writer, maintenance: StoreMaintenance(store: store, writer: writer, logger: logger),
             stored: DefinitionSections(loaded?.set ?? .empty), isFormatForOldRelease: stored?.isSingleValue ?? true)
-        if stored?.isSingleValue == true { singleValueUntil = .now + ClusterDefinitions.reconnectTime }
+        if stored?.isSingleValue == true { withoutChunks.expect() }
+        if let stored, let loaded, !StoredSecrets.isEncrypted(stored.text) {
+            withoutEncryption.expect()
+            secrets = secrets.encrypting(loaded.set, with: nil).secrets
+        }
         return loaded
     }
 
@@ -121,7 +208,7 @@ package actor ClusterDefinitions: DefinitionKeeper {
     func maintain(publish: @Sendable (StoreStatus) -> Void) async {
         term?.enforcesReserve = true
         while let maintenance = term?.maintenance {
-            await convertForOldFollowers()
+            await convertFormat()
             await maintenance.run()
             var status = await maintenance.status
             status.definitionBytes = term?.stored.byteCount(of: .analytics) ?? 0
@@ -130,14 +217,15 @@ package actor ClusterDefinitions: DefinitionKeeper {
         }
     }
 
-    /// Stores the definitions as a single value while `serve` serves a follower of a 0.1 release.
-    func withOldFollower(_ serve: @Sendable () async -> Void) async {
-        oldFollowerCount += 1
-        async let converting: Void = convertForOldFollowers()
+    /// Stores the definitions in a format that a follower can read, while `serve` serves it.
+    func withFollower(protocolVersion: Int, _ serve: @Sendable () async -> Void) async {
+        withoutChunks.add(1, protocolVersion: protocolVersion)
+        withoutEncryption.add(1, protocolVersion: protocolVersion)
+        async let converting: Void = convertFormat()
         await serve()
         await converting
-        oldFollowerCount -= 1
-        singleValueUntil = .now + ClusterDefinitions.reconnectTime
+        withoutChunks.add(-1, protocolVersion: protocolVersion)
+        withoutEncryption.add(-1, protocolVersion: protocolVersion)
     }
 
     /// Returns when another process has written the document while this coordinator leads.
@@ -149,9 +237,10 @@ package actor ClusterDefinitions: DefinitionKeeper {
         writing?.cancel()
     }
 
-    /// A failure is retried by the next maintenance pass.
-    private func convertForOldFollowers() async {
-        guard oldFollowerCount > 0, term?.isFormatForOldRelease == false else { return }
+    /// Rewrites the document if the followers or the encryption key require it. A failure is retried by the next maintenance pass.
+    func convertFormat() async {
+        let key = await encryptionKey
+        guard !secrets.use(key) || withoutChunks.count > 0 && term?.isFormatForOldRelease == false else { return }
         try? await writeInTurn(nil)
     }
 
@@ -177,17 +266,35 @@ package actor ClusterDefinitions: DefinitionKeeper {
 
     private func write(_ sections: DefinitionSections, in term: Term) async throws(StoreFault) {
         let share = term.enforcesReserve ? sections.reserveShare(after: term.stored) : 0
-        let prefersSingleValue = oldFollowerCount > 0 || .now < singleValueUntil
-        let isSingleValue = try await term.writer.write(sections.parts, prefersSingleValue: prefersSingleValue) {
+        let key = await encryptionKey, prefersSingleValue = withoutChunks.mayExist
+        let encrypted = encrypt(sections, with: key, in: term)
+        let parts = encrypted.parts.isEmpty ? sections.parts : sections.parts(after: encrypted.parts)
+        let isSingleValue = try await term.writer.write(parts, prefersSingleValue: prefersSingleValue) {
             byteCount async throws(StoreFault) in try await term.maintenance.admit(byteCount, reserveShare: share)
         }
         await term.maintenance.noteWrite()
         guard self.term?.writer === term.writer else { return }
         self.term?.stored = sections
-        self.term?.isFormatForOldRelease = isSingleValue || oldFollowerCount > 0 && prefersSingleValue
-        if !isSingleValue, prefersSingleValue, oldFollowerCount > 0 {
+        self.term?.encryptedParts = encrypted.parts
+        self.term?.isFormatForOldRelease = isSingleValue || withoutChunks.count > 0 && prefersSingleValue
+        if !secrets.use(key), key != nil { logger.notice("Encrypted the secrets of definitions with the current key") }
+        if !secrets.use(key), key == nil {
+            logger.warning(
+                "Stored the secrets of definitions unencrypted",
+                metadata: ["reason": withoutEncryption.mayExist ? "a coordinator runs an earlier release" : "the key is unavailable"])
+        }
+        secrets = encrypted.secrets
+        if !isSingleValue, prefersSingleValue, withoutChunks.count > 0 {
             logger.warning("The definitions are too large for a coordinator of release 0.1, which can neither follow nor lead; upgrade it")
         }
+    }
+
+    private func encrypt(
+        _ sections: DefinitionSections, with key: EncryptionKey?, in term: Term
+    ) -> (secrets: StoredSecrets, parts: [DocumentPart]) {
+        if let parts = term.encryptedParts, secrets.use(key), sections.secretParts == term.stored.secretParts { return (secrets, parts) }
+        let next = secrets.encrypting(sections.set, with: key)
+        return (next.secrets, contentDefinedChunks(of: next.firstLine ?? []).map(DocumentPart.init))
     }
 
     private static func restore(_ text: [UInt8], reservedMetricNames: Set<String>) throws(StoreError) -> DefinitionStore.Loaded {

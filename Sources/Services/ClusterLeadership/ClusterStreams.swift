@@ -5,8 +5,6 @@ internal import Membership
 package import Transport
 
 package struct ClusterStreams: StreamAcceptor {
-    private static let firstVersionWithChunks = 4
-
     private let node: @Sendable () -> CoordinatorNode?
     /// Answers a forwarded public request on this coordinator, without forwarding it again. The stream's header fields name the caller.
     private let respond: @Sendable (HTTPRequest, MessageStream) async -> HTTPResponse
@@ -33,8 +31,7 @@ package struct ClusterStreams: StreamAcceptor {
         if stream.path == ClusterPath.time { return LeaderTime.tell(stream) }
         if stream.path == ClusterPath.events {
             // Every follower holds this stream open, so its version shows which store formats the follower can read.
-            guard stream.protocolVersion < ClusterStreams.firstVersionWithChunks else { return await leader.sequencer.serve(stream) }
-            return await node.keptDefinitions.withOldFollower { await leader.sequencer.serve(stream) }
+            return await node.keptDefinitions.withFollower(protocolVersion: stream.protocolVersion) { await leader.sequencer.serve(stream) }
         }
         guard stream.path == ClusterPath.forward else { return try await leader.serve(stream) }
         guard let forwarded: ForwardedRequest = try await stream.receive() else { return }

@@ -70,6 +70,7 @@ package final class ClusterView: Sendable {
         var clients: [String: PeerClient] = [:]
         var snapshot: ClusterSnapshot?
         var storeStatus: StoreStatus?
+        var secretWarnings: [String] = []
         var lastReplay: ContinuousClock.Instant?
         var name = ""
         /// The time at which this coordinator received a map in which shards lost their state, by the map's epoch.
@@ -117,6 +118,12 @@ package final class ClusterView: Sendable {
     package var storeStatus: StoreStatus? {
         get { state.withLock { $0.storeStatus } }
         set { state.withLock { $0.storeStatus = newValue } }
+    }
+
+    /// Why secrets in the store are unencrypted or unreadable.
+    package var secretWarnings: [String] {
+        get { state.withLock { $0.secretWarnings } }
+        set { state.withLock { $0.secretWarnings = newValue } }
     }
 
     /// Name of this coordinator.

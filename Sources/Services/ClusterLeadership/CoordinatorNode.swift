@@ -55,7 +55,7 @@ package actor CoordinatorNode {
     private var campaigning: Task<Void, Never>?
     /// Whether this coordinator has declined to lead, because another one has events that it lacks. Reset when somebody leads.
     private var hasYielded = false
-    /// Whether another process has written what only the leader writes.
+    /// Whether the store must be read again at once, for example because another process has written what only the leader writes.
     private var isOvertaken = false
     /// Whether this coordinator has ever received the cluster's definitions.
     private(set) var isInformed = false
@@ -191,6 +191,7 @@ package actor CoordinatorNode {
             SteadyClock.lead()
             (isInformed, hasYielded) = (true, false)
             work = Task { [keptDefinitions, view] in
+                async let monitoring: Void = monitorSecrets()
                 await withTaskGroup(of: Void.self) { group in
                     group.addTask { await leader.run() }
                     group.addTask { await leader.keptMap.waitForConflict() }
@@ -201,6 +202,7 @@ package actor CoordinatorNode {
                     group.cancelAll()
                 }
                 if !Task.isCancelled { self.beginAnew() }
+                await monitoring
             }
             logger.notice("Elected leader", metadata: ["term": "\(term)"])
             return true
@@ -213,6 +215,14 @@ package actor CoordinatorNode {
     /// Called when another process has overwritten the leader's data in the store. The next leader reads it first.
     private func beginAnew() {
         logger.error("Cluster state was modified by another writer; stepping down as leader to reload it")
+        isOvertaken = true
+        campaigning?.cancel()
+    }
+
+    /// Publishes warnings about secrets, and has the definitions loaded again when a lost key is back.
+    private func monitorSecrets() async {
+        guard await keptDefinitions.monitorSecrets(publish: { [view] in view.secretWarnings = $0 }) else { return }
+        logger.notice("The encryption key is available again; reloading the definitions")
         isOvertaken = true
         campaigning?.cancel()
     }
@@ -237,6 +247,7 @@ package actor CoordinatorNode {
         }
         work = Task { [store, view, definitions, keptDefinitions, follower, logger, client = leaderClient] in
             await withTaskGroup(of: Void.self) { group in
+                group.addTask { await self.monitorSecrets() }
                 if let client {
                     group.addTask { await follower.follow(client) }
                     group.addTask { await LeaderTime.follow(client) }

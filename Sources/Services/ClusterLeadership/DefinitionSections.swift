@@ -10,7 +10,7 @@ struct DefinitionSections: Sendable {
     /// Size limit of each category as JSON. Workers receive theirs in one message of at most 64 MiB.
     static let categoryBytesMax = 63 << 20
 
-    private let set: DefinitionSet
+    let set: DefinitionSet
     private let sections: [DefinitionKind: [DocumentPart]]
 
     /// Serializes only the kinds that differ from `previous`, so a mitigation costs the same beside millions of prefixes.
@@ -32,6 +32,14 @@ struct DefinitionSections: Sendable {
 
     /// Their concatenation is the definition document.
     var parts: [DocumentPart] { document(DefinitionKind.allCases.flatMap { sections[$0] ?? [] }) }
+
+    /// The kinds that have secrets, in clear text.
+    var secretParts: [DocumentPart] { StoredSecrets.kinds.flatMap { sections[$0] ?? [] } }
+
+    /// The document with a first line of `StoredSecrets` in place of `secretParts`.
+    func parts(after firstLine: [DocumentPart]) -> [DocumentPart] {
+        firstLine + document(DefinitionKind.allCases.filter(\.secrets.isEmpty).flatMap { sections[$0] ?? [] }, opening: "")
+    }
 
     var workerDocument: [UInt8] { document(parts(of: .analytics)).reduce(into: []) { $0 += $1.bytes } }
 
@@ -61,8 +69,8 @@ struct DefinitionSections: Sendable {
 
     func hasSameDefinitions(as other: DefinitionSections) -> Bool { sections == other.sections }
 
-    private func document(_ members: [DocumentPart]) -> [DocumentPart] {
-        [DocumentPart(Array("{\"version\":\(set.version)".utf8))] + members + [DocumentPart([UInt8(ascii: "}")])]
+    private func document(_ members: [DocumentPart], opening: String = "{") -> [DocumentPart] {
+        [DocumentPart(Array("\(opening)\"version\":\(set.version)".utf8))] + members + [DocumentPart([UInt8(ascii: "}")])]
     }
 
     private func parts(of category: DefinitionCategory) -> [DocumentPart] {
@@ -72,7 +80,7 @@ struct DefinitionSections: Sendable {
 
 /// Cuts where a rolling hash of the last 64 bytes has 16 leading zero bits, so an insertion or deletion changes only the chunks around
 /// it (Xia et al., "FastCDC", USENIX ATC 2016). Chunks have 128 KiB on average. Readers do not depend on the positions.
-private func contentDefinedChunks(of bytes: [UInt8]) -> [[UInt8]] {
+func contentDefinedChunks(of bytes: [UInt8]) -> [[UInt8]] {
     let bytesMin = 64 << 10
     var chunks: [[UInt8]] = [], start = 0
     while start < bytes.count {

@@ -1,5 +1,6 @@
 // Dangerous combinations of settings and definitions, for the log, the console and `weir doctor`.
 
+internal import ClusterLeadership
 internal import Definitions
 package import HTTPRouter
 internal import Ingest
@@ -11,7 +12,9 @@ internal import Synchronization
 internal import Transport
 
 package enum SecurityWarnings {
-    package static func current(_ context: APIContext) -> [String] {
+    package static func current(_ context: APIContext) -> [String] { forgedSFlow(context) + (context.cluster?.secretWarnings ?? []) }
+
+    private static func forgedSFlow(_ context: APIContext) -> [String] {
         guard context.definitions().mitigatesAutomatically, context.ingest().admission.isOpen else { return [] }
         return [
             "Automatic mitigation is enabled, but sFlow is accepted from any address: forged datagrams can trigger a mitigation. "
