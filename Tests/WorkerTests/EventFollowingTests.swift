@@ -29,7 +29,7 @@ import Wire
         let log = EventLog(eventsMax: 10, flowsMax: 10), clock = StateClock(.machine)
         let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         let peers = PeerDialer(group: MultiThreadedEventLoopGroup.singleton, tls: nil, logger: logger)
-        let follower = EventFollower(log, ClusterView(clock: clock, peers: peers))
+        let follower = EventFollower(log, ClusterView(clock: clock, peers: peers), logger: logger)
         follower.take(.clear)
         follower.take(.records(events: 5, flows: 0, Outbox(events: [Self.event(5), Self.event(6)])))
         follower.take(.records(events: 900, flows: 0, Outbox(events: [Self.event(900)])))
@@ -48,9 +48,50 @@ import Wire
         #expect(log.fresh(Outbox(events: [Self.event(7)])).isEmpty)
         follower.take(.clear)
         #expect(follower.wholeGeneration == nil)
+        #expect(Self.ids(log) == [5, 6, 900, 901], "a follower may have to lead before the new copy is complete")
+        #expect(follower.take(.whole(events: 0, flows: 0, generation: 5)) == nil)
         #expect(Self.ids(log) == [])
         follower.take(.time(SourceTime(isCapture: true, watermark: 77)))
         #expect(clock.now == 77)
+    }
+
+    private static let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+
+    private static func follower(_ log: EventLog) -> EventFollower {
+        let peers = PeerDialer(group: MultiThreadedEventLoopGroup.singleton, tls: nil, logger: logger)
+        return EventFollower(log, ClusterView(clock: StateClock(.machine), peers: peers), logger: logger)
+    }
+
+    /// The former leader has the events 0 to 4. The new one has replicated 0 and 1, and numbered `later` more.
+    @Test(arguments: [(0, 3), (2, 3), (10, 0)] as [(Int, UInt64)]) func aFormerLeaderCountsWhatOnlyItHad(later: Int, lost: UInt64) {
+        let log = EventLog(eventsMax: 10, flowsMax: 10), follower = Self.follower(log)
+        follower.noteLeading()
+        log.append(Outbox(events: (0..<5).map(Self.event)))
+        follower.take(.clear)
+        follower.take(.records(events: 0, flows: 0, Outbox(events: (0..<2).map(Self.event))))
+        follower.take(.records(events: 100, flows: 0, Outbox(events: (100..<100 + later).map(Self.event))))
+        let losses = follower.take(.whole(events: Int64(100 + later), flows: 0, generation: 2))
+        #expect(losses?.eventsLost ?? 0 == lost && log.events.nextID == Int64(100 + later))
+    }
+
+    @Test(arguments: [false, true]) func afterTheStoreHasLostItsDataOnlyTheFormerLeaderContinues(hasLed: Bool) async throws {
+        let log = EventLog(eventsMax: 10, flowsMax: 10), follower = Self.follower(log)
+        follower.take(.whole(events: 77, flows: 0, generation: 1))
+        if hasLed { follower.noteLeading() }
+        let sequencer = try EventSequencer(events: log, follower: follower, store: SilentStore(), kept: nil, logger: Self.logger)
+        #expect(await sequencer.isBehind() == !hasLed)
+        #expect(log.events.nextID == (hasLed ? 77 : 77 + EventNumbers.unknownReservation))
+    }
+
+    /// The leader has dropped its only follower in generation 2.
+    @Test(arguments: [1, 2] as [UInt64]) func aDroppedFollowerDefersToItsLeader(generation: UInt64) async throws {
+        let log = EventLog(eventsMax: 10, flowsMax: 10), follower = Self.follower(log)
+        follower.take(.whole(events: 77, flows: 0, generation: generation))
+        var numbers = EventNumbers()
+        numbers.generation = 2
+        let stored = StoredValue(bytes: numbers.wireBytes, revision: Revision("1"))
+        let sequencer = try EventSequencer(events: log, follower: follower, store: SilentStore(), kept: stored, logger: Self.logger)
+        #expect(await sequencer.isBehind() == (generation == 1))
     }
 
     /// The store has stopped responding when the leader is told to end. Later reports are not confirmed either: the worker
@@ -59,7 +100,7 @@ import Wire
         let log = EventLog(eventsMax: 10, flowsMax: 10), store = SilentStore()
         let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         let peers = PeerDialer(group: MultiThreadedEventLoopGroup.singleton, tls: nil, logger: logger)
-        let follower = EventFollower(log, ClusterView(clock: StateClock(.machine), peers: peers))
+        let follower = EventFollower(log, ClusterView(clock: StateClock(.machine), peers: peers), logger: logger)
         let sequencer = try EventSequencer(events: log, follower: follower, store: store, kept: nil, logger: logger)
         let leading = Task { await sequencer.run() }
         let confirmed = Mutex<[Int]>([])

@@ -161,7 +161,7 @@ package struct Membership: Sendable {
 
     // MARK: State of the members
 
-    /// Whether a member's reports count. A worker that was given up and is back may still report events of shards that others
+    /// Whether a member's flow records count. A worker that was given up and is back may still report flows of shards that others
     /// have taken over; those have reported them, or started anew. Without a map nobody knows who has taken over anything. A worker
     /// that leaves in order says to its end what it counted: its last reports may come after the map by which others have its shards.
     package func mayReport(_ name: String) -> Bool {

@@ -17,7 +17,7 @@ package struct ClusterStreams: StreamAcceptor {
     }
 
     package func accepts(path: String) -> Bool {
-        [ClusterPath.member, ClusterPath.forward, ClusterPath.events, ClusterPath.time].contains(path)
+        [ClusterPath.member, ClusterPath.forward, ClusterPath.events, ClusterPath.time, LossReport.path].contains(path)
     }
 
     package func serve(_ stream: MessageStream) async throws {
@@ -29,6 +29,7 @@ package struct ClusterStreams: StreamAcceptor {
                 message: address.map { "\(ClusterPath.leaderPrefix)\($0)" } ?? "no coordinator is currently the leader")
         }
         if stream.path == ClusterPath.time { return LeaderTime.tell(stream) }
+        if stream.path == LossReport.path { return try await LossReport.receive(stream, into: leader.sequencer) }
         if stream.path == ClusterPath.events {
             // Every follower holds this stream open, so its version shows which store formats the follower can read.
             return await node.keptDefinitions.withFollower(protocolVersion: stream.protocolVersion) { await leader.sequencer.serve(stream) }

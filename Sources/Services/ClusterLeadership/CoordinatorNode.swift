@@ -83,7 +83,7 @@ package actor CoordinatorNode {
         self.store = store
         self.definitions = definitions
         self.events = events
-        follower = EventFollower(events, view)
+        follower = EventFollower(events, view, logger: logger)
         self.view = view
         self.peers = peers
         self.logger = logger
@@ -175,7 +175,7 @@ package actor CoordinatorNode {
                 events: events, follower: follower, store: store, kept: try await store.read(EventNumbers.key), logger: logger)
             if await sequencer.isBehind(), !hasYielded {
                 hasYielded = true
-                logger.notice("Deferring leader election: another coordinator has newer events")
+                logger.notice("Deferring leader election: another coordinator may have newer events")
                 return false
             }
             let leader = try ClusterLeader(

@@ -7,6 +7,8 @@ struct EventNumbers: WireCodable, Hashable, Sendable {
     static let key = "event-numbers"
     /// Numbers are reserved in the store in blocks of this size.
     private static let block: Int64 = 1 << 16
+    /// Numbers that are skipped when the store has lost the reservations: more than a follower lags behind its leader.
+    static let unknownReservation: Int64 = 1 << 24
     /// Largest number: many clients cannot represent higher integers exactly.
     static let max: Int64 = 1 << 53
 

@@ -54,14 +54,19 @@ actor EventSequencer {
         self.kept = OwnValue(EventNumbers.key, in: store, kept: kept)
         self.logger = logger
         (items, feed) = AsyncStream.makeStream()
-        guard let kept else { return }
+        guard let kept else {
+            // The store has lost its data, and with it the proof that this coordinator has all records of its leader.
+            let skipped = follower.hasFollowed ? EventNumbers.unknownReservation : 0
+            events.goOn(event: events.events.nextID + skipped, flow: events.flows.nextID + skipped)
+            return
+        }
         numbers = try EventNumbers(wireBytes: kept.bytes)
         // Other leaders may have used reserved numbers for records that are missing here, so continue after all of them.
         if follower.wholeGeneration != numbers.generation { events.goOn(event: numbers.events, flow: numbers.flows) }
     }
 
-    /// Whether another coordinator has records that this one lacks.
-    func isBehind() -> Bool { numbers.hasFollowers && follower.wholeGeneration != numbers.generation }
+    /// Whether another coordinator may have records that this one lacks: a follower of the last leader, or that leader itself.
+    func isBehind() -> Bool { (numbers.hasFollowers || follower.hasFollowed) && follower.wholeGeneration != numbers.generation }
 
     /// Queues a worker's report.
     /// - Parameter taken: called when the report cannot be lost any more.
@@ -85,7 +90,7 @@ actor EventSequencer {
         }
         // From now on the followers of an earlier leader no longer count as complete.
         wholeGeneration = follower.wholeGeneration
-        follower.wholeGeneration = nil
+        follower.noteLeading()
         numbers.generation += 1
         numbers.hasFollowers = false
         _ = numbers.reserve(events: events.events.nextID, flows: events.flows.nextID)

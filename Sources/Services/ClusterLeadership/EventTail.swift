@@ -6,6 +6,7 @@ internal import Clocks
 internal import ClusterRPC
 internal import Datagrams
 internal import EventLogs
+internal import Logging
 internal import Membership
 internal import ShardEngine
 internal import Synchronization
@@ -13,7 +14,7 @@ internal import Transport
 internal import Wire
 
 enum EventTailMessage: WireCodable, Sendable {
-    /// Remove all records: everything that the leader keeps follows.
+    /// All of the leader's records follow, up to the next `whole`. They replace the follower's.
     case clear
     /// Records with consecutive numbers from these on.
     case records(events: Int64, flows: Int64, Outbox)
@@ -103,22 +104,39 @@ final class EventTail: Sendable {
 final class EventFollower: Sendable {
     private let events: EventLog
     private let view: ClusterView
-    private let generation = Mutex<UInt64?>(nil)
+    private let logger: Logger
+    private let state = Mutex(State())
+
+    private struct State {
+        var wholeGeneration: UInt64?
+        var hasFollowed = false
+        /// Whether this coordinator has numbered the latest of its records itself.
+        var hasOwnRecords = false
+        /// The leader's records while they arrive. Until all have, this coordinator retains its own, since it may have to lead.
+        var incoming: EventLog?
+    }
 
     /// Pause between two attempts to connect to the leader. Unit: milliseconds.
     private static let pauseMilliseconds = 100
 
-    init(_ events: EventLog, _ view: ClusterView) {
+    init(_ events: EventLog, _ view: ClusterView, logger: Logger) {
         self.events = events
+        self.logger = logger
         self.view = view
     }
 
     /// The generation of numbers of which this coordinator has all records; nil when it was dropped or has never followed to
     /// the end.
     var wholeGeneration: UInt64? {
-        get { generation.withLock { $0 } }
-        set { generation.withLock { $0 = newValue } }
+        get { state.withLock { $0.wholeGeneration } }
+        set { state.withLock { $0.wholeGeneration = newValue } }
     }
+
+    /// Whether another coordinator has led since this one started or last led, and may have newer records.
+    var hasFollowed: Bool { state.withLock { $0.hasFollowed } }
+
+    /// Called when this coordinator begins to lead.
+    func noteLeading() { state.withLock { $0 = State(hasOwnRecords: true) } }
 
     /// The current time of the sources, by this coordinator's clock.
     var time: SourceTime { SourceTime(isCapture: view.clock.isCapture, watermark: view.clock.now) }
@@ -129,7 +147,8 @@ final class EventFollower: Sendable {
             do throws(PeerError) {
                 let stream = try await leader.open(ClusterPath.events)
                 while let message: EventTailMessage = try await stream.receive() {
-                    take(message)
+                    // The leader awaits confirmations on this stream meanwhile.
+                    if let losses = take(message) { Task { await LossReport.send(losses, to: leader) } }
                     try await stream.send(true)
                 }
             } catch {}
@@ -137,18 +156,42 @@ final class EventFollower: Sendable {
         }
     }
 
-    func take(_ message: EventTailMessage) {
+    /// - Returns: the numbers of records that were discarded because the leader lacks them.
+    @discardableResult func take(_ message: EventTailMessage) -> Outbox? {
+        let incoming = state.withLock { state in
+            state.hasFollowed = true
+            return state.incoming
+        }
         switch message {
         case .clear:
             wholeGeneration = nil
-            events.clear()
+            state.withLock { $0.incoming = events.makeEmpty() }
         case .records(let firstEvent, let firstFlow, let outbox):
-            events.goOn(event: firstEvent, flow: firstFlow)
-            events.follow(outbox)
+            let log = incoming ?? events
+            log.goOn(event: firstEvent, flow: firstFlow)
+            log.follow(outbox)
         case .whole(let event, let flow, let generation):
+            let losses = incoming.flatMap(adopt)
             events.goOn(event: event, flow: flow)
             wholeGeneration = generation
+            return losses
         case .time(let time): view.note(time)
         }
+        return nil
+    }
+
+    /// Records that only this coordinator has are counted as lost. Under new numbers, clients that have read them would get them twice.
+    private func adopt(_ incoming: EventLog) -> Outbox? {
+        let hadOwnRecords = state.withLock { state in
+            defer { state = State(hasFollowed: true) }
+            return state.hasOwnRecords
+        }
+        let losses = hadOwnRecords ? events.losses(comparedTo: incoming) : Outbox()
+        events.replace(with: incoming)
+        guard !losses.isEmpty else { return nil }
+        logger.warning(
+            "Discarded events and flow records that were not replicated to the new leader before the failover",
+            metadata: ["events": "\(losses.eventsLost)", "flows": "\(losses.flowsLost)"])
+        return losses
     }
 }

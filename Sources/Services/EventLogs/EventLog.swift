@@ -66,10 +66,20 @@ package struct EventLog: EventSink {
         flows.goOn(at: flow)
     }
 
-    /// Removes all records, before those of a leader arrive.
-    package func clear() {
-        events.clear()
-        flows.clear()
+    /// An empty log of the same capacity, which collects the records of a leader.
+    package func makeEmpty() -> EventLog { EventLog(eventsMax: events.capacity, flowsMax: flows.capacity) }
+
+    /// Takes the records of a leader in place of its own.
+    package func replace(with other: EventLog) {
+        events.replace(with: other.events)
+        flows.replace(with: other.flows)
+        recent.note(events.kept.map(\.record))
+        recent.note(flows.kept.map(\.record))
+    }
+
+    /// The records that another log lacks, as an outbox that counts them as lost.
+    package func losses(comparedTo other: EventLog) -> Outbox {
+        Outbox(eventsLost: events.countMissing(from: other.events), flowsLost: flows.countMissing(from: other.flows))
     }
 
     // MARK: Queries
@@ -101,5 +111,14 @@ package struct EventLog: EventSink {
     package func close() {
         events.close()
         flows.close()
+    }
+}
+
+extension RecordLog where Record: Hashable {
+    /// Without the records that the other log would have evicted by now.
+    fileprivate func countMissing(from other: RecordLog) -> UInt64 {
+        let theirs = other.kept, known = Set(theirs.map(\.record))
+        let firstID = theirs.count < other.capacity ? 0 : theirs.first?.id ?? 0
+        return UInt64(kept.count { $0.id >= firstID && !known.contains($0.record) })
     }
 }

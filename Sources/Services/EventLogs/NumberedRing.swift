@@ -35,8 +35,6 @@ package struct NumberedRing<Record: Sendable>: Sendable {
         nextID += 1
     }
 
-    package mutating func clear() { (slots, oldest) = ([], 0) }
-
     /// All records, oldest first.
     package var kept: [Numbered<Record>] { Array(slots[oldest...] + slots[..<oldest]) }
 

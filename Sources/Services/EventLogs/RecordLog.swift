@@ -24,6 +24,7 @@ package final class RecordLog<Record: Sendable>: Sendable {
         }
     }
 
+    let capacity: Int
     private let state: Mutex<State>
     private let subject: @Sendable (Record) -> String
     private let sleep: Sleep
@@ -71,6 +72,7 @@ package final class RecordLog<Record: Sendable>: Sendable {
         capacity: Int, subject: @escaping @Sendable (Record) -> String, sleep: @escaping Sleep = { try await Task.sleep(for: $0) }
     ) {
         state = Mutex(State(ring: NumberedRing(capacity: capacity)))
+        self.capacity = capacity
         self.subject = subject
         self.sleep = sleep
     }
@@ -90,11 +92,12 @@ package final class RecordLog<Record: Sendable>: Sendable {
     /// Sets the number of the next record.
     package func goOn(at id: Int64) { state.withLock { $0.ring.nextID = id } }
 
-    /// Removes all records and resets the counts.
-    package func clear() {
+    /// Takes the records, numbers and counts of another log in place of its own.
+    func replace(with other: RecordLog) {
+        let (ring, counters) = other.state.withLock { ($0.ring, $0.counters) }
         state.withLock { state in
-            state.ring.clear()
-            state.counters = Counters()
+            state.ring = ring
+            state.counters = counters
         }
     }
 

@@ -1,0 +1,69 @@
+"""Events that only one node has when the cluster gives up on it: they are delivered later, or counted as lost."""
+
+import shutil
+
+import pytest
+from weirtest.clusters import *
+from weirtest.links import Link
+from weirtest.traffic import SPEED, THRESHOLD
+
+AGENTS = 20
+
+
+def start_ingest(cluster):
+    equal("the threshold is defined", cluster.front.ask("/threshold/busy/json", "PUT", body=json.dumps(THRESHOLD)).status, 204)
+    ingest = cluster.add_ingest("ingest-1", "--sflow-port", "0")
+    wait_until("the ingest node is ready", lambda: ingest.probe("/readyz") == 200)
+    return int(ingest.ready["sflow"])
+
+
+def exceed_threshold(port, network):
+    """Causes one event for each agent of 10.0.`network`.0/24."""
+    send_udp(port, [
+        datagram(f"10.0.{network}.{agent}", poll, counters_sample(poll, 0, 1, generic_interface(1, SPEED, poll * SPEED // 20)), uptime=1 + 500 * poll)
+        for poll in (1, 2) for agent in range(AGENTS)])
+
+
+def events(node, after=-1):
+    return node.json(f"/events/json?maxEvents=1000&timeout=0&eventID={after}")
+
+
+def test_worker_that_lost_its_shards():
+    with clustered(workers=0, options=["--min-workers", 2]) as cluster:
+        front, link = cluster.front, Link(cluster.front.cluster)
+        cluster.add_worker("worker-1")
+        cluster.add_worker("worker-2", addresses=["--coordinator", f"127.0.0.1:{link.port}"])
+        cluster.wait_map(2)
+        port = start_ingest(cluster)
+        link.cut()
+        exceed_threshold(port, 1)
+        cluster.wait_map(1)
+        check("some events are only at the worker that is cut off", len(events(front)) < AGENTS)
+        link.heal()
+        wait_equal("they are delivered when it rejoins", lambda: len(events(front)), AGENTS, 30)
+
+
+@pytest.mark.skipif(not shutil.which("etcd"), reason="etcd is not installed")
+def test_lagging_follower_is_elected_after_the_store_lost_its_data(directory):
+    with Etcd(directory) as etcd, clustered(workers=1, coordinators=2, store=etcd.store) as cluster:
+        leader, follower = sorted(cluster.coordinators, key=lambda node: not node.leads)
+        port = start_ingest(cluster)
+        exceed_threshold(port, 1)
+        wait_equal("the first events are replicated", lambda: len(events(leader)), AGENTS)
+        follower.signal(signal.SIGSTOP)
+        wait_until("the leader drops its follower", lambda: "stopped replicating events" in cluster.log(), 30)
+        exceed_threshold(port, 2)
+        wait_equal("it continues alone", lambda: len(events(leader)), 2 * AGENTS)
+        last = events(leader)[0]["eventID"]
+
+        leader.signal(signal.SIGSTOP)
+        etcd.kill()
+        shutil.rmtree(directory / "etcd")
+        etcd.start()
+        follower.signal(signal.SIGCONT)
+        wait_until("the follower is elected", lambda: any("Elected leader" in line for line in follower.errors), 60)
+        leader.signal(signal.SIGCONT)
+        exceed_threshold(port, 3)
+        wait_equal("new events arrive", lambda: len(events(follower)), 2 * AGENTS, 60)
+        equal("a client that continues gets exactly those", [event["agent"][:7] for event in events(follower, last)], ["10.0.3."] * AGENTS)
+        wait_equal("the others are counted as lost", lambda: follower.json("/analyzer/json")["eventsLost"], AGENTS, 30)
