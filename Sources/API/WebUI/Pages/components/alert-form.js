@@ -68,7 +68,7 @@ export function alertForm(reload) {
     toggle('condition', preset.metrics.length > 0);
     toggle('new-destination', fields.destination.value === '');
     toggle('key', fields.format.value === 'pagerduty');
-    toggle('heartbeat', format.hasHeartbeat ?? false);
+    toggle('heartbeat-field', format.hasHeartbeat ?? false);
     render(byId('unit'), preset.unit);
     render(byId('url-label'), format.label);
     fields.url.placeholder = format.hint;

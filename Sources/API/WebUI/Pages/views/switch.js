@@ -152,7 +152,7 @@ function showAbsent({agent, name: hostName, lastSeen, state}) {
   render(byId('title'), name(title));
   render(byId('address'), agent);
   render(byId('stage'), notice(state === 'silent' ? 'This switch is silent.' : 'The state of this switch is unknown.',
-    `It was last seen ${dateTime(lastSeen)}. `, button('Retire', retire)));
+    `It was last seen at ${dateTime(lastSeen)}. `, button('Retire', retire)));
 }
 
 let isStarted = false, lastSeen = 0;
