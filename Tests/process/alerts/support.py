@@ -1,7 +1,9 @@
-"""A switch whose ports exceed a threshold on request, and receivers that check what Slack and PagerDuty document."""
+"""A switch whose ports exceed a threshold on request, receivers that check what Slack and PagerDuty document, and a real Alertmanager."""
 
 import http.server
+import shutil
 
+import pytest
 from weirtest import *
 from weirtest.outbound import environment
 
@@ -78,6 +80,58 @@ def hooks():
             yield server
         finally:
             server.shutdown()
+
+
+@contextlib.contextmanager
+def daemon(port, *command):
+    with subprocess.Popen(command, stderr=subprocess.DEVNULL, **QUIET) as process:
+        try:
+            wait_until(f"{command[0]} listens", lambda: socket.create_connection(("127.0.0.1", port)).close() is None, 30)
+            yield
+        finally:
+            process.kill()
+
+
+@contextlib.contextmanager
+def alertmanager(directory, hook, port):
+    """Routes each alert at once to `hook`, under the name `alertmanager`."""
+    if not (program := shutil.which("prometheus-alertmanager")):
+        pytest.skip("no prometheus-alertmanager on the path (Debian package of that name)")
+    # Debian's build reads its templates from /usr/share, so the unpacked package needs a mount namespace.
+    share = pathlib.Path(program).parents[1] / "share"
+    wrapper = [] if share == pathlib.Path("/usr/share") else ["unshare", "-rm", "sh", "-c", 'mount --bind "$0" /usr/share && exec "$@"', share]
+    if subprocess.run([*wrapper, "true"], capture_output=True, check=False).returncode:
+        pytest.skip("the unpacked Alertmanager needs a mount namespace, which is not permitted here")
+    (directory / "config.yml").write_text(json.dumps({
+        "route": {"receiver": "hook", "group_by": ["..."], "group_wait": "0s", "group_interval": "1s"},
+        "receivers": [{"name": "hook", "webhook_configs": [{"url": hook.url("alertmanager"), "send_resolved": True}]}]}))
+    with daemon(port, *wrapper, program, f"--config.file={directory}/config.yml", f"--storage.path={directory}",
+                f"--web.listen-address=127.0.0.1:{port}", "--cluster.listen-address="):
+        yield f"http://127.0.0.1:{port}"
+
+
+def routed(hook):
+    """What Alertmanager has passed on."""
+    return [(alert["status"], alert["labels"]["alertname"], alert["labels"].get("severity"))
+            for body in hook.received.get("alertmanager", []) for alert in body["alerts"]]
+
+
+def pages(hook, name="noc"):
+    """What a destination with the format `json` has received."""
+    return [(body["status"], body["name"]) for body in hook.received.get(name, [])]
+
+
+def wait_page(hook, status, name, seconds=40):
+    return wait_until(f"{name} is {status}", lambda: next(
+        (body for body in hook.received.get("noc", []) if (body["status"], body["name"]) == (status, name)), None), seconds)
+
+
+def incidents(server, **members):
+    return [one for one in server.json("/incidents/json")["incidents"] if members.items() <= one.items()]
+
+
+def open_states(server):
+    return {one["name"]: one["state"] for one in incidents(server) if one["state"] != "resolved"}
 
 
 def wait_idle(server, firing):

@@ -1,9 +1,10 @@
 """Grouping, durations, retries, secrets, restarts and failovers."""
 
 from weirtest.clusters import *
+from weirtest.floods import Flood, border
 from weirtest.scripts import LOOPBACK
 
-from .support import QUIET, SECRET, Switch, hooks, put, threshold, wait_idle
+from .support import QUIET, SECRET, Switch, hooks, incidents, put, threshold, wait_idle
 
 
 def statuses(hook, name="noc"):
@@ -22,6 +23,23 @@ def test_a_storm_is_one_message():
         equal("two messages", statuses(hook), [("firing", "fast", 500), ("resolved", "fast", 500)])
 
 
+def test_minor_alerts_do_not_hold_back_an_attack(directory):
+    rules = {f"minor-{number}": {"metric": "ifspeed", "value": 5e9, "severity": "info", "notify": ["log"]} for number in range(520)}
+    with hooks() as hook:
+        (directory / "definitions.json").write_text(json.dumps({
+            "thresholds": rules, "notifications": {"log": {"url": hook.url("log")}, "noc": {"url": hook.url("noc"), "attacks": True}}}))
+        with serving(*LOOPBACK, "--protect", "192.0.2.0/24", "--define", directory / "definitions.json", "--data-dir", directory / "data",
+                     **QUIET) as server, Switch(server.sflow) as switch:
+            switch.fast = {1}
+            hook.wait("log", 500)
+            with border(server.sflow, Flood("ntp", "192.0.2.7", 500_000)):
+                equal("the attack pages", [hook.wait("noc", 1)[0][name] for name in ["status", "source", "severity"]], ["firing", "attack", "critical"])
+            equal("each rule has alerted once", sorted(body["name"] for body in hook.wait("log", len(rules))), sorted(rules))
+            written = int(pathlib.Path(f"/proc/{server.process.pid}/io").read_text().partition("wchar:")[2].split()[0])
+            figure("megabytes_written", round(written / 1e6, 1))
+            check("a write costs only what has changed", written < 30e6, written)
+
+
 def test_a_timeout_does_not_count_as_duration():
     with hooks() as hook, serving(*LOOPBACK, **QUIET) as server, Switch(server.sflow) as switch:
         put(server, "/notification/noc/json", url=hook.url("noc"))
@@ -36,8 +54,8 @@ def test_a_timeout_does_not_count_as_duration():
 
 def test_failures_and_secrets(directory):
     with hooks() as hook, serving(*LOOPBACK, "--data-dir", directory, "--http-log", **QUIET) as server, Switch(server.sflow) as switch:
-        hook.statuses = {"broken": 500, "late": 503}
-        for name in ["noc", "broken", "late"]:
+        hook.statuses = {"broken": 500, "late": 503, "moved": 302}
+        for name in ["noc", "broken", "late", "moved"]:
             put(server, f"/notification/{name}/json", url=hook.url(name), key=SECRET)
         put(server, "/notification/closed/json", url=f"http://user:{SECRET}@127.0.0.1:{free_port()}/{SECRET}")
         shown = [server.ask(f"/notification/{name}/test/json", "POST") for name in ["broken", "closed", "absent"]]
@@ -48,19 +66,22 @@ def test_failures_and_secrets(directory):
             equal(f"{body} is rejected", shown[-1].status, 400)
         answer = server.ask("/threshold/typo/json", "PUT", body='{"metric":"ifspeed","value":1e12,"notify":"nocc"}')
         check("an unknown destination is reported", "unknown destination" in answer.headers.get("warning", ""), answer.headers)
-        threshold(server, "noc", "broken", "late")
+        threshold(server, "noc", "broken", "late", "moved")
         switch.fast = {1}
         hook.wait("noc", 1)
+        switch.fast = set()
+        hook.wait("noc", 2)
         wait_until("an attempt has failed", lambda: server.json("/notification/late/json")["state"]["retries"])
         del hook.statuses["late"]
-        hook.wait("late", 1)
-        wait_idle(server, 1)
-        state = server.json("/notification/json")["broken"]["state"]
-        equal("retries are bounded", [state[name] for name in ["sent", "failed", "retries", "lastError"]], [0, 2, 4, "HTTP status 500"])
+        hook.wait("late", 2)
+        equal("an alert that ended while its receiver was away", statuses(hook, "late"), [("firing", "fast", 1), ("resolved", "fast", 1)])
+        for name, error in [("broken", "HTTP status 500"), ("moved", "HTTP status 302: redirects are not followed")]:
+            state = server.json("/notification/json")[name]["state"]
+            check(f"{name} is still due", state["sent"] == 0 and state["queued"] > 0 and state["retries"] > 0 and error in state["lastError"], state)
         put(server, "/notification/noc/json", url=hook.url("other"))
         audit = [entry for entry in server.json("/audit/json") if entry["path"] == "/notification/noc/json"]
         equal("a new URL is audited", len(audit), 2)
-        shown += [server.get(path) for path in ["/notification/json", "/alerts/json", "/audit/json", "/prometheus/analyzer/txt"]]
+        shown += [server.get(path) for path in ["/notification/json", "/alerts/json", "/incidents/json", "/audit/json", "/prometheus/analyzer/txt"]]
         equal("nothing shows a secret", [text for text in [answer.text for answer in shown] + server.errors if SECRET in text], [])
         equal("only a private file has them", {file.name: file.stat().st_mode & 0o777 for file in directory.glob("*.json") if SECRET in file.read_text()},
               {"notifications.json": 0o600})
@@ -76,7 +97,8 @@ def test_restart(directory):
             put(server, "/notification/noc/json", url=hook.url("noc"))
             threshold(server, "noc")
             hook.wait("noc", 1)
-            wait_until("the delivery is stored", lambda: '"unsent":[]' in (directory / "alerts.json").read_text())
+            wait_idle(server, 1)
+            equal("the server stops", server.terminate(), 0)
         with start() as server:
             wait_until("the threshold is exceeded again", lambda: server.json("/events/json"))
             threshold(server, "noc", name="later")
@@ -100,6 +122,7 @@ def test_failover():
             switch.fast = {1}
             first = hook.wait("noc", 1)[0]
             wait_until("a retry follows the delivery", lambda: follower.json("/notification/late/json")["state"]["retries"] > 1)
+            equal("it is acknowledged", follower.ask(f"/incidents/{first['id']}/acknowledge/json", "POST").status, 204)
             leader.kill()
             del hook.statuses["late"]
             equal("the new leader sends what was not delivered", hook.wait("late", 1)[0], first)
@@ -107,5 +130,7 @@ def test_failover():
             hook.wait("noc", 2)
             hook.wait("late", 2)
             wait_idle(follower, 0)
+        equal("the incident has survived", [(one["id"], one["start"], one["acknowledged"]) for one in incidents(follower, kind="threshold")],
+              [(first["id"], first["start"], True)])
         for name in ["noc", "late"]:
             equal(f"{name} has each once", [(body["status"], body["id"]) for body in hook.received[name]], [("firing", first["id"]), ("resolved", first["id"])])

@@ -9,17 +9,8 @@ from weirtest.clusters import free_port, request
 from weirtest.floods import Flood, border
 from weirtest.scripts import LOOPBACK
 
-from .support import QUIET, SECRET, Switch, hooks, put, threshold, wait_idle
-
-
-@contextlib.contextmanager
-def daemon(port, *command):
-    with subprocess.Popen(command, stderr=subprocess.DEVNULL, **QUIET) as process:
-        try:
-            wait_until(f"{command[0]} listens", lambda: socket.create_connection(("127.0.0.1", port)).close() is None, 30)
-            yield
-        finally:
-            process.kill()
+from .fabric import Fabric
+from .support import QUIET, SECRET, Switch, alertmanager, daemon, hooks, incidents, put, routed, threshold, wait_idle
 
 
 def test_webhooks():
@@ -51,29 +42,29 @@ def test_webhooks():
 
 
 def test_alertmanager(directory):
-    if not (program := shutil.which("prometheus-alertmanager")):
-        pytest.skip("no prometheus-alertmanager on the path (Debian package of that name)")
-    # Debian's build reads its templates from /usr/share, so the unpacked package needs a mount namespace.
-    share = pathlib.Path(program).parents[1] / "share"
-    wrapper = [] if share == pathlib.Path("/usr/share") else ["unshare", "-rm", "sh", "-c", 'mount --bind "$0" /usr/share && exec "$@"', share]
-    if subprocess.run([*wrapper, "true"], capture_output=True, check=False).returncode:
-        pytest.skip("the unpacked Alertmanager needs a mount namespace, which is not permitted here")
+    """It is away when the first alert fires. Later the errors of a port rise a thousandfold."""
     port = free_port()
-    with hooks() as hook:
-        (directory / "config.yml").write_text(json.dumps({
-            "route": {"receiver": "hook", "group_by": ["..."], "group_wait": "0s", "group_interval": "1s"},
-            "receivers": [{"name": "hook", "webhook_configs": [{"url": hook.url("alertmanager"), "send_resolved": True}]}]}))
-        with daemon(port, *wrapper, program, f"--config.file={directory}/config.yml", f"--storage.path={directory}", f"--web.listen-address=127.0.0.1:{port}",
-                    "--cluster.listen-address="), serving(*LOOPBACK, **QUIET) as server, Switch(server.sflow) as switch:
-            put(server, "/notification/am/json", url=f"http://127.0.0.1:{port}", format="alertmanager")
-            threshold(server, "am")
-            switch.fast = {1}
+    with hooks() as hook, serving(*LOOPBACK, **QUIET) as server, Fabric(server.sflow) as fabric:
+        put(server, "/notification/am/json", url=f"http://127.0.0.1:{port}", format="alertmanager", problems="warning")
+        put(server, "/notification/pagerduty/json", url=hook.url("pagerduty"), format="pagerduty", key=SECRET, problems="warning")
+        fabric.errors["leaf1", 3] = 5
+        # These take at least 15 seconds.
+        wait_until("five attempts have failed", lambda: server.json("/notification/am/json")["state"]["retries"] >= 5, 60)
+        with alertmanager(directory, hook, port):
             alert = hook.wait("alertmanager", 1)[0]["alerts"][0]
             equal("Alertmanager passes it on", [alert["status"], *(alert["labels"][name] for name in ["alertname", "node", "port", "severity"])],
-                  ["firing", "fast", "leaf7", "swp1", "warning"])
-            switch.fast = set()
-            equal("and its end", [body["status"] for body in hook.wait("alertmanager", 2)], ["firing", "resolved"])
+                  ["firing", "errors", "leaf1", "swp3", "warning"])
+            fabric.errors["leaf1", 3] = 5000
+            hook.wait("alertmanager", 3)
+            equal("only the critical alert is active", [one["labels"]["severity"] for one in request(port, "/api/v2/alerts").json], ["critical"])
+            fabric.errors = {}
+            hook.wait("alertmanager", 4)
+            equal("both have ended", sorted(routed(hook)), [(status, "errors", severity) for status in ["firing", "resolved"] for severity in ["critical", "warning"]])
             equal("nothing stays active", request(port, "/api/v2/alerts").json, [])
+        [incident] = incidents(server)
+        equal("one incident has both severities", [one["severity"] for one in incident["severities"]], ["warning", "critical"])
+        equal("PagerDuty", [(event["event_action"], event["dedup_key"], event.get("payload", {}).get("severity")) for event in hook.wait("pagerduty", 3)],
+              [("trigger", incident["id"], "warning"), ("trigger", incident["id"], "critical"), ("resolve", incident["id"], None)])
 
 
 def test_rsyslog_and_attacks(directory):
