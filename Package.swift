@@ -418,7 +418,10 @@ let package = Package(
             swiftSettings: common),
         .testTarget(
             name: "ClusterStoreTests",
-            dependencies: ["Clocks", "ClusterStore", "FairWaiting", "SeededRandom", "Timestamps", nioCore, nioPosix],
+            dependencies: [
+                "ActiveDefinitions", "BGP", "Bytes", "Clocks", "ClusterLeadership", "ClusterStore", "Definitions", "FairWaiting",
+                "SeededRandom", "Timestamps", nioCore, nioPosix, logging,
+            ],
             exclude: ["fake_kubernetes.py"], swiftSettings: common),
         .testTarget(name: "ScriptRuntimeTests", dependencies: ["ScriptRuntime", "SeededRandom"], swiftSettings: common),
         .testTarget(name: "SettingsTests", dependencies: ["SeededRandom", "Settings"], swiftSettings: common),
