@@ -19,8 +19,8 @@ import {refresh} from './refresh.js';
  */
 
 /** Unit: milliseconds. */
-const hour = 3_600_000, week = 168 * hour;
-const muteLengths = {'1 hour': hour, '8 hours': 8 * hour, '1 day': 24 * hour, '1 week': week, 'Until deleted': 0};
+const hour = 3_600_000;
+const muteLengths = {'1 hour': hour, '8 hours': 8 * hour, '1 day': 24 * hour, '1 week': 168 * hour, 'Until deleted': 0};
 /** @type {Record<string, string>} */
 const levels = {failing: 'bad', resolved: 'good'};
 
@@ -92,7 +92,7 @@ export function showIncidentsAt(section, agent) {
   const reload = refresh(section, async signal => {
     // During a rolling upgrade, the leader may not have this route yet.
     /** @type {Incident[]} */
-    const all = (await unlessMissing(get('incidents/json', {from: Math.max(0, serverTime() - week)}, signal)))?.incidents ?? [];
+    const all = (await unlessMissing(get('incidents/json', {from: '-7d'}, signal)))?.incidents ?? [];
     const relevant = all.filter(incident => [incident, ...incident.symptoms].some(({location}) => location?.agent === agent));
     section.hidden = relevant.length === 0;
     incidents.show(relevant);
