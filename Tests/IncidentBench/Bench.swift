@@ -1,5 +1,6 @@
 // The command line of the incident bench, and its table of results.
 
+import FabricHealth
 import Glibc
 
 @main
@@ -61,7 +62,10 @@ struct Bench {
     private static func tracer() -> (Simulation) -> Void {
         var known: [String] = [], messageCount = 0
         return { simulation in
-            let collector = simulation.collector, problems = collector.leader?.problems ?? []
+            let collector = simulation.collector
+            let problems = (collector.leader?.problems ?? []).map {
+                "\($0.kind.rawValue) \($0.location) \($0.severity.rawValue)\($0.isSymptom ? " (symptom)" : "")"
+            }
             for problem in known where !problems.contains(problem) { print("\(Int(collector.time))   - \(problem)") }
             for problem in problems where !known.contains(problem) { print("\(Int(collector.time))   + \(problem)") }
             for message in collector.receiver.messages[messageCount...] { print(message) }

@@ -30,6 +30,9 @@ final class Collector: @unchecked Sendable {
     private var queued: [(node: Int, bytes: [UInt8], arrival: Int64)] = []
     private var received: UInt64 = 0, dropped: UInt64 = 0
     private var warmingUntil = 0.0
+    /// To save CPU time, jobs run at their own intervals only during and after a fault of Weir, and after a new problem.
+    private var nextRun = 0.0, attentiveUntil = 0.0
+    private var knownProblems: Set<String> = []
 
     /// A paused server's socket buffer overflows after this time. A cluster without its store loses its leader after this time.
     static let bufferSeconds = 2.0, leaseSeconds = 10.0
@@ -110,8 +113,13 @@ final class Collector: @unchecked Sendable {
         if let event, event.kind == .storeOutage, scenario.isCluster, time >= event.start + Collector.leaseSeconds { leader?.term = nil }
         guard event?.kind != .pause, event?.kind != .pauseWithDrops else { return }
         if queued.isEmpty { for worker in workers { worker.removeExpired(at: now) } }
+        guard isStepped || time >= nextRun || event.map({ time < $0.start + 30 }) == true || time < attentiveUntil else { return }
+        nextRun = time + scenario.jobInterval
         standby?.run(at: time, now: now)
         leader?.run(at: time, now: now)
+        guard scenario.jobInterval > 1, let problems = leader?.problems.filter({ !$0.isSymptom }).map(\.id) else { return }
+        if !Set(problems).isSubset(of: knownProblems) { attentiveUntil = max(attentiveUntil, time + 5) }
+        knownProblems = Set(problems)
     }
 
     func stop(isOrderly: Bool = false) {
@@ -152,6 +160,7 @@ final class Collector: @unchecked Sendable {
     }
 
     private func end(_ event: CollectorEvent) {
+        attentiveUntil = time + 6
         switch event.kind {
         case .kill, .restart:
             clock = SteadyTime()

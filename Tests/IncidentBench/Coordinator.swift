@@ -75,13 +75,12 @@ final class Coordinator: @unchecked Sendable {
         monitor = nil
     }
 
-    /// For traces.
-    var problems: [String] {
+    var problems: [FabricProblem] {
         guard let monitor else { return [] }
         nonisolated(unsafe) var found: [FabricProblem] = []
         Task { found = await monitor.report.problems + monitor.report.symptoms }
         RunQueue.drain()
-        return found.map { "\($0.kind.rawValue) \($0.location) \($0.severity.rawValue)\($0.isSymptom ? " (symptom)" : "")" }
+        return found
     }
 }
 

@@ -118,7 +118,14 @@ struct Expectations {
                 title: title, start: event.start, end: event.lastEffect, names: Expectations.congestion, places: detours(around: event))
             congestion.isAmbiguous = true
             return congestion.places.isEmpty ? [] : [congestion]
-        case .recabling: return fabric.isTopologyConfigured ? [expect(["miscabling"], at: places(of: cables))] : []
+        case .recabling:
+            // Weir may still believe in the old cabling when one of these switches fails.
+            var moved = Expectation(title: title, start: event.start, end: .infinity, names: ["link_down"], places: places(of: cables))
+            moved.isAmbiguous = true
+            let fails = scenario.events.contains { $0.kind == .switchDown && cables.flatMap(fabric.nodes).contains($0.target) }
+            var miscabling = expect(["miscabling"], at: moved.places)
+            miscabling.isAmbiguous = fails
+            return (fabric.isTopologyConfigured ? [miscabling] : []) + (fails ? [moved] : [])
         case .switchSilent, .switchDown: return [expect(["switch_silent"], at: [.init(node: event.target)])]
         case .linkDown, .hostPortDown: return [expect(["link_down"], at: fabric.cables[event.target].ports.map(place))]
         case .linkFlap: return [expect(["link_down", "link_flapping"], at: fabric.cables[event.target].ports.map(place))]

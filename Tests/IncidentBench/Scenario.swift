@@ -65,6 +65,9 @@ struct Scenario {
     let isCluster: Bool
     var events: [FabricEvent] = [], collectorEvents: [CollectorEvent] = [], receiverEvents: [ReceiverEvent] = []
 
+    /// How often Weir's jobs get the CPU while nothing new happens.
+    var jobInterval: Double { seed % 10 == 0 ? 1 : fabric.switches.contains { $0.pollingInterval < 10 } ? 4 : 6 }
+
     private var random: SeededGenerator
     private var usedCables: Set<Int> = []
 
@@ -124,9 +127,13 @@ struct Scenario {
         // A line card takes several ports with it.
         let isLineCard = kind == .hostPortDown && random.chance(3)
         for cable in isLineCard ? candidates.filter({ fabric.leaf(of: $0) == fabric.leaf(of: cable) }) : [cable] {
-            var event = FabricEvent(kind: kind, start: start, end: start + duration, target: cable)
+            let state = (random.number(1.25...1.4) * (fabric.nodes(of: cable).map { fabric.switches[$0].pollingInterval }.max() ?? 0))
+                .rounded()
+            // Flapping ends when the link comes up for the last time.
+            let length = kind == .linkFlap ? state * (2 * (duration / state / 2).rounded(.down) + 1) : duration
+            var event = FabricEvent(kind: kind, start: start, end: start + length, target: cable)
             event.port = kind == .ecmpImbalance ? fabric.cables[cable].leafPort : random.pick(fabric.cables[cable].ports)
-            event.delay = (interval * random.number(1.25...1.4)).rounded()
+            event.delay = state
             event.share = kind == .silentLoss ? random.number(0.4...0.6) : random.pick([kind == .errors ? 2e-5 : 1e-3, 0.02])
             if kind == .errors, event.share < 0.001, random.chance(2) { event.escalation = start + random.time(1...usual) }
             usedCables.insert(cable)

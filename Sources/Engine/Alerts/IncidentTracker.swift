@@ -65,6 +65,13 @@ package struct IncidentTracker: Sendable {
         return opened
     }
 
+    /// Call it when `amend` has added names, which mutes may use.
+    package mutating func applyMutes(_ definitions: [MuteDefinition], wallTime: Int64) {
+        for position in active.indices where active[position].end == nil {
+            updateMute(position, Mutes(definitions: definitions, now: wallTime))
+        }
+    }
+
     /// The symptoms that need evidence of recovery.
     package var unknownSymptoms: [Symptom] { active.flatMap { $0.end == nil ? $0.symptoms.filter { $0.state == .unknown } : [] } }
 
@@ -107,7 +114,7 @@ package struct IncidentTracker: Sendable {
         for number in active[position].symptoms.indices where active[position].symptoms[number].state != .resolved {
             var symptom = active[position].symptoms[number]
             defer { active[position].symptoms[number] = symptom }
-            guard let condition = present[symptom.key] else {
+            guard let condition = present[symptom.key], !condition.isStale else {
                 symptom.state = .unknown
                 symptom.lastFailing = min(symptom.lastFailing, now)
                 continue
@@ -130,6 +137,7 @@ package struct IncidentTracker: Sendable {
             ? active[position].isMuted && !mutes.definitions.isEmpty : causes.allSatisfy { mutes.contains($0.condition, of: $0.rule) }
         guard isMuted != active[position].isMuted else { return }
         active[position].isMuted = isMuted
+        if isMuted { active[position].recipients = active[position].recipients.filter { $0.value.severity != nil } }
         changed.insert(active[position].id)
     }
 

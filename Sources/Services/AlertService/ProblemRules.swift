@@ -14,7 +14,12 @@ extension FabricReport {
         let byKind = Dictionary(grouping: problems + symptoms, by: \.kind)
         return FabricProblem.Kind.allCases.map { kind in
             var rule = AlertRule(.problem, name: kind.rawValue, destinations: destinations)
-            rule.conditions = (byKind[kind] ?? []).map(\.condition)
+            rule.conditions = (byKind[kind] ?? []).map { problem in
+                var condition = problem.condition
+                let agents = [problem.location.agent, problem.peer?.agent].compactMap(\.self)
+                condition.isStale = kind == .switchSilent ? listeningSince == nil : !agents.isEmpty && agents.allSatisfy(isOverdue)
+                return condition
+            }
             rule.observed = time
             rule.isComplete = isComplete
             // Two or three faults at once are a coincidence.
@@ -22,6 +27,9 @@ extension FabricReport {
             return rule
         }
     }
+
+    /// Whether an agent has missed its polls, for whatever reason.
+    func isOverdue(_ agent: IPAddress) -> Bool { liveness.pollingInterval(agent) > 0 && !liveness.isReporting(agent, at: time) }
 
     func recovery(of symptom: Symptom) -> Recovery? {
         guard let kind = FabricProblem.Kind(rawValue: symptom.rule.name) else { return nil }

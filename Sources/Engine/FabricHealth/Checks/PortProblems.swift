@@ -14,9 +14,10 @@ struct PortProblems {
             for port in device.ports where port.counters.status != .disabled {
                 // An agent that is newer than the survey is checked after the next one. A LAG has only its members' faults.
                 guard let end = inventory.endpoint(device.agent, port.ifIndex), inventory.lags[end] == nil else { continue }
-                // A module without a fibre is dark.
-                for fault in port.faults?.active ?? [] where port.counters.status == .up || fault.kind.problemKind != .opticalPower {
-                    add(fault, at: end)
+                for fault in port.faults?.active ?? [] {
+                    // A module without a fibre is dark, and the fault outlasts that by a poll.
+                    let wasDown = port.counters.status != .up || fault.isFading && fault.start < port.counters.statusSince
+                    if !wasDown || fault.kind.problemKind != .opticalPower { add(fault, at: end) }
                 }
             }
         }
@@ -32,8 +33,10 @@ struct PortProblems {
             if senders.contains(where: { $0.faults?.active.contains { $0.kind == counterpart } == true }) { return }
             // The sender's next poll will show it too, or its problem has just ended.
             let agent = survey.inventory.devices[peer.device].agent, polled = report.port(end)?.counters.polled ?? 0
+            let heardSince = report.liveness.contacts[agent].map { max($0.heardSince, $0.excusedUntil) } ?? .min
             let isConfirmed =
-                polled - fault.start > 3 * max(report.liveness.pollingInterval(agent), survey.inventory.devices[end.device].pollingInterval)
+                polled - max(fault.start, heardSince) > 3
+                * max(report.liveness.pollingInterval(agent), survey.inventory.devices[end.device].pollingInterval)
             if !isConfirmed || fault.isFading, !survey.inventory.devices[peer.device].isHost { return }
         }
         var problem = fault.problem(at: survey.inventory.location(end))

@@ -54,11 +54,12 @@ struct LossWindow: Sendable {
 }
 
 extension [LossWindow] {
-    /// The shortest window that shows loss, unless a shorter one shows that it has ended.
+    /// The shortest window that shows loss, unless a shorter one suggests that it has ended. That takes less than proof, or a loss
+    /// would return when a longer window is complete.
     var loss: LossWindow? {
         guard let index = firstIndex(where: { $0.lost > $0.detectable && $0.isSustained }) else { return nil }
         let share = self[index].lost / self[index].sent
-        return self[..<index].contains { $0.lost + $0.detectable < share / 2 * $0.sent } ? nil : self[index]
+        return self[..<index].contains { $0.lost + $0.detectable / 4 < share / 2 * $0.sent } ? nil : self[index]
     }
 }
 

@@ -18,7 +18,7 @@ package struct Liveness: Sendable {
         var excusedUntil = Int64.min
         /// When it came back from silence or a reboot.
         var returned = Int64.min
-        /// The polling interval that its shard reports, and since when that is about the same.
+        /// The longest polling interval that its shard has reported since a time, in which that was about the same.
         var interval: (length: Int64, since: Int64)
         var isPresent = true
     }
@@ -73,6 +73,7 @@ package struct Liveness: Sendable {
         if abs(device.pollingInterval - contact.interval.length) > contact.interval.length / 4 || arrival < contact.interval.since {
             contact.interval = (device.pollingInterval, arrival)
         }
+        contact.interval.length = max(contact.interval.length, device.pollingInterval)
         // Counters that begin again with the port down: the switch has rebooted.
         for port in device.ports where port.counters.status == .down && port.counters.hasChanged {
             if port.counters.polled == port.counters.statusSince, port.counters.inputRate.isNaN {
@@ -89,9 +90,9 @@ package struct Liveness: Sendable {
         if inventory.switches[device.agent]?.isSilent == false { inventory.note(arrival: arrival, from: device.agent) }
         // An outage lengthens the interval that a shard measures, and a burst of status changes shortens it.
         let (length, since) = contact.interval
-        if length > 0, abs(length - usual) > usual / 10, arrival - since > max(length, usual) / 2 * 3 {
-            inventory.change(device.agent) { $0.pollingInterval = length }
-        }
+        guard length > 0, arrival - since > max(length, usual) / 2 * 3 else { return }
+        if length < usual - usual / 10 || length > usual + usual / 4 { inventory.change(device.agent) { $0.pollingInterval = length } }
+        contact.interval = (device.pollingInterval, arrival)
     }
 
     /// Called whenever datagrams of any agent may have been lost.
@@ -104,7 +105,10 @@ package struct Liveness: Sendable {
         for (agent, record) in reporting {
             guard let contact = contacts[agent] else { continue }
             let since = max(contact.lastArrival, contact.excusedUntil, listeningSince)
-            if heardUntil > since, heardUntil - since > silenceLimit(max(record.pollingInterval, contact.interval.length)) {
+            // A switch that seemed silent may have a longer interval now. Otherwise a longer one means that datagrams were lost.
+            let hasReturned = contact.returned > contact.lastArrival - 2 * contact.interval.length
+            if heardUntil > since, heardUntil - since > silenceLimit(max(record.pollingInterval, hasReturned ? contact.interval.length : 0))
+            {
                 inventory.change(agent) { $0.isSilent = true }
             }
         }
@@ -124,7 +128,7 @@ package struct Liveness: Sendable {
 
     func isSilent(_ agent: IPAddress) -> Bool { inventory.switches[agent]?.isSilent ?? false }
 
-    func isReporting(_ agent: IPAddress, at now: Int64) -> Bool {
+    package func isReporting(_ agent: IPAddress, at now: Int64) -> Bool {
         heard(agent).map { now - $0.upperBound <= silenceLimit(pollingInterval(agent)) } ?? false
     }
 

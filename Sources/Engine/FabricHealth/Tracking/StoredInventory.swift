@@ -74,6 +74,8 @@ package struct StoredInventory: Sendable {
 
     mutating func note(arrival: Int64, from agent: IPAddress) {
         switches[agent]?.lastSeen = arrival
+        // After the clock was set back, the switch would otherwise seem to be its own successor.
+        if switches[agent]?.firstSeen ?? .min > arrival { change(agent) { $0.firstSeen = arrival } }
         if let last = written[agent], abs(arrival - last) > StoredInventory.refreshInterval { changed.insert(agent) }
     }
 
@@ -92,7 +94,7 @@ package struct StoredInventory: Sendable {
             }
             if !device.isSilent(at: now) || switches[device.agent]?.hostName == nil { change(device.agent) { $0.describe(device) } }
             guard let name = device.hostName, !StoredInventory.defaultNames.contains(name.lowercased()) else { continue }
-            appeared[name] = max(appeared[name] ?? .min, switches[device.agent]?.firstSeen ?? device.firstArrival)
+            appeared[name] = max(appeared[name] ?? .min, min(switches[device.agent]?.firstSeen ?? .max, device.firstArrival))
         }
         let retiredCount = retired.count
         defer { if retired.count > retiredCount { removeLinksToRetiredSwitches() } }
@@ -123,7 +125,8 @@ package struct StoredInventory: Sendable {
                 if others.contains(where: { $0.ends != ends }) {
                     change(agent) { $0.links[ifIndex] = nil }
                     // Otherwise only the level has changed, between a LAG and its members.
-                    if others.contains(where: { $0.ends.map(\.device) != ends.map(\.device) }) { retirePorts(ends, in: inventory) }
+                    guard others.contains(where: { $0.ends.map(\.device) != ends.map(\.device) }) else { continue }
+                    retirePorts(ends.filter { survey.confirmedLink(at: $0) == nil }, in: inventory)
                 } else if ends.count == 2, let polled = inventory.lastUp(ends) {
                     switches[agent]?.links[ifIndex]?.lastSeen = polled
                 } else if survey.time - link.lastSeen > StoredInventory.retention {
