@@ -99,7 +99,9 @@ private func report(seconds: UInt64, _ counters: (_ device: String, _ time: UInt
     @Test func aNewAddressIsNotSilence() {
         var tracker = FabricTracker()
         #expect(silent(&tracker, [device(1, to: 100), device(2, name: "spine", to: 100)], at: 100) == [])
-        #expect(silent(&tracker, [device(3, from: 120, to: 300)], at: 300) == ["spine"])
+        #expect(silent(&tracker, [device(3, from: 120, to: 120)], at: 120) == [])
+        #expect(silent(&tracker, [device(3, from: 120, to: 140)], at: 140) == [])
+        #expect(silent(&tracker, [device(3, from: 120, to: 160)], at: 160) == ["spine"])
     }
 }
 

@@ -39,6 +39,8 @@ package struct AlertCondition: Equatable, Sendable {
     package var since: Int64?
     /// Whether it is over, and only a threshold's timeout delays the resolution. It then opens no incident.
     package var isExpiring = false
+    /// Whether it is only the last known state, because its agent is no longer heard.
+    package var isStale = false
     /// Conditions that have a subject in common have one cause.
     package var subjects: [String] = []
     /// Whether it is only an effect of another condition. It then neither opens an incident nor keeps one open.

@@ -140,7 +140,6 @@ package struct Incident: Equatable, Sendable {
         reason = recovery.reason
         symptoms = Array(symptoms.prefix(Incident.symptomsListedMax))
         for index in symptoms.indices where symptoms[index].state == .failing { symptoms[index].state = .unknown }
-        if isMuted { recipients = recipients.filter { $0.value.severity != nil } }
     }
 
     /// The next message that brings a destination up to date. One that has missed the whole incident gets both of its ends.

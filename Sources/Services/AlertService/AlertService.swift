@@ -63,8 +63,8 @@ package actor AlertService {
     }
 
     /// The open incidents that are not muted and have a destination, the latest first.
-    package var firing: [Incident] { tracker.active.filter { $0.end == nil && !$0.isMuted && !$0.recipients.isEmpty }.reversed() }
-    package var open: [Incident] { tracker.active.filter { $0.end == nil } }
+    package var firing: [Incident] { open.filter { !$0.isMuted && !$0.recipients.isEmpty }.reversed() }
+    package var open: [Incident] { tracker.active.filter { $0.end == nil && !incomplete.contains($0.id) } }
     package var suppressedCount: Int { tracker.suppressedCount }
     /// The periods in which Weir did not receive all datagrams. Followers have them too.
     package nonisolated var outages: [Range<Int64>] { knownOutages.withLock { $0 } }
@@ -72,7 +72,7 @@ package actor AlertService {
     /// The latest first.
     /// - Returns: also whether the stored ones are among them.
     package func incidents(in period: Range<Int64>) -> (incidents: [Incident], isComplete: Bool) {
-        (tracker.incidents(in: period), isLoaded)
+        (tracker.incidents(in: period).filter { !incomplete.contains($0.id) }, isLoaded)
     }
 
     /// - Parameter url: base URL of the console, without a trailing slash.
@@ -128,6 +128,7 @@ package actor AlertService {
         for (condition, end) in observation.pastOutages { tracker.record(outage: condition, end: end) }
         incomplete = Set(tracker.update(observation.rules, mutes: set.mutes.map(\.value), at: now, wallTime: clock.now()))
         await addDetails(in: set, at: instant)
+        if !incomplete.isEmpty { tracker.applyMutes(set.mutes.map(\.value), wallTime: clock.now()) }
         unstored = incomplete
         incomplete = []
 

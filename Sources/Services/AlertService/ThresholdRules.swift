@@ -62,17 +62,19 @@ struct ThresholdRules: Sendable {
                 (condition.since, condition.value) = (event.time, event.value)
                 rule.conditions.append(condition)
             }
-            for index in rule.conditions.indices { addNames(to: &rule.conditions[index].location, by: report) }
+            for index in rule.conditions.indices { complete(&rule.conditions[index], from: report) }
             return rule
         }
         return (rules, recent.first.map { $0.id + 1 } ?? firstEvent)
     }
 
     /// Mutes use the names of the inventory.
-    private func addNames(to location: inout AlertLocation, by report: FabricReport) {
+    private func complete(_ condition: inout AlertCondition, from report: FabricReport) {
+        let location = condition.location
         guard let agent = location.agent.flatMap({ IPAddress($0) }) else { return }
         let named = report.location(agent: agent, ifIndex: location.ifIndex.flatMap { UInt32($0) })
-        location = AlertLocation(agent: location.agent, node: named.node, ifIndex: location.ifIndex, port: named.port)
+        condition.location = AlertLocation(agent: location.agent, node: named.node, ifIndex: location.ifIndex, port: named.port)
+        condition.isStale = report.isOverdue(agent)
     }
 
     private func id(_ place: Place, _ flowKey: String?) -> String { "\(place.agent) \(place.source) \(flowKey ?? "")" }

@@ -39,6 +39,12 @@ extension Inventory {
         return node != expected.node || device.ports.contains { $0.name == expected.port }
     }
 
+    /// The name by which the topology knows a port arrives with the port's first poll.
+    private func mayGetName(_ end: Endpoint) -> Bool {
+        let device = devices[end.device], heard: Int64 = device.lastArrival - device.firstArrival
+        return self[end]?.name == nil && (device.pollingInterval == 0 || heard / 2 < device.pollingInterval)
+    }
+
     func miscablingProblem(_ difference: TopologyDifference, at now: Int64) -> FabricProblem? {
         let ends = difference.discovered.ends, end = difference.conflict?.end ?? ends[0]
         let (here, there) = (location(end), location(ends[0] == end ? ends[1] : ends[0]))
@@ -47,7 +53,7 @@ extension Inventory {
             summary += "\(expected.node) \(expected.port)"
         } else {
             // A topology may describe only a part of the network.
-            guard ends.allSatisfy({ devices[$0.device].node != nil }) else { return nil }
+            guard ends.allSatisfy({ devices[$0.device].node != nil && !mayGetName($0) }) else { return nil }
             summary += "no such link"
         }
         var problem = FabricProblem(
