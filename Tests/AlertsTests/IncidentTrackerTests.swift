@@ -248,15 +248,19 @@ func json(_ text: String) throws -> JSONValue { try RelaxedJSON.parse(Array(text
             {version:1,alerts:[{id:'weir-1',source:'problem',name:'discards',severity:'critical',start:1700000000000,count:2,
             conditions:[{summary:'over',labels:{agent:'10.0.1.9',dataSource:'2'}},
             {summary:'lasts',labels:{agent:'10.0.1.2',dataSource:'2',direction:'in'}}],
-            open:'2e5rjj6e5rucb',recipients:{noc:'critical',late:'critical'},unsent:['firing late']}]}
+            open:'2e5rjj6e5rucb',recipients:{noc:'warning',late:'critical'},unsent:['firing late']}]}
             """
         var bench = Bench()
         bench.rule = AlertRule(.problem, name: "discards", destinations: ["noc": .info, "late": .info])
         bench.tracker.restore(try #require(Incident.migrate(alertDocument: Array(document.utf8))), needsStoring: true, at: bench.now)
         try bench.failOver()
+        bench.hasEvidence = false
+        bench.run([])
+        #expect(bench.sent.map(\.destination) == ["late"])
+        bench.hasEvidence = true
         bench.run([AlertCondition(id: "discards:10.0.1.2:2:in", scope: "", severity: .critical, labels: [:])], seconds: 5)
         bench.run([])
-        #expect(bench.sent.map { "\($0.destination) \($0.status)" } == ["late firing", "late resolved", "noc resolved"])
+        #expect(bench.sent.map { "\($0.destination) \($0.status)" } == ["late firing", "noc firing", "late resolved", "noc resolved"])
         #expect(bench.incidents.map(\.id) == ["weir-1"])
     }
 

@@ -147,7 +147,9 @@ package struct Incident: Equatable, Sendable {
     package func due(to destination: String, acceptsAcknowledgement: Bool) -> AlertStatus? {
         guard let recipient = recipients[destination] else { return nil }
         guard end == nil else { return recipient.severity == nil ? .firing : .resolved }
-        if recipient.severity != severity, !isMuted { return .firing }
+        // Release 0.2 did not send changes of severity, or record them. They are sent once they are observed again.
+        let isNews = recipient.severity == nil || severities.count > 1 || state == .failing
+        if recipient.severity != severity, isNews, !isMuted { return .firing }
         return acceptsAcknowledgement && recipient.severity != nil && acknowledgement != nil && !recipient.isAcknowledged
             ? .acknowledged : nil
     }
