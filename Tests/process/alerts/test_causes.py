@@ -44,6 +44,7 @@ def test_real_network(directory, name):
     with notifying(shared(f"lab/{name}.pcap"), directory, json.loads(shared("lab/clos.json").read_text())) as (server, messages):
         first = {message["id"]: message for message in reversed(messages)}
         equal("the pages", [cause(message) for message in first.values()], LAB[name])
+        equal("the cabling is correct", incidents(server, kind="miscabling"), [])
         # A capture ends soon after its fault, perhaps before a page is due.
         critical = {one["kind"] for one in server.json("/fabric/problems/json?severity=critical")["problems"]}
         check("no other page is pending", "link_down" not in critical or name in ["cut", "flap"], critical)

@@ -20,8 +20,9 @@ def test_acknowledge_mute_and_close():
         wait_until("the switch has a name", lambda: server.json("/agents/json").get("10.9.0.7", {}).get("hostName"))
         switch.fast = {1}
         [muted] = wait_until("an incident", lambda: incidents(server), 30)
-        equal("a muted incident is recorded", [muted["kind"], muted["name"], muted["muted"], muted["location"]["port"]], ["threshold", "fast", True, "swp1"])
+        equal("a muted incident is recorded", [muted["kind"], muted["name"], muted["muted"], muted["location"]["ifindex"]], ["threshold", "fast", True, "1"])
         equal("but is no alert", server.json("/alerts/json")["alerts"], [])
+        wait_equal("the next survey names its port", lambda: incidents(server)[0]["location"]["port"], "swp1")
         switch.fast = {1, 2}
         other = hook.wait("noc", 1)[0]
         equal("another port of the switch pages", other["labels"]["port"], "swp2")
