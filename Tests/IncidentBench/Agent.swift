@@ -25,7 +25,7 @@ final class Agent {
     private var timers: [Timer] = []
     /// The events during which it does not send, in order.
     private var silences: [FabricEvent]
-    /// No datagram is lost around these short interruptions: nothing could tell the sum from a silent switch.
+    /// No datagram is lost around these short interruptions: nothing could tell the sum from a silent switch. Nor are the first two polls, from which Weir learns the interval.
     private let losslessPeriods: [ClosedRange<Double>]
     private var delayed: [(arrival: Double, bytes: [UInt8])] = []
     private var sequence: UInt32 = 0, started = -1e6, booted = -1e6
@@ -43,7 +43,7 @@ final class Agent {
         let unnoticeable = scenario.collectorEvents.filter { $0.kind == .pathOutage || $0.kind == .ingestDown && $0.end - $0.start <= 5 }
         losslessPeriods =
             silences.filter { $0.kind == .agentRestart }.map { $0.start - margin...$0.end + margin }
-            + unnoticeable.map { $0.start - margin...$0.end + margin }
+            + unnoticeable.map { $0.start - margin...$0.end + margin } + [0...margin]
         func groups(_ ports: [Int], of size: Int) -> [[Int]] {
             stride(from: 0, to: ports.count, by: size).map { Array(ports[$0...].prefix(size)) }
         }
@@ -139,11 +139,10 @@ final class Agent {
             record.add(wrapped(PortReading.discards), 0, 2)
         }
         writer.record(1_005) { $0.add(opaque: port.name.utf8) }
-        if port.isLAGMember {
-            let partner = fabric.cables.first { $0.ports.contains(index) }?.ports.first { $0 != index } ?? index
+        if let partner = port.lagPartner {
             writer.record(7) { record in
-                for system in [node, fabric.ports[partner].node] { record.add(0x0200_0001, UInt32(system) << 16) }
-                record.add(Fabric.lagIndex + UInt32(node < fabric.spineCount ? fabric.ports[partner].node : 0))
+                for system in [node, partner] { record.add(0x0200_0001, UInt32(system) << 16) }
+                record.add(Fabric.lagIndex + UInt32(node < fabric.spineCount ? partner : 0))
                 record.add(reading.status == .up ? 0x053D_053D : 0x0505_0505)
                 for _ in 0..<8 { record.add(0) }
             }

@@ -48,7 +48,7 @@ struct Bench {
     }
 
     private mutating func runHealthy(days: Int) throws {
-        let scenario = Scenario(days: days), simulation = try Simulation(scenario, step: 60)
+        let scenario = Scenario(days: days), simulation = try Simulation(scenario, step: scenario.fabric.longestInterval)
         simulation.run(until: Double(days) * 86_400)
         count("ports", scenario.fabric.ports.count)
         count("planned events", scenario.events.count + scenario.collectorEvents.count)
@@ -82,6 +82,7 @@ struct Bench {
         let collector = simulation.collector
         collector.stop()
         for finding in judge.findings { print("seed \(seed): \(finding.kind.rawValue): \(finding.text)") }
+        fflush(nil)
         findingCount += judge.findings.count
         count("scenarios", 1)
         count("simulated minutes", Int(collector.time / 60))

@@ -171,7 +171,8 @@ struct Expectations {
             gaps += scenario.events.filter { $0.kind == .shutdown && own.contains($0.target) }.map { ($0.start, $0.lastEffect) }
         }
         for other in scenario.events where other.kind.isOfSwitch && !event.kind.isOfSwitch && nodes.contains(other.target) {
-            gaps.append((other.start, other.end + (other.kind == .switchDown ? Expectations.boot : 0)))
+            // An agent that returns from silence has a new uptime, as after a reboot.
+            gaps.append((other.start, other.end + (other.kind == .agentRestart ? 0 : Expectations.boot)))
         }
         // A change of the traffic hides loss for a window.
         if event.kind == .silentLoss {

@@ -28,9 +28,12 @@ struct Fabric {
         let node: Int, ifIndex: UInt32, name: String
         /// Unit: bits per second.
         let speed: Double
-        var isLAGMember = false
+        /// The switch at the other end, if it is a member of a LAG.
+        var lagPartner: Int?
         /// Of a port without a cable.
         var isDisabled = false
+
+        var isLAGMember: Bool { lagPartner != nil }
     }
 
     /// From a leaf to a spine, or to a host.
@@ -77,7 +80,7 @@ struct Fabric {
         reportsOpticsAndPFC = true
         isTopologyConfigured = false
         for node in 0..<spineCount + 200 {
-            addSwitch(60, isCached: random.chance(2), loss: random.pick([0, 0.01]), isLate: true, portsPerDatagram: 8, &random)
+            addSwitch(180, isCached: random.chance(2), loss: random.pick([0, 0.01]), isLate: true, portsPerDatagram: 8, &random)
             guard node >= spineCount else { continue }
             let hasLAG = node % 10 == 0
             addLeaf(node, hasLAG: hasLAG, hostCount: hasLAG ? 28 : 30, mayBeBusy: false, &random)
@@ -109,7 +112,7 @@ struct Fabric {
         switches[leaf].utilization = (isBusy ? Fabric.highUtilization : random.number(range), random.number(range))
         for spine in (hasLAG ? [0] : []) + Array(0..<spineCount) {
             let cable = Cable(leafPort: addPort(leaf, "swp", speed: 100e9), spinePort: addPort(spine, "swp", speed: 100e9))
-            for port in cable.ports { ports[port].isLAGMember = hasLAG && spine == 0 }
+            if hasLAG, spine == 0 { for (port, partner) in zip(cable.ports, [spine, leaf]) { ports[port].lagPartner = partner } }
             cables.append(cable)
         }
         for _ in 0..<hostCount { cables.append(Cable(leafPort: addPort(leaf, "host", speed: 25e9), spinePort: nil)) }

@@ -256,7 +256,7 @@ extension AlertCondition {
         if isSecondary || !current.isSecondary { severity = current.severity }
         magnitude = current.magnitude ?? magnitude
         if current.isSecondary == isSecondary { subjects = current.subjects }
-        if current.location.node != nil || location.node == nil { location = current.location }
+        if current.location.node != nil || location.node == nil && current.location.agent != nil { location = current.location }
         peer = current.peer ?? peer
         if labels.count < current.labels.count { labels = current.labels }
         guard !current.summary.isEmpty else { return }

@@ -76,8 +76,9 @@ package struct FabricProblem: Hashable, Sendable {
     }
 
     /// A cable's errors, loss and optics have one cause, and so have the signs of its congestion.
-    mutating func findSubjects() {
-        subjects = [location, peer].compactMap(\.self).map(kind.isCongestion ? Subject.congestion : Subject.signal)
+    /// - Parameter peers: by default `peer`.
+    mutating func findSubjects(peers: [Location]? = nil) {
+        subjects = ([location] + (peers ?? [peer].compactMap(\.self))).map(kind.isCongestion ? Subject.congestion : Subject.signal)
     }
 
     package var json: JSONValue {

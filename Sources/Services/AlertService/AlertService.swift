@@ -9,7 +9,6 @@ internal import Bytes
 package import Clocks
 internal import Definitions
 package import Logging
-internal import Monitors
 package import Notifications
 internal import QueryDistribution
 package import RecordStorage
@@ -38,6 +37,8 @@ package actor AlertService {
     private var loadDeadline: Duration?
     private var storing: Task<Void, Never>?
     private var storeError: (any Error)?
+    /// The incidents of a term that ended while the store was failing. Destinations may know some that no other leader can resolve.
+    private var orphans: [Incident] = []
     private var evaluationCount = 0, standbyCount = 0
     private let knownOutages = Mutex<[Range<Int64>]>([])
     /// The data time with the clock's elapsed time, when the data time last changed.
@@ -177,6 +178,7 @@ package actor AlertService {
                 outlet.sender?.cancel()
                 notifier.cancel(name, keepingStatistics: true)
             }
+            if storeError != nil { orphans += tracker.active }
             storing?.cancel()
             storing = nil
             storeError = nil
@@ -243,7 +245,8 @@ package actor AlertService {
             try Task.checkCancellation()
             let now = alertTime(on: clock)
             tracker.restore(found.stored, at: now)
-            tracker.restore(found.migrated, needsStoring: true, at: now)
+            tracker.restore(found.migrated + orphans.reversed(), needsStoring: true, at: now)
+            orphans = []
             isLoaded = true
             return
         }

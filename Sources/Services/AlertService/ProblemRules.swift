@@ -47,13 +47,19 @@ extension FabricReport {
         listeningSince.flatMap { time - max($0, symptom.lastFailing) > 3 * FabricReport.settling ? Recovery(at: time) : nil }
     }
 
-    /// Whether Weir has been listening for long enough to have noticed a symptom again.
-    /// - Parameter heardSince: the last interruption of its agent.
-    func hasSettled(for symptom: Symptom, heardSince: Int64 = .min, at now: Int64) -> Bool {
-        guard let listeningSince else { return false }
-        // The collector is checked less often than flows are.
-        let since = max(listeningSince, heardSince), slack: Int64 = 5_000_000_000
-        return since - slack <= symptom.condition.since ?? .min || now - since >= FabricReport.settling
+    /// Flows and attacks end by disappearing, so the evidence is that Weir and the agent that sampled them would have noticed more.
+    func recovery(ofTraffic symptom: Symptom, at now: Int64) -> Recovery? {
+        // The collector is checked less often than traffic is.
+        let slack: Int64 = 5_000_000_000
+        guard var since = listeningSince else { return nil }
+        if let agent = symptom.condition.location.agent.flatMap({ IPAddress($0) }), liveness.pollingInterval(agent) > 0 {
+            guard let heard = liveness.heard(agent), heard.upperBound >= min(symptom.lastFailing, time) else { return nil }
+            since = max(since, heard.lowerBound)
+        } else if now - symptom.lastFailing < slack {
+            return nil
+        }
+        let hasSettled = since - slack <= symptom.condition.since ?? .min || now - since >= FabricReport.settling
+        return hasSettled ? Recovery(at: symptom.lastFailing) : nil
     }
 }
 

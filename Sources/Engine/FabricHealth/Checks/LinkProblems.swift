@@ -97,8 +97,10 @@ struct LinkProblems {
         }
         // Counters show the effects up to a poll before the status does, and an imbalance takes three.
         let margin = cable.pollingInterval + 5 * second
-        let failure = Failure(
-            subjects: subjects, effects: earliest.map { $0 - 2 * margin...max($0, latest) + 4 * margin }, link: cable.link)
+        // A shard that has lost its state does not know since when a port is down.
+        let isStartKnown = cable.down.allSatisfy(\.poll.hasChanged)
+        let effects = earliest.map { (isStartKnown ? $0 - 2 * margin : .min)...max($0, latest) + 4 * margin }
+        let failure = Failure(subjects: subjects, effects: effects, link: cable.link)
         for end in ends { failureAtPort[end] = failure }
         if !isEdge { for agent in cable.agents { failuresAtSwitch[agent, default: []].append(failure) } }
     }

@@ -53,11 +53,18 @@ struct LinkStatus {
             let cause = agents.first { report.liveness.isSilent($0) || polled < LinkStatus.endOfBoot($0, report) }
             if let cause { return .explained(by: cause) }
         }
-        if flaps.count >= LinkStatus.flapsMin { return .flapping(flaps) }
-        guard let since else { return .up }
+        guard let since else { return flaps.count >= LinkStatus.flapsMin ? .flapping(flaps) : .up }
         let isNegotiating = down.contains { !$0.wasUp && $0.poll.polled - $0.poll.statusSince < LinkStatus.negotiationTime }
         let waits = agents.contains { agent in !down.contains { $0.agent == agent } && !hasConfirmed(agent, since: since) }
-        return isNegotiating || waits ? .pending : .down
+        // The latest change may yet turn out to be a shutdown or a reboot.
+        if flaps.count >= LinkStatus.flapsMin + (waits ? 1 : 0) { return .flapping(flaps) }
+        return isNegotiating || waits || hasCarriedFrames ? .pending : .down
+    }
+
+    /// Whether a packet sample is newer than the polls that show it down.
+    private var hasCarriedFrames: Bool {
+        let polled = down.map(\.poll.polled).max() ?? .max
+        return down.compactMap { report.survey.inventory[$0.end] }.contains { max($0.frames.seen, $0.lldp?.seen ?? 0) > polled }
     }
 
     /// Whether the end that is not down has had its chance to report a shutdown.
@@ -65,7 +72,10 @@ struct LinkStatus {
         let interval = report.liveness.pollingInterval(agent), up = ports.filter { $0.agent == agent && $0.poll.status == .up }
         guard report.liveness.inventory.switches[agent] != nil || !up.isEmpty else { return true }
         // It may be up because the link has just returned, and the other end not know that yet.
-        let disagreement = max(since, up.map(\.poll.statusSince).max() ?? since) + LinkStatus.staleness
+        // Or the cables have been moved, and this end is still negotiating with another port.
+        let upSince = up.map(\.poll.statusSince).max() ?? since,
+            hasComeUp = up.contains { $0.poll.hasChanged && $0.poll.statusSince > since }
+        let disagreement = max(since, upSince) + (hasComeUp ? LinkStatus.negotiationTime : LinkStatus.staleness)
         guard down.allSatisfy({ $0.poll.polled >= disagreement + (up.isEmpty ? 0 : interval) }) else { return false }
         return !up.isEmpty && up.allSatisfy { $0.poll.polled >= disagreement } || report.wouldHavePolled(agent, since: since)
     }
@@ -107,17 +117,21 @@ extension FabricReport {
             LinkStatus(near: near, far: far, agents: agents, link: link, report: self)
         }
         guard sides.contains(where: { $0.count > 1 }) else { return [cable(sides[0][0], sides.dropFirst().flatMap(\.self))] }
-        // Which members face each other is unknown, but the ends of a cable go down together.
+        // Which members face each other is unknown, but the ends of a cable go down together, and equally often.
         let affected = sides.map { side in
             side.filter(\.isDown).ordered { ($0.poll.statusSince, $0.end) < ($1.poll.statusSince, $1.end) }
                 + side.filter { !$0.isDown && $0.transitions.count >= LinkStatus.flapsMin }
         }
         guard sides.count == 2 else { return affected[0].map { cable($0, []) } }
-        let unpaired = [0, 1].flatMap { side in
-            let others = sides[1 - side].filter { !$0.isDown && $0.transitions.count < LinkStatus.flapsMin }
-            return affected[side].dropFirst(affected[1 - side].count).map { cable($0, others) }
+        let fewer = affected[0].count <= affected[1].count ? 0 : 1
+        var unpaired = affected[1 - fewer], cables: [LinkStatus] = []
+        for port in affected[fewer] {
+            let differences = unpaired.map { abs($0.transitions.count - port.transitions.count) / 2 }
+            let other = unpaired.remove(at: differences.firstIndex(of: differences.min() ?? 0) ?? 0)
+            cables.append(fewer == 0 ? cable(port, [other]) : cable(other, [port]))
         }
-        return zip(affected[0], affected[1]).map { cable($0, [$1]) } + unpaired
+        let others = sides[fewer].filter { !$0.isDown && $0.transitions.count < LinkStatus.flapsMin }
+        return cables + unpaired.map { cable($0, others) }
     }
 
     private func ports(of sides: [[Endpoint]], _ agents: [IPAddress]) -> [[LinkStatus.Port]] {

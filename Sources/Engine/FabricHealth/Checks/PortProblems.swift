@@ -15,8 +15,10 @@ struct PortProblems {
                 // An agent that is newer than the survey is checked after the next one. A LAG has only its members' faults.
                 guard let end = inventory.endpoint(device.agent, port.ifIndex), inventory.lags[end] == nil else { continue }
                 for fault in port.faults?.active ?? [] {
-                    // A module without a fibre is dark, and the fault outlasts that by a poll.
-                    let wasDown = port.counters.status != .up || fault.isFading && fault.start < port.counters.statusSince
+                    // A module without a fibre is dark, and the fault outlasts that by two polls.
+                    let poll = port.counters
+                    let wasDown =
+                        poll.status != .up || fault.start < poll.statusSince && (fault.isFading || poll.polled == poll.statusSince)
                     if !wasDown || fault.kind.problemKind != .opticalPower { add(fault, at: end) }
                 }
             }
@@ -44,7 +46,9 @@ struct PortProblems {
             problem.link = name
             problem.peer = peer.map(survey.inventory.location)
         }
-        problem.findSubjects()
+        // The other members of a LAG are other cables. One of them leads to the sender whose fault this end reports.
+        let peers = survey.link(at: end)?.peer.map(survey.inventory.physicalPorts) ?? []
+        problem.findSubjects(peers: peers.count == 1 || counterpart != nil ? peers.map(survey.inventory.location) : [])
         problems.append(problem)
     }
 }

@@ -74,11 +74,10 @@ package struct Liveness: Sendable {
             contact.interval = (device.pollingInterval, arrival)
         }
         contact.interval.length = max(contact.interval.length, device.pollingInterval)
-        // Counters that begin again with the port down: the switch has rebooted.
-        for port in device.ports where port.counters.status == .down && port.counters.hasChanged {
-            if port.counters.polled == port.counters.statusSince, port.counters.inputRate.isNaN {
-                contact.returned = max(contact.returned, port.counters.polled)
-            }
+        // Counters that begin again: the switch has rebooted. It takes a polling interval until all ports have shown that.
+        for index in device.ports.indices where device.ports[index].counters.wasReset {
+            let poll = device.ports[index].counters, time = poll.status == .up ? poll.polled : poll.statusSince
+            if time > contact.returned + silenceLimit(usual), time <= now { contact.returned = time }
         }
         defer { contacts[device.agent] = contact }
         guard let record else { return }
@@ -91,7 +90,9 @@ package struct Liveness: Sendable {
         // An outage lengthens the interval that a shard measures, and a burst of status changes shortens it.
         let (length, since) = contact.interval
         guard length > 0, arrival - since > max(length, usual) / 2 * 3 else { return }
-        if length < usual - usual / 10 || length > usual + usual / 4 { inventory.change(device.agent) { $0.pollingInterval = length } }
+        if length < usual - usual / 10 || device.pollingInterval > usual + usual / 4 {
+            inventory.change(device.agent) { $0.pollingInterval = length }
+        }
         contact.interval = (device.pollingInterval, arrival)
     }
 

@@ -114,7 +114,9 @@ extension FabricReport {
             return inventory.physicalPorts(end).compactMap(inventory.counters).allSatisfy { !($0.outputRate >= 0.1 * $0.speed) }
         default:
             // The fault may be hidden, because the other end reports it or the agent is not heard.
-            return inventory[end]?.faults?.active.contains { $0.kind.problemKind == kind } != true
+            let peer = kind == .pfcPause || kind == .saturation ? survey.link(at: end)?.peer : nil
+            let ports = [end] + (peer.map(inventory.physicalPorts) ?? [])
+            return !ports.contains { inventory[$0]?.faults?.active.contains { $0.kind.problemKind == kind } == true }
         }
     }
 }

@@ -125,7 +125,8 @@ package struct StoredInventory: Sendable {
                 if others.contains(where: { $0.ends != ends }) {
                     change(agent) { $0.links[ifIndex] = nil }
                     // Otherwise only the level has changed, between a LAG and its members.
-                    guard others.contains(where: { $0.ends.map(\.device) != ends.map(\.device) }) else { continue }
+                    let hasLAG = (ends + others.flatMap(\.ends)).contains { inventory.lags[$0] != nil }
+                    guard !hasLAG || others.contains(where: { $0.ends.map(\.device) != ends.map(\.device) }) else { continue }
                     retirePorts(ends.filter { survey.confirmedLink(at: $0) == nil }, in: inventory)
                 } else if ends.count == 2, let polled = inventory.lastUp(ends) {
                     switches[agent]?.links[ifIndex]?.lastSeen = polled

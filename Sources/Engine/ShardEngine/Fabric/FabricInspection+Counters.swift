@@ -64,7 +64,10 @@ extension FabricInspection {
         func number(_ column: Int) -> Double { agent.tables[table].numbers[offset + column] }
         let speed = number(columns.speed), input = 8 * number(columns.input.octets), output = 8 * number(columns.output.octets)
         let bits = try body.uint32(at: 20), status: PortPoll.Status = bits & 2 != 0 ? .up : bits & 1 != 0 ? .down : .disabled
-        if agent.fabric.counters[source].update(status, try totals(body), speed: speed, input: input, output: output, at: arrival) {
+        let isAgentNew = (1..<60_000).contains(agent.uptimeMilliseconds), totals = try totals(body)
+        if agent.fabric.counters[source].update(
+            status, totals, speed: speed, input: input, output: output, isAgentNew: isAgentNew, at: arrival)
+        {
             agent.fabric.faults[source, default: PortFaults()].noteTransition(at: arrival)
         }
         func check(_ kind: PortFault.Kind, _ column: Int, _ packets: Int, _ limit: (perSecond: Double, share: Double)) {
@@ -152,21 +155,22 @@ extension FabricInspection {
 }
 
 extension PortCounters {
+    /// - Parameter isAgentNew: whether its uptime is so short that the switch may be booting.
     /// - Returns: whether the port went up or down.
     fileprivate mutating func update(
-        _ new: PortPoll.Status, _ totals: Totals?, speed: Double, input: Double, output: Double, at arrival: Int64
+        _ new: PortPoll.Status, _ totals: Totals?, speed: Double, input: Double, output: Double, isAgentNew: Bool, at arrival: Int64
     ) -> Bool {
         let isTransition = last.status != .unknown && (last.status == .up) != (new == .up)
         if new != last.status { (last.status, last.statusSince) = (new, arrival) }
         if isTransition { (last.hasChanged, hasFaults) = (true, true) }
         // The metric tables retain their last rates when counters begin again, as after a reboot.
-        let isReset =
-            series.start > 0 && totals?.sentOctets ?? 0 < self.totals.sentOctets && totals?.receivedOctets ?? 0 < self.totals.receivedOctets
+        let hasFallen = totals?.sentOctets ?? 0 < self.totals.sentOctets && totals?.receivedOctets ?? 0 < self.totals.receivedOctets
+        let isReset = series.start > 0 && hasFallen || new == .down && (last.wasReset && !isTransition || last.polled == 0 && isAgentNew)
         // Packets in flight are lost when a link goes down, which is not silent.
         count(new == .up ? totals : nil, at: arrival)
         (last.speed, last.previousOutputRate) = (speed > 0 ? Float(speed) : .nan, last.outputRate)
-        last.inputRate = isReset && new != .up ? .nan : Float(input)
-        last.outputRate = isReset && new != .up ? .nan : Float(output)
+        last.inputRate = isReset ? PortPoll.rateAfterReset : Float(input)
+        last.outputRate = isReset ? .nan : Float(output)
         last.polled = arrival
         return isTransition
     }
