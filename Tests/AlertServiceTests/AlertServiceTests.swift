@@ -108,6 +108,20 @@ import Testing
         #expect(environment.received.dropFirst(2) == ["resolved switch_silent", "resolved busy"])
     }
 
+    @Test func anAttackIsNotResolvedWhileItsAgentIsSilent() async throws {
+        try await SimulatedServer.run(in: environment) { server in
+            try await server.pass(seconds: 100, step: 5)
+            let attack = AlertCondition(id: "flood", scope: "192.0.2.1", severity: .critical, labels: ["agent": "10.0.0.1"])
+            environment.with { $0.attacks = ([attack], true) }
+            try await server.pass(seconds: 60, step: 5, isAgentUp: false)
+            environment.with { $0.attacks = ([], true) }
+            try await server.pass(seconds: 600, step: 5, isAgentUp: false)
+            #expect(environment.received == ["firing ddos_attack", "firing switch_silent"])
+            try await server.pass(seconds: 120, step: 5)
+        }
+        #expect(environment.received.last == "resolved ddos_attack")
+    }
+
     @Test func aFailingStoreIsReportedAndHoldsNothingBack() async throws {
         try await SimulatedServer.run(in: environment) { server in
             try await server.pass(seconds: 40)

@@ -221,6 +221,14 @@ func json(_ text: String) throws -> JSONValue { try RelaxedJSON.parse(Array(text
         #expect(bench.tracker.suppressedCount == 0 && bench.incidents.count { $0.end != nil } == 1)
     }
 
+    @Test func anotherReceiverGetsTheOpenIncidents() {
+        var bench = Bench()
+        bench.run([condition(1, 1)], seconds: 5)
+        bench.tracker.repeatOpenIncidents(to: "noc")
+        bench.run([condition(1, 1)], seconds: 5)
+        #expect(bench.log == ["firing 1", "firing 1"] && bench.incidents.count == 1)
+    }
+
     @Test func closingWhatStillFailsOpensAnotherIncident() {
         var bench = Bench(), lasting = condition(1, 1)
         lasting.since = bench.now

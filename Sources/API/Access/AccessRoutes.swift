@@ -4,6 +4,7 @@ internal import Clocks
 package import HTTPRouter
 internal import JSON
 internal import NIOCore
+internal import Supervision
 internal import Transport
 
 package struct AccessRoutes: Sendable {
@@ -98,7 +99,7 @@ package struct AccessRoutes: Sendable {
             answer: .json(schema: AccessRoutes.objects)
         ) { _ in
             // While the store is unavailable, the header shows that older entries are missing.
-            _ = try? await auditStorage?.load()
+            try? await JobClock.machine.withStoreLimit { try await auditStorage?.load() }
             var response = list(policy.audit.entries) { entry, json in
                 json.member("id", entry.id)
                 json.member("timestamp", entry.timestamp)

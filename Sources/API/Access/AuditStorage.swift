@@ -24,6 +24,7 @@ package actor AuditStorage {
     /// The IDs of the first entries that were not yet passed to the store, and not yet written.
     private var unappliedID = 0, unwrittenID = 0
     private var lastWrite: Duration?
+    private var isSaving = false
 
     /// Scripts may change routes all the time, so their entries wait for each other.
     private static let scriptInterval = Duration.seconds(60)
@@ -36,7 +37,9 @@ package actor AuditStorage {
     }
 
     package nonisolated var job: Job {
-        var job = Job("audit-log", every: .milliseconds(250), .leaderOnly) { try await self.save(at: $0.elapsed()) }
+        var job = Job("audit-log", every: .milliseconds(250), .leaderOnly) { clock in
+            try await clock.withStoreLimit { try await self.saveUnlessBusy(at: clock.elapsed()) }
+        }
         job.onStandby = { await self.unload() }
         job.onStop = { await self.finish() }
         return job
@@ -67,6 +70,13 @@ package actor AuditStorage {
         unwrittenID = max(unwrittenID, flushedID)
     }
 
+    private func saveUnlessBusy(at now: Duration) async throws {
+        guard !isSaving else { throw JobError("the store does not respond") }
+        isSaving = true
+        defer { isSaving = false }
+        try await save(at: now)
+    }
+
     private func restore(term: Int) async throws {
         defer { loading = nil }
         await store.unload()
@@ -85,7 +95,7 @@ package actor AuditStorage {
     }
 
     /// The server's log has the entries too, so an unavailable store is not worth a delay.
-    private func finish() async { if loadedTerm != nil { try? await save(at: nil) } }
+    private func finish() async { if loadedTerm != nil { try? await JobClock.machine.withStoreLimit { try await self.save(at: nil) } } }
 
     /// Accounts for a stored entry, and returns the removals that make room for it.
     private func retain(_ entry: AuditLog.Entry) -> [(id: String, value: JSONValue?)] {

@@ -24,8 +24,12 @@ extension IncidentTracker {
     /// Records an outage of the collector that was over before it could be reported, unless it is known. Nobody is notified.
     package mutating func record(outage condition: AlertCondition, end: Int64) {
         let rule = AlertRule.Key(source: .problem, name: Incident.outageKind), id = Incident.id(rule, condition)
+        // Two observers date the ends of one outage differently.
+        let slack: Int64 = 20_000_000_000
         guard !archive.contains(id), let start = condition.since,
-            !outages.contains(where: { $0.lowerBound <= start && end <= $0.upperBound })
+            !outages.contains(where: {
+                $0.overlaps(start..<max(start, end)) && $0.lowerBound - slack <= start && end - slack <= $0.upperBound
+            })
         else { return }
         var incident = Incident(id: id, rule, [[condition]], observed: end)
         incident.symptoms[0].state = .resolved
@@ -68,6 +72,14 @@ extension IncidentTracker {
             case .acknowledged: incident.recipients[destination]?.isAcknowledged = true
             case .resolved: incident.recipients[destination] = nil
             }
+        }
+    }
+
+    /// For a destination that now leads to another receiver, which knows nothing.
+    package mutating func repeatOpenIncidents(to destination: String) {
+        for position in active.indices where active[position].end == nil && active[position].recipients[destination] != nil {
+            active[position].recipients[destination] = active[position].isMuted ? nil : Incident.Recipient()
+            changed.insert(active[position].id)
         }
     }
 

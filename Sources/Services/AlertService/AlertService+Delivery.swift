@@ -29,6 +29,7 @@ extension AlertService {
             outlet.sender?.cancel()
             notifier.cancel(name, keepingStatistics: destinations[name] != nil)
             outlets[name] = nil
+            if let new = destinations[name], !new.hasSameReceiver(as: outlet.definition) { tracker.repeatOpenIncidents(to: name) }
         }
         if !destinations.isEmpty, !isDurable, !hasWarnedOfLoss {
             hasWarnedOfLoss = true
@@ -105,5 +106,12 @@ extension AlertService {
             return (batches.map { AlertMessage(refreshing: $0, to: name, definition, at: now) }, .info)
         case .heartbeat: return ([AlertMessage(heartbeatTo: definition, url: "\(console)/html/index.html", at: now)], .info)
         }
+    }
+}
+
+extension NotificationDefinition {
+    /// PagerDuty's key selects the service; any other key only authenticates.
+    fileprivate func hasSameReceiver(as other: NotificationDefinition) -> Bool {
+        address == other.address && format == other.format && (format != .pagerduty || key == other.key)
     }
 }

@@ -70,8 +70,9 @@ package struct AlertSources: Sendable {
             switch rule.key.source {
             case .problem: for symptom in symptoms { found[symptom.key] = report.recovery(of: symptom) }
             case .attack, .test:
-                for symptom in symptoms where rule.isComplete && report.hasSettled(for: symptom, at: now) {
-                    found[symptom.key] = Recovery(at: symptom.lastFailing)
+                for symptom in symptoms where rule.isComplete {
+                    let retirement = symptom.condition.location.agent.flatMap { IPAddress($0) }.flatMap(report.liveness.retirement)
+                    found[symptom.key] = retirement.map { Recovery(at: now, because: $0) } ?? report.recovery(ofTraffic: symptom, at: now)
                 }
             case .threshold:
                 guard rule.isComplete, let threshold = observation.set.thresholds[rule.key.name] else { continue }

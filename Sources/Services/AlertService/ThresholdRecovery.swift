@@ -31,7 +31,7 @@ struct ThresholdRecovery: Sendable {
             } else if let reason = agent.flatMap(report.liveness.retirement) {
                 found[symptom.key] = Recovery(at: now, because: reason)
             } else if isFlow {
-                found[symptom.key] = flowRecovery(of: symptom, agent)
+                found[symptom.key] = report.recovery(ofTraffic: symptom, at: now)
             } else if let agent {
                 found[symptom.key] = rows.flatMap { counterRecovery(of: symptom, agent, $0.reading(at: symptom.condition.location)) }
             } else {
@@ -39,20 +39,6 @@ struct ThresholdRecovery: Sendable {
             }
         }
         return found
-    }
-
-    /// A flow ends by disappearing, so the evidence is that its agent is still heard.
-    private func flowRecovery(of symptom: Symptom, _ agent: IPAddress?) -> Recovery? {
-        var heardSince = Int64.min
-        if let agent, report.liveness.pollingInterval(agent) > 0 {
-            // At the end of a capture, the agent's last datagram is as late as any can be.
-            guard let heard = report.liveness.heard(agent), heard.upperBound >= min(symptom.lastFailing, report.time) else { return nil }
-            heardSince = heard.lowerBound
-        } else if now - symptom.lastFailing < 5 * ThresholdRecovery.second {
-            // It may be too early to know that an ingest node has failed.
-            return nil
-        }
-        return report.hasSettled(for: symptom, heardSince: heardSince, at: now) ? Recovery(at: symptom.lastFailing) : nil
     }
 
     private func counterRecovery(of symptom: Symptom, _ agent: IPAddress, _ reading: (value: Double, arrival: Int64)?) -> Recovery? {

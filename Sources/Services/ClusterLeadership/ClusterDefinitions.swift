@@ -1,6 +1,7 @@
 // The cluster's definitions in its store: one document, which the leading coordinator writes and the others follow.
 
 package import ActiveDefinitions
+internal import Bytes
 package import ClusterStore
 package import DataFiles
 package import Definitions
@@ -87,9 +88,11 @@ package actor ClusterDefinitions: DefinitionKeeper {
                     "Notification URLs and keys, and BGP passwords, are stored unencrypted in ConfigMaps. Apply the current "
                         + "manifests, which create the Secret \(keyring.secretName) and grant access to it: \(reason)")
             }
-            let keys = await keyring.knownKeys, canRecover = keys != triedKeys && secrets.canRecover(with: keys)
+            let keys = await keyring.knownKeys, hasChanged = keys != triedKeys
             triedKeys = keys
-            if canRecover { return !Task.isCancelled }
+            if hasChanged, secrets.canRecover(with: keys) { return !Task.isCancelled }
+            // After a rotation, the former key exists only in memory.
+            if hasChanged, term?.enforcesReserve == true { await convertFormat() }
             publish(warnings + [unreadableWarning].compactMap(\.self))
             guard (try? await Task.sleep(for: .seconds(1))) != nil else { return false }
         }
@@ -181,6 +184,9 @@ package actor ClusterDefinitions: DefinitionKeeper {
 
     package func keep(_ set: DefinitionSet, kinds: [DefinitionKind]) async throws(StoreError) {
         guard let term else { throw StoreError(.system, "this coordinator is not the leader") }
+        if kinds.contains(.mute), !set.mutes.isEmpty, withoutEncryption.count > 0 {
+            throw StoreError(.unusable, "a coordinator runs an earlier release, which cannot read mutes; upgrade it first")
+        }
         let sections = DefinitionSections(set.kept, changed: kinds, previous: term.stored)
         try sections.checkLimits()
         do throws(StoreFault) {

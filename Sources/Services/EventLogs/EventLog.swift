@@ -6,7 +6,8 @@ package import ShardEngine
 package struct EventLog: EventSink {
     package let events: RecordLog<ThresholdEvent>
     package let flows: RecordLog<FlowRecord>
-    private let recent: RecentRecords
+    /// Separate, because flow records are far more frequent and would displace the events.
+    private let recentEvents = RecentRecords(), recentFlows = RecentRecords()
     /// Sends flow records to collectors; nil where another process does that.
     package let exports: FlowExports?
 
@@ -17,7 +18,6 @@ package struct EventLog: EventSink {
         self.exports = exports
         events = RecordLog(capacity: eventsMax, subject: \.threshold)
         flows = RecordLog(capacity: flowsMax, subject: \.name)
-        recent = RecentRecords()
     }
 
     package func accept(_ outbox: Outbox, of shard: Int) {
@@ -42,21 +42,21 @@ package struct EventLog: EventSink {
     /// reported already, and after the death of a leader all workers may.
     package func fresh(_ outbox: Outbox) -> Outbox {
         Outbox(
-            events: recent.new(outbox.events), flows: recent.new(outbox.flows), eventsLost: outbox.eventsLost,
+            events: recentEvents.new(outbox.events), flows: recentFlows.new(outbox.flows), eventsLost: outbox.eventsLost,
             flowsLost: outbox.flowsLost)
     }
 
     /// Adds new records on the leader.
     package func append(_ fresh: Outbox) {
-        recent.note(fresh.events)
-        recent.note(fresh.flows)
+        recentEvents.note(fresh.events)
+        recentFlows.note(fresh.flows)
         take(fresh.events, fresh.flows, eventsLost: fresh.eventsLost, flowsLost: fresh.flowsLost)
     }
 
     /// Adds records that the leader has numbered. Only the leader sends records to collectors.
     package func follow(_ outbox: Outbox) {
-        recent.note(outbox.events)
-        recent.note(outbox.flows)
+        recentEvents.note(outbox.events)
+        recentFlows.note(outbox.flows)
         number(outbox.events, outbox.flows, eventsLost: outbox.eventsLost, flowsLost: outbox.flowsLost)
     }
 
@@ -73,8 +73,8 @@ package struct EventLog: EventSink {
     package func replace(with other: EventLog) {
         events.replace(with: other.events)
         flows.replace(with: other.flows)
-        recent.note(events.kept.map(\.record))
-        recent.note(flows.kept.map(\.record))
+        recentEvents.note(events.kept.map(\.record))
+        recentFlows.note(flows.kept.map(\.record))
     }
 
     /// The records that another log lacks, as an outbox that counts them as lost.

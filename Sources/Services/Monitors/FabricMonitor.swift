@@ -123,7 +123,10 @@ package actor FabricMonitor {
         if isAwaitingInventory {
             storing = storing ?? Task { await store() }
             await (clock ?? .machine).wait(for: storing, atMost: .seconds(1))
-            guard isLoaded else { return report }
+            guard isLoaded else {
+                Completeness.current?.note(answered: 0, of: max(1, share?.all ?? 1), warming: 0)
+                return report
+            }
         }
         let instant = queries.now
         let surveys = needsSurvey || report.survey.portCount <= FabricMonitor.smallFabric || isSurveyOutdated(at: instant)
@@ -221,10 +224,10 @@ package actor FabricMonitor {
         return true
     }
 
-    private func store(isFinal: Bool = false) async {
+    private func store() async {
         var failure: (any Error)?
         do {
-            if isLoaded { try await write(isFinal: isFinal) } else { try await load() }
+            if isLoaded { try await write(isFinal: false) } else { try await load() }
         } catch {
             failure = error
         }
@@ -242,13 +245,11 @@ package actor FabricMonitor {
     }
 
     private func storeNow() async throws {
-        let clock = clock ?? .machine
-        await clock.wait(for: storing, atMost: FabricMonitor.storePatience / 2)
         guard isLoaded else { return }
-        let task = Task { await store(isFinal: true) }
-        storing = task
-        await clock.wait(for: task, atMost: FabricMonitor.storePatience / 2)
-        if let error = storing == task ? JobError("the store does not respond") : storeError { throw error }
+        try await (clock ?? .machine).withStoreLimit {
+            await self.storing?.value
+            try await self.write(isFinal: true)
+        }
     }
 
     private func write(isFinal: Bool) async throws {

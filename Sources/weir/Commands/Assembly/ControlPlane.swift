@@ -122,5 +122,10 @@ extension ControlPlane.Node {
     }
 }
 
+extension ControlPlane {
+    /// Whether a job writes when it stops, which a coordinator can do only before it resigns.
+    func writesAtStop(_ job: Job) -> Bool { [fabricMonitor.job.name, alerts.job.name].contains(job.name) }
+}
+
 /// The names of metrics that queries may use.
 func standardCatalogue(_ settings: Settings) -> Catalogue { Catalogue.standard.adding(aliases: settings.metricsAlias) }

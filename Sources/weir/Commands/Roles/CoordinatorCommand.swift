@@ -92,8 +92,10 @@ struct CoordinatorCommand {
             configuration(name: name, address, define), store: store, definitions: definitions,
             keptDefinitions: keptDefinitions, events: events, view: view, peers: peers, logger: logger)
         late.node = node
-        // The election stops as soon as the audit log is stored, so that another coordinator can take over at once.
-        supervisor.start(control.jobs + http.jobs + [Job(continuous: "leader-election") { _ in await node.run() }, http.auditJob])
+        // The election stops as soon as everything is stored, so that another coordinator can take over at once.
+        supervisor.start(control.jobs.filter { !control.writesAtStop($0) } + http.jobs)
+        supervisor.start([Job(continuous: "leader-election") { _ in await node.run() }])
+        supervisor.start(control.jobs.filter(control.writesAtStop) + [http.auditJob])
         say("ready role=coordinator name=\(name) http=\(httpPort) cluster=\(clusterPort)\(bgpPort.map { " bgp=\($0)" } ?? "")\n")
 
         let reason = await ends.wait()
