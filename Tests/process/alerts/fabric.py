@@ -22,6 +22,8 @@ class Fabric(threading.Thread):
     def __init__(self, port, utilization=1):
         super().__init__(daemon=True)
         self.port = port
+        # The switches that send to another port.
+        self.ports = {}
         self.dead, self.cut, self.errors = set(), set(), {}
         self.utilization = dict.fromkeys(PORTS, utilization)
         self.rounds = 0
@@ -37,7 +39,7 @@ class Fabric(threading.Thread):
                 now, sequence = time.monotonic(), self._sequences[switch]
                 samples = [sample for port in [1, 2, 3] for sample in self._samples((switch, port), sequence, now - self._polled[switch])]
                 host = counters_sample(sequence, 2, 1, host_description(switch))
-                send_udp(self.port, [datagram(AGENTS[switch], sequence, host, *samples, uptime=int(1000 * now))])
+                send_udp(self.ports.get(switch, self.port), [datagram(AGENTS[switch], sequence, host, *samples, uptime=int(1000 * now))])
                 self._polled[switch] = now
             self.rounds += 1
 

@@ -66,6 +66,22 @@ def test_ingest_node_down(directory):
         equal("Alertmanager has each once", sorted(alert[:2] for alert in routed(hook)), sorted(pages(hook)))
 
 
+def test_a_switch_dies_while_another_ingest_node_is_down():
+    with hooks() as hook, clustered(workers=1) as cluster, Fabric(free_port()) as fabric:
+        fabric.ports["leaf2"] = free_port()
+        cluster.add_ingest("ingest-1", *sflow_options(fabric.port))
+        other = cluster.add_ingest("ingest-2", *sflow_options(fabric.ports["leaf2"]))
+        subscribe(cluster.front, hook)
+        wait_links(cluster.front)
+        other.kill()
+        wait_page(hook, "firing", "collector_down")
+        fabric.dead.add("leaf1")
+        wait_page(hook, "firing", "switch_silent")
+        wait_idle(cluster.front, 2)
+        equal("only the dead switch is blamed", [one["location"]["node"] for one in incidents(cluster.front, kind="switch_silent")], ["leaf1"])
+        equal("the pages", pages(hook), [("firing", "collector_down"), ("firing", "switch_silent")])
+
+
 def test_only_replica_killed():
     with hooks() as hook, clustered(workers=1) as cluster, Fabric(free_port()) as fabric:
         server = cluster.front
