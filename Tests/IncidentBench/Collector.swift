@@ -117,7 +117,8 @@ final class Collector: @unchecked Sendable {
         nextRun = time + scenario.jobInterval
         standby?.run(at: time, now: now)
         leader?.run(at: time, now: now)
-        guard scenario.jobInterval > 1, let problems = leader?.problems.filter({ !$0.isSymptom }).map(\.id) else { return }
+        guard scenario.jobInterval > 1, let problems = leader?.problems.filter({ !$0.isSymptom }).map({ $0.id + $0.severity.rawValue })
+        else { return }
         if !Set(problems).isSubset(of: knownProblems) { attentiveUntil = max(attentiveUntil, time + 5) }
         knownProblems = Set(problems)
     }

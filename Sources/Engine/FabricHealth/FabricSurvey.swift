@@ -32,8 +32,8 @@ package struct FabricSurvey: Sendable {
     /// The last window that showed loss, by the receiving port.
     private var losses: [FabricProblem.Location: LossWindow] = [:]
     package private(set) var groups: [LoadSharingGroup] = []
-    /// Each device's distance from the nearest leaf.
-    private var tiers: [Int] = []
+    /// Number of links of each switch.
+    private(set) var linkCounts: [IPAddress: Int] = [:]
     private(set) var problems: [FabricProblem] = []
     package let portCount: Int
 
@@ -61,15 +61,14 @@ package struct FabricSurvey: Sendable {
         links = topology.links.isEmpty ? (confirmed + remembered).ordered { $0.ends[0] < $1.ends[0] } : inventory.configuredLinks(topology)
         for (index, link) in links.enumerated() {
             for end in link.ends { for port in [end] + (inventory.lags[end] ?? []) { linkAt[port] = index } }
+            for end in link.ends { linkCounts[devices[end.device].agent, default: 0] += 1 }
             if link.ends.count == 2 { (peers[link.ends[0]], peers[link.ends[1]]) = (link.ends[1], link.ends[0]) }
         }
         portsDown = links.flatMap { $0.ends.flatMap(inventory.physicalPorts) }.filter {
             [.down, .disabled].contains(inventory.counters($0)?.status)
         }
         findLoss(after: previous)
-        let sharing = inventory.loadSharingGroups(peers: peers, at: now)
-        groups = sharing.groups
-        tiers = sharing.tiers
+        groups = inventory.loadSharingGroups(peers: peers, at: now)
         problems += groups.compactMap(\.problem)
         if !topology.links.isEmpty { problems += differences.compactMap { inventory.miscablingProblem($0, at: now) } }
         let starts = Dictionary((previous?.problems ?? []).map { ($0.id, $0.start) }, uniquingKeysWith: min)
@@ -131,16 +130,6 @@ package struct FabricSurvey: Sendable {
 
     /// `configured`, `discovered` or `none`.
     package var topologySource: String { !topology.links.isEmpty ? "configured" : links.isEmpty ? "none" : "discovered" }
-
-    /// Whether one link takes over the traffic of another: both are uplinks of one switch, or join the same two switches.
-    func sharesLoad(_ a: FabricLink, _ b: FabricLink) -> Bool {
-        guard a.ends.count == 2, b.ends.count == 2 else { return false }
-        func lower(_ link: FabricLink) -> Int? {
-            let devices = link.ends.map(\.device)
-            return tiers[devices[0]] == tiers[devices[1]] ? nil : devices.min { tiers[$0] < tiers[$1] }
-        }
-        return a.ends.map(\.device) == b.ends.map(\.device) || lower(a) != nil && lower(a) == lower(b)
-    }
 
     /// The link at a port or at its LAG, and the other end.
     func link(at port: Endpoint) -> (name: String, peer: Endpoint?)? {

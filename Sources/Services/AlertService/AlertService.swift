@@ -37,7 +37,7 @@ package actor AlertService {
     private var loadDeadline: Duration?
     private var storing: Task<Void, Never>?
     private var storeError: (any Error)?
-    /// The incidents of a term that ended while the store was failing. Destinations may know some that no other leader can resolve.
+    /// The incidents of a term that ended while the store was failing. Destinations know more of them than the store does.
     private var orphans: [Incident] = []
     private var evaluationCount = 0, standbyCount = 0
     private let knownOutages = Mutex<[Range<Int64>]>([])
@@ -178,7 +178,7 @@ package actor AlertService {
                 outlet.sender?.cancel()
                 notifier.cancel(name, keepingStatistics: true)
             }
-            if storeError != nil { orphans += tracker.active }
+            if storeError != nil { orphans = tracker.incidents(in: alertTime(on: clock) - 3_600_000_000_000..<Int64.max) + orphans }
             storing?.cancel()
             storing = nil
             storeError = nil
@@ -244,8 +244,9 @@ package actor AlertService {
             let found = try await storage.load()
             try Task.checkCancellation()
             let now = alertTime(on: clock)
+            tracker.restore(orphans.filter { $0.end != nil && $0.recipients.isEmpty }, needsStoring: true, at: now)
             tracker.restore(found.stored, at: now)
-            tracker.restore(found.migrated + orphans.reversed(), needsStoring: true, at: now)
+            tracker.restore(found.migrated + orphans, needsStoring: true, at: now)
             orphans = []
             isLoaded = true
             return

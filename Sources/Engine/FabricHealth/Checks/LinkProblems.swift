@@ -9,8 +9,8 @@ struct LinkProblems {
         let subjects: [String]
         /// When the congestion that it causes may have begun.
         let effects: ClosedRange<Int64>?
-        /// While it is down, congestion of the links that carry its traffic may also begin later.
-        var link: FabricLink?
+        /// Whether it is still down or flapping.
+        var lasts = false
     }
 
     private let report: FabricReport
@@ -21,6 +21,8 @@ struct LinkProblems {
 
     /// How long a port without a known link is reported after going down.
     private static let edgeLifetime = hour
+    /// A switch with at most so many links lacks so much capacity without one of them that this also explains later congestion.
+    private static let fewLinks = 8
 
     init(_ report: FabricReport) {
         self.report = report
@@ -100,7 +102,7 @@ struct LinkProblems {
         // A shard that has lost its state does not know since when a port is down.
         let isStartKnown = cable.down.allSatisfy(\.poll.hasChanged)
         let effects = earliest.map { (isStartKnown ? $0 - 2 * margin : .min)...max($0, latest) + 4 * margin }
-        let failure = Failure(subjects: subjects, effects: effects, link: cable.link)
+        let failure = Failure(subjects: subjects, effects: effects, lasts: true)
         for end in ends { failureAtPort[end] = failure }
         if !isEdge { for agent in cable.agents { failuresAtSwitch[agent, default: []].append(failure) } }
     }
@@ -113,11 +115,13 @@ struct LinkProblems {
             at.agent.flatMap { agent in at.ifIndex.flatMap { report.survey.inventory.endpoint(agent, $0) } }
         }
         var causes = ends.compactMap { failureAtPort[$0] }
-        if problem.kind.isCongestion, let end = ends.first, let index = report.survey.linkAt[end] {
-            causes += locations.compactMap(\.agent).flatMap { failuresAtSwitch[$0] ?? [] }.filter { failure in
-                guard let effects = failure.effects, problem.start >= effects.lowerBound else { return false }
-                return problem.start <= effects.upperBound
-                    || failure.link.map { report.survey.sharesLoad($0, report.survey.links[index]) } == true
+        if problem.kind.isCongestion, let end = ends.first, report.survey.linkAt[end] != nil {
+            for agent in locations.compactMap(\.agent) {
+                let hasFewLinks = report.survey.linkCounts[agent] ?? 0 <= LinkProblems.fewLinks
+                causes += (failuresAtSwitch[agent] ?? []).filter { failure in
+                    guard let effects = failure.effects, problem.start >= effects.lowerBound else { return false }
+                    return problem.start <= effects.upperBound || failure.lasts && hasFewLinks
+                }
             }
         }
         guard !causes.isEmpty else { return problem }

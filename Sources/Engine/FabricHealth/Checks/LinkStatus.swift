@@ -16,6 +16,7 @@ struct LinkStatus {
         let wasUp: Bool
 
         var isDown: Bool { poll.status == .down || poll.status == .disabled }
+        var isFlapping: Bool { transitions.count >= LinkStatus.flapsMin }
     }
 
     enum Verdict {
@@ -120,17 +121,16 @@ extension FabricReport {
         // Which members face each other is unknown, but the ends of a cable go down together, and equally often.
         let affected = sides.map { side in
             side.filter(\.isDown).ordered { ($0.poll.statusSince, $0.end) < ($1.poll.statusSince, $1.end) }
-                + side.filter { !$0.isDown && $0.transitions.count >= LinkStatus.flapsMin }
+                + side.filter { !$0.isDown && $0.isFlapping }
         }
         guard sides.count == 2 else { return affected[0].map { cable($0, []) } }
         let fewer = affected[0].count <= affected[1].count ? 0 : 1
         var unpaired = affected[1 - fewer], cables: [LinkStatus] = []
         for port in affected[fewer] {
-            let differences = unpaired.map { abs($0.transitions.count - port.transitions.count) / 2 }
-            let other = unpaired.remove(at: differences.firstIndex(of: differences.min() ?? 0) ?? 0)
+            let other = unpaired.remove(at: unpaired.firstIndex { $0.isFlapping == port.isFlapping } ?? 0)
             cables.append(fewer == 0 ? cable(port, [other]) : cable(other, [port]))
         }
-        let others = sides[fewer].filter { !$0.isDown && $0.transitions.count < LinkStatus.flapsMin }
+        let others = sides[fewer].filter { !$0.isDown && !$0.isFlapping }
         return cables + unpaired.map { cable($0, others) }
     }
 

@@ -93,8 +93,7 @@ package struct LoadSharingGroup: Sendable {
 
 extension Inventory {
     /// - Parameter peers: the other end of each link end.
-    /// - Returns: also the tier of each device.
-    func loadSharingGroups(peers: [Endpoint: Endpoint], at now: Int64) -> (groups: [LoadSharingGroup], tiers: [Int]) {
+    func loadSharingGroups(peers: [Endpoint: Endpoint], at now: Int64) -> [LoadSharingGroup] {
         var ends = [[(end: Endpoint, peer: Endpoint)]](repeating: [], count: devices.count)
         for (end, peer) in peers where !devices[peer.device].isHost { ends[end.device].append((end, peer)) }
         let tiers = tiers(ends)
@@ -116,7 +115,7 @@ extension Inventory {
             for (peer, links) in parallel.ordered(by: { $0.key < $1.key }) { add(names[peer], isLAG: false, nextHops(links)) }
         }
         for (lag, members) in lags.ordered(by: { $0.key < $1.key }) { add(location(lag).port ?? "", isLAG: true, members) }
-        return (groups, tiers)
+        return groups
     }
 
     /// nil unless it is up, with a known rate and speed.

@@ -19,7 +19,16 @@ struct PortProblems {
                     let poll = port.counters
                     let wasDown =
                         poll.status != .up || fault.start < poll.statusSince && (fault.isFading || poll.polled == poll.statusSince)
-                    if !wasDown || fault.kind.problemKind != .opticalPower { add(fault, at: end) }
+                    // Links have a few errors and discards when they come up.
+                    let isTraining =
+                        poll.status == .up && poll.hasChanged && fault.start == poll.statusSince
+                        && (fault.isFading || poll.polled == fault.start)
+                    if wasDown && fault.kind.problemKind == .opticalPower
+                        || isTraining && [.errors, .discards].contains(fault.kind.problemKind)
+                    {
+                        continue
+                    }
+                    add(fault, at: end)
                 }
             }
         }
@@ -49,6 +58,11 @@ struct PortProblems {
         // The other members of a LAG are other cables. One of them leads to the sender whose fault this end reports.
         let peers = survey.link(at: end)?.peer.map(survey.inventory.physicalPorts) ?? []
         problem.findSubjects(peers: peers.count == 1 || counterpart != nil ? peers.map(survey.inventory.location) : [])
+        // The cause is at the sender, which may have lost another link as well.
+        if counterpart != nil, let sender = problem.peer?.agent, report.liveness.isSilent(sender) {
+            problem.subjects = [Subject.device(sender)]
+            problem.isSymptom = true
+        }
         problems.append(problem)
     }
 }

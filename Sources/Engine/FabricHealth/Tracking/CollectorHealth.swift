@@ -89,7 +89,10 @@ struct CollectorHealth: Sendable {
         let dropped = status.dropped - min(status.dropped, last.dropped), received = status.received - min(status.received, last.received)
         let isOverloaded = operationalSince != nil && dropped > received
         let isBlind = status.ingestNodes != nil && receiving.isEmpty || !missing.isEmpty || isOverloaded
-        if isBlind || status.pause > 0 || status.hasClockJumped || operationalSince == nil {
+        let isInterrupted = status.pause > 0 || status.hasClockJumped || operationalSince == nil
+        let lastLoss = receiving.isEmpty ? nil : missing.values.map(\.since).max()
+        liveness.partialOutageSince = lastLoss.map { isInterrupted || isOverloaded ? now : max($0, liveness.partialOutageSince ?? now) }
+        if isBlind || isInterrupted {
             operationalSince = now
             liveness.interrupt(at: now)
         }

@@ -30,6 +30,8 @@ package struct Liveness: Sendable {
     private(set) var newestArrival = Int64.min
     /// The last time at which datagrams of any agent may have been lost.
     private(set) var listeningSince = Int64.min
+    /// Since when the same ingest nodes are missing, while the others receive everything.
+    var partialOutageSince: Int64?
 
     /// Among at least this many switches, silence everywhere has a common cause near Weir.
     static let quorum = 3
@@ -51,10 +53,13 @@ package struct Liveness: Sendable {
                 contacts[agent] = contact
             }
             // A poll that was due while nobody was heard does not count. This applies once, or an idle network would excuse it forever.
-            if previous > .min, newestArrival - previous > record.pollingInterval / 4 * 5 + 2 * second, let contact = contacts[agent],
-                contact.excusedUntil < contact.lastArrival, contact.lastArrival <= previous
+            let interval = record.pollingInterval
+            if previous > .min, newestArrival - previous > interval, let contact = contacts[agent],
+                contact.excusedUntil <= contact.lastArrival + interval, contact.lastArrival <= previous
             {
-                contacts[agent]?.excusedUntil = newestArrival
+                // A gap of about one interval is normal in an idle network, but may also have swallowed two polls.
+                let isLong = newestArrival - previous > interval / 4 * 5 + 2 * second
+                contacts[agent]?.excusedUntil = isLong ? newestArrival : contact.lastArrival + interval
             }
         }
     }
@@ -67,7 +72,7 @@ package struct Liveness: Sendable {
         if contact.lastArrival <= listeningSince { contact.heardSince = arrival }
         contact.heardSince = min(arrival, max(contact.heardSince, device.firstArrival))
         contact.excusedUntil = min(contact.excusedUntil, now)
-        contact.returned = min(contact.returned, now)
+        contact.returned = min(max(contact.returned, record?.returned ?? .min), now)
         contact.lastArrival = arrival
         contact.isPresent = true
         if abs(device.pollingInterval - contact.interval.length) > contact.interval.length / 4 || arrival < contact.interval.since {
@@ -86,11 +91,13 @@ package struct Liveness: Sendable {
             contact.returned = arrival
             inventory.change(device.agent) { $0.isSilent = false }
         }
+        if contact.returned > 0, contact.returned != record.returned { inventory.change(device.agent) { $0.returned = contact.returned } }
         if inventory.switches[device.agent]?.isSilent == false { inventory.note(arrival: arrival, from: device.agent) }
         // An outage lengthens the interval that a shard measures, and a burst of status changes shortens it.
         let (length, since) = contact.interval
-        guard length > 0, arrival - since > max(length, usual) / 2 * 3 else { return }
-        if length < usual - usual / 10 || device.pollingInterval > usual + usual / 4 {
+        let isLonger = device.pollingInterval > usual + usual / 4
+        guard length > 0, arrival - since > (isLonger ? 4 * length : max(length, usual) / 2 * 3) else { return }
+        if isLonger || length < usual - usual / 10 {
             inventory.change(device.agent) { $0.pollingInterval = length }
         }
         contact.interval = (device.pollingInterval, arrival)
@@ -99,15 +106,18 @@ package struct Liveness: Sendable {
     /// Called whenever datagrams of any agent may have been lost.
     mutating func interrupt(at now: Int64) { listeningSince = now }
 
-    mutating func findSilentSwitches(at now: Int64) {
+    /// - Parameter isolated: the switches whose neighbors report all links to them down.
+    mutating func findSilentSwitches(isolated: Set<IPAddress>, at now: Int64) {
         let reporting = inventory.switches.filter { !$0.value.isSilent }
         // Datagrams are processed in order, so those of others prove that the switch's are not waiting in a queue.
         let heardUntil = reporting.count < Liveness.quorum ? now : newestArrival
         for (agent, record) in reporting {
             guard let contact = contacts[agent] else { continue }
-            let since = max(contact.lastArrival, contact.excusedUntil, listeningSince)
+            // A missing ingest node does not excuse a switch that was heard without it, or that its neighbors have lost too.
+            let unaffected = partialOutageSince.flatMap { contact.lastArrival - 5 * second > $0 || isolated.contains(agent) ? $0 : nil }
+            let since = max(contact.lastArrival, contact.excusedUntil, unaffected ?? listeningSince)
             // A switch that seemed silent may have a longer interval now. Otherwise a longer one means that datagrams were lost.
-            let hasReturned = contact.returned > contact.lastArrival - 2 * contact.interval.length
+            let hasReturned = contact.returned > contact.lastArrival - 6 * contact.interval.length
             if heardUntil > since, heardUntil - since > silenceLimit(max(record.pollingInterval, hasReturned ? contact.interval.length : 0))
             {
                 inventory.change(agent) { $0.isSilent = true }

@@ -80,7 +80,9 @@ extension FabricReport {
         }
         if current.contains(where: { $0.status != .up }) { return .failing }
         // A link that flaps is up at some polls.
-        let hold = wasFlapping ? FabricReport.stableTime : (agents.map(liveness.pollingInterval).max() ?? 0) / 2 * 3
+        let peer = survey.link(at: ends[0])?.peer.map { survey.inventory.devices[$0.device].agent }
+        let interval = max(liveness.pollingInterval(agents[0]), peer.map(liveness.pollingInterval) ?? 0)
+        let hold = wasFlapping ? FabricReport.stableTime : interval / 2 * 3
         let isUp = polls.allSatisfy { agent, poll in
             if poll.status == .unknown { return wouldHavePolled(agent, since: lastFailing) }
             // It may have been down while its agent was not heard.

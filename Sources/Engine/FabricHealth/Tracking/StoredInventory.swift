@@ -11,6 +11,8 @@ package struct StoredInventory: Sendable {
         var pollingInterval: Int64
         var firstSeen: Int64, lastSeen: Int64
         var isSilent = false
+        /// When it last came back from silence or a reboot. Its links may take a while to follow.
+        var returned: Int64?
         /// The discovered links of which it is the first end, by its ifIndex.
         var links: [UInt32: Link] = [:]
         /// The LAG of each member. Some agents omit it while the member is down.
@@ -127,7 +129,8 @@ package struct StoredInventory: Sendable {
                     // Otherwise only the level has changed, between a LAG and its members.
                     let hasLAG = (ends + others.flatMap(\.ends)).contains { inventory.lags[$0] != nil }
                     guard !hasLAG || others.contains(where: { $0.ends.map(\.device) != ends.map(\.device) }) else { continue }
-                    retirePorts(ends.filter { survey.confirmedLink(at: $0) == nil }, in: inventory)
+                    let unused = ends.filter { survey.confirmedLink(at: $0) == nil }.flatMap(inventory.physicalPorts)
+                    retirePorts(unused.filter { inventory.counters($0)?.status ?? .unknown != .unknown }, in: inventory)
                 } else if ends.count == 2, let polled = inventory.lastUp(ends) {
                     switches[agent]?.links[ifIndex]?.lastSeen = polled
                 } else if survey.time - link.lastSeen > StoredInventory.retention {
