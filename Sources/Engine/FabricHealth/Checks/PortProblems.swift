@@ -48,7 +48,15 @@ struct PortProblems {
             let isConfirmed =
                 polled - max(fault.start, heardSince) > 3
                 * max(report.liveness.pollingInterval(agent), survey.inventory.devices[end.device].pollingInterval)
-            if !isConfirmed || fault.isFading, !survey.inventory.devices[peer.device].isHost { return }
+            let isUnheard = !report.liveness.isReporting(agent, at: report.time) && !report.liveness.isSilent(agent)
+            if !isConfirmed || fault.isFading || isUnheard, !survey.inventory.devices[peer.device].isHost { return }
+        }
+        // A configured link has only one end until the ports of a switch that has returned are polled.
+        if counterpart != nil, let link = survey.linkAt[end].map({ survey.links[$0] }), link.ends.count == 1,
+            let sender = report.agents(of: link).dropFirst().first, report.liveness.inventory.switches[sender] != nil,
+            !report.wouldHavePolled(sender, since: .min)
+        {
+            return
         }
         var problem = fault.problem(at: survey.inventory.location(end))
         if let (name, peer) = survey.link(at: end) {

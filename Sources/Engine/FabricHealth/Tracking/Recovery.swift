@@ -113,7 +113,8 @@ extension FabricReport {
             }) {
                 return group.hasRecovered(from: (value ?? 0) / 100)
             }
-            return inventory.physicalPorts(end).compactMap(inventory.counters).allSatisfy { !($0.outputRate >= 0.1 * $0.speed) }
+            // Its group may be gone for good, or only until another member reports again.
+            return inventory.physicalPorts(end).compactMap(inventory.counters).allSatisfy { !($0.outputRate >= 0.45 * $0.speed) }
         default:
             // The fault may be hidden, because the other end reports it or the agent is not heard.
             let peer = kind == .pfcPause || kind == .saturation ? survey.link(at: end)?.peer : nil
