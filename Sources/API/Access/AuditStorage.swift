@@ -38,6 +38,7 @@ package actor AuditStorage {
 
     package nonisolated var job: Job {
         var job = Job("audit-log", every: .milliseconds(250), .leaderOnly) { clock in
+            guard self.isDurable else { return }
             try await clock.withStoreLimit { try await self.saveUnlessBusy(at: clock.elapsed()) }
         }
         job.onStandby = { await self.unload() }

@@ -32,7 +32,7 @@ package actor AlertService {
     /// New incidents wait for their details and for the store.
     private(set) var incomplete: Set<String> = [], unstored: Set<String> = []
     private var nextEvent: Int64?
-    private var isLoaded = false
+    private var isLoaded = false, isDamaged = false
     /// Until then, evaluations wait for the stored incidents.
     private var loadDeadline: Duration?
     private var storing: Task<Void, Never>?
@@ -71,9 +71,9 @@ package actor AlertService {
     package nonisolated var outages: [Range<Int64>] { knownOutages.withLock { $0 } }
 
     /// The latest first.
-    /// - Returns: also whether the stored ones are among them.
+    /// - Returns: also whether all stored ones are among them.
     package func incidents(in period: Range<Int64>) -> (incidents: [Incident], isComplete: Bool) {
-        (tracker.incidents(in: period).filter { !incomplete.contains($0.id) }, isLoaded)
+        (tracker.incidents(in: period).filter { !incomplete.contains($0.id) }, isLoaded && !isDamaged)
     }
 
     /// - Parameter url: base URL of the console, without a trailing slash.
@@ -200,7 +200,7 @@ package actor AlertService {
     private func stop() async {
         for outlet in outlets.values { outlet.sender?.cancel() }
         outlets = [:]
-        if isLoaded { await storeNow() }
+        if isLoaded, isDurable { await storeNow() }
     }
 
     // MARK: Storing
@@ -249,6 +249,7 @@ package actor AlertService {
             tracker.restore(found.migrated + orphans, needsStoring: true, at: now)
             orphans = []
             isLoaded = true
+            isDamaged = found.isDamaged
             return
         }
         let included = unstored

@@ -24,16 +24,17 @@ actor IncidentStorage {
         records = RecordStore("incidents", in: backend, logger: logger)
     }
 
-    func load() async throws -> (stored: [Incident], migrated: [Incident]) {
+    func load() async throws -> (stored: [Incident], migrated: [Incident], isDamaged: Bool) {
         let document = try await backend.read(IncidentStorage.alertsKey), migrated = document.flatMap(Incident.migrate)
         if document != nil, migrated == nil { logger.warning("The stored alerts are damaged; alerts that fire will be sent again") }
         isMigrating = migrated?.isEmpty == false
-        let stored = try await records.load().compactMap { id, value -> Incident? in
+        let loaded = try await records.load()
+        let stored = loaded.compactMap { id, value -> Incident? in
             if let incident = Incident(record: value), incident.id == id { return incident }
             logger.error("Skipped a damaged incident; it remains in the store", metadata: ["id": "\(id)"])
             return nil
         }
-        return (stored, migrated ?? [])
+        return (stored, migrated ?? [], await records.isDamaged || stored.count < loaded.count)
     }
 
     func write(_ changes: [(id: String, value: JSONValue?)], outages: [Range<Int64>]) async throws {

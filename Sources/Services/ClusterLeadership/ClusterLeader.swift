@@ -195,15 +195,12 @@ package actor ClusterLeader {
         reportsTaken[join.incarnation] = number
         guard let outbox = try? Outbox(wireBytes: bytes) else { return nil }
         if membership.mayReport(join.name) { return outbox }
-        // Its events did happen, and the sequencer discards those that a replica has reported too. Its flow records would overlap with
-        // those of a replica, which continues the flows.
-        if !outbox.flows.isEmpty {
-            logger.info(
-                "Discarded flow records from a worker that owns no shards",
-                metadata: ["name": "\(join.name)", "flows": "\(outbox.flows.count)"])
-        }
+        // Its events are stale by now, and count as lost unless a replica has reported them too. A replica also continues its flows.
+        logger.info(
+            "Discarded events and flow records from a worker that owns no shards",
+            metadata: ["name": "\(join.name)", "events": "\(outbox.events.count)", "flows": "\(outbox.flows.count)"])
         let flowsLost = terms.replicas > 1 ? 0 : outbox.flowsLost &+ UInt64(outbox.flows.count)
-        return Outbox(events: outbox.events, eventsLost: outbox.eventsLost, flowsLost: flowsLost)
+        return Outbox(eventsLost: outbox.eventsLost &+ UInt64(sequencer.unknownCount(of: outbox.events)), flowsLost: flowsLost)
     }
 
     // MARK: The map

@@ -68,6 +68,8 @@ actor EventSequencer {
     /// Whether another coordinator may have records that this one lacks: a follower of the last leader, or that leader itself.
     func isBehind() -> Bool { (numbers.hasFollowers || follower.hasFollowed) && follower.wholeGeneration != numbers.generation }
 
+    nonisolated func unknownCount(of reported: [ThresholdEvent]) -> Int { events.fresh(Outbox(events: reported)).events.count }
+
     /// Queues a worker's report.
     /// - Parameter taken: called when the report cannot be lost any more.
     nonisolated func add(_ outbox: Outbox, taken: @escaping @Sendable () -> Void) { feed.yield(.report(outbox, taken: taken)) }

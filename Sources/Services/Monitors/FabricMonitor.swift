@@ -26,6 +26,7 @@ package actor FabricMonitor {
     private let reportedNeighbors: @Sendable () async -> [ReportedNeighbor]
     private let collector: @Sendable () -> CollectorStatus
     private let storage: InventoryStorage
+    private let isDurable: Bool
     private let evaluations = SharedComputation<Evaluation>()
     private var tracker = FabricTracker()
     /// The shards that contributed to the last evaluation.
@@ -63,6 +64,7 @@ package actor FabricMonitor {
         self.queries = queries
         self.collector = collector
         storage = InventoryStorage(in: records, logger: logger)
+        isDurable = records.isDurable
         self.reportedNeighbors = reportedNeighbors
     }
 
@@ -245,7 +247,7 @@ package actor FabricMonitor {
     }
 
     private func storeNow() async throws {
-        guard isLoaded else { return }
+        guard isLoaded, isDurable else { return }
         try await (clock ?? .machine).withStoreLimit {
             await self.storing?.value
             try await self.write(isFinal: true)

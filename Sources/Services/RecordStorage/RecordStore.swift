@@ -15,6 +15,8 @@ package actor RecordStore {
     private let logger: Logger
 
     package private(set) var isLoaded = false
+    /// Whether the last load has skipped unreadable pages.
+    package private(set) var isDamaged = false
     /// Before a load, it has the records that were retained in case the backend loses its data.
     private var table = PageTable()
     /// Changes that were applied before the load.
@@ -109,6 +111,7 @@ package actor RecordStore {
             throw RecordStoreError(description: "cannot list \(prefix)*")
         }
         var stored = PageTable()
+        isDamaged = false
         for number in listed.ordered() {
             try check(generation)
             let key = "\(prefix)\(number)"
@@ -118,6 +121,7 @@ package actor RecordStore {
             } catch {
                 logger.error("Skipped unreadable records; they remain in the store", metadata: ["key": "\(key)", "error": "\(error)"])
                 stored.restore(page: number, nil)
+                isDamaged = true
             }
         }
         try check(generation)

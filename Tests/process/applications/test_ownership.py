@@ -90,7 +90,8 @@ def test_reload_and_removal(directory):
             attack(server.sflow, target, number)
             wait_equal("the attack is blackholed", lambda: script(server)["events"], both[:number])
         equal("only users' flows are stored", sorted(json.loads(pathlib.Path(directory, "flows.json").read_text())["flows"]), ["adopted", "shared"])
-        equal("nothing else is", [path.name for path in pathlib.Path(directory).glob("*.json")], ["flows.json"])
+        files = {path.name for path in pathlib.Path(directory).glob("*.json")}
+        equal("no other definition is", files - {f"{name}-0.json" for name in ["audit", "incidents", "inventory", "collector"]}, {"flows.json"})
 
         install(apps, BLACKHOLING, version=2)
         wait_equal("the reloaded script gets the events", lambda: (now := script(server)).get("version") == 2 and sorted(now["events"]), both, 60)

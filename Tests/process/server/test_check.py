@@ -4,7 +4,7 @@ import subprocess
 
 import pytest
 from security.accounts import add_token, certificate
-from weirtest import capture, check, datagram, equal, serving, weir
+from weirtest import capture, check, datagram, equal, serving, wait_until, weir
 
 SERVE = ["serve", "--http-hostname", "127.0.0.1", "--http-port", "0", "--sflow-address", "127.0.0.1", "--sflow-port", "0"]
 NODE = ["--cluster-hostname", "127.0.0.1", "--cluster-port", "0"]
@@ -84,6 +84,7 @@ def test_beside_a_running_server(directory):
     capture(directory / "a.pcap", [(0, "192.0.2.1", datagram("192.0.2.1", 1))])
     with serving("--sflow-port", "0", "--data-dir", directory / "data") as server:
         equal("a definition is stored", server.ask("/flow/old/json", "PUT", body='{"value": "frames"}').status, 204)
+        wait_until("and so is its audit entry", (directory / "data/audit-0.json").exists)
         before = contents(directory)
         common = ["--http-port", server.http, "--define", "define.json", "--users-file", "users", "--http-tls-cert", cert, "--http-tls-key", key]
         for arguments in (["serve", *common, "--sflow-port", server.sflow, "--data-dir", "data"],

@@ -14,7 +14,8 @@ enum IncidentRoutes {
             list(context, service),
             action(
                 "acknowledge", summary: "Acknowledge an incident",
-                details: "Records that somebody is working on it, and notifies PagerDuty. A rise of its severity clears the acknowledgement."
+                details:
+                    "Records that somebody is working on it, and notifies PagerDuty. A rise of its severity clears the acknowledgement."
             ) { try await service.acknowledge($0, by: $1) },
             action(
                 "close", summary: "Close an incident",
@@ -29,7 +30,7 @@ enum IncidentRoutes {
             details: """
                 Weir extension. `incidents` has those that overlap the interval, and `changes` the configuration changes within it, both \
                 with the latest first. `durable` is false if nothing survives a restart. `complete` is false until the stored \
-                incidents are loaded.
+                incidents are loaded, and while some are damaged.
                 """,
             queryParameters: [
                 Route.Parameter("from", "Start of the interval; by default 24 hours before its end.", example: "-7d"),
