@@ -5,3 +5,5 @@ package final class LeaderLease: Sendable {}
 enum StoreClient {
     static let responseBytesMax = 0
 }
+
+package final class Keyring: Sendable {}
