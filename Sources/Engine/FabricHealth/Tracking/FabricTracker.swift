@@ -98,7 +98,7 @@ package struct FabricTracker: Sendable {
         var collector = report.collector
         collector.update(status, &report.liveness, oldestArrival: devices.map(\.firstArrival).min(), at: now)
         report.collector = collector
-        report.liveness.findSilentSwitches(at: now)
+        report.liveness.findSilentSwitches(isolated: report.liveness.partialOutageSince == nil ? [] : isolatedSwitches, at: now)
         report.isComplete = collector.healthySince != nil && report.survey.isComplete && status.hasInventory
         if collector.healthySince != nil, report.liveness.newestArrival > .min { lastListening = report.liveness.newestArrival }
         notePorts(of: devices, at: now)
@@ -107,6 +107,21 @@ package struct FabricTracker: Sendable {
         let problems = [collector.problem].compactMap(\.self) + silentSwitches(links) + links.problems + faults.map(links.attributed)
         report.problems = problems.ranked
         report.symptoms = links.symptoms
+    }
+
+    /// Those with at least two links to neighbors that are heard, all of which are down. One alone may be a cut.
+    private var isolatedSwitches: Set<IPAddress> {
+        let inventory = report.survey.inventory
+        var linksDown: [IPAddress: Int] = [:], connected: Set<IPAddress> = []
+        for link in report.survey.links where link.ends.count == 2 {
+            for (near, far) in zip(link.ends, link.ends.reversed()) {
+                guard report.liveness.isReporting(inventory.devices[far.device].agent, at: report.time) else { continue }
+                let agent = inventory.devices[near.device].agent
+                let isDown = inventory.physicalPorts(far).allSatisfy { inventory.counters($0)?.status == .down }
+                if isDown { linksDown[agent, default: 0] += 1 } else { connected.insert(agent) }
+            }
+        }
+        return Set(linksDown.filter { $0.value >= 2 }.keys).subtracting(connected)
     }
 
     private mutating func notePorts(of devices: [DeviceState], at now: Int64) {

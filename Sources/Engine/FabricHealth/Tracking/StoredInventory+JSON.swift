@@ -14,7 +14,8 @@ extension StoredInventory.Switch {
         }
         return .members([
             "hostName": hostName.map(JSONValue.string), "node": node.map(JSONValue.string), "pollingInterval": .time(pollingInterval),
-            "firstSeen": .time(firstSeen), "lastSeen": .time(lastSeen), "silent": .bool(isSilent), "links": .array(links),
+            "firstSeen": .time(firstSeen), "lastSeen": .time(lastSeen), "silent": .bool(isSilent), "returned": returned.map(JSONValue.time),
+            "links": .array(links),
             "lagOfMember": .object(
                 lagOfMember.ordered { $0.key < $1.key }.reduce(into: .init()) { $0.set("\($1.key)", .count(Int($1.value))) }),
             "retiredPorts": .array(retiredPorts.ordered().map { .count(Int($0)) }),
@@ -29,6 +30,7 @@ extension StoredInventory.Switch {
         self.init(
             hostName: stored["hostName"]?.text, node: stored["node"]?.text, pollingInterval: interval, firstSeen: firstSeen,
             lastSeen: lastSeen, isSilent: stored["silent"] == .bool(true))
+        returned = stored["returned"]?.nanoseconds
         for case .object(let link) in stored["links"]?.elements ?? [] {
             guard let ifIndex = link["ifindex"]?.ifIndex, let peer = link["peer"]?.text.flatMap({ IPAddress($0) }),
                 let peerIfIndex = link["peerIfindex"]?.ifIndex, let seen = link["lastSeen"]?.nanoseconds
