@@ -255,7 +255,8 @@ extension AlertCondition {
         // A link that was shut down does not become critical because a switch has failed since.
         if isSecondary || !current.isSecondary { severity = current.severity }
         magnitude = current.magnitude ?? magnitude
-        if current.isSecondary == isSecondary { subjects = current.subjects }
+        // The far end of a LAG's member is known only while both ends are down.
+        if current.isSecondary == isSecondary, !current.subjects.allSatisfy(subjects.contains) { subjects = current.subjects }
         if current.location.node != nil || location.node == nil && current.location.agent != nil { location = current.location }
         peer = current.peer ?? peer
         if labels.count < current.labels.count { labels = current.labels }

@@ -75,9 +75,10 @@ package struct AlertSources: Sendable {
                     found[symptom.key] = retirement.map { Recovery(at: now, because: $0) } ?? report.recovery(ofTraffic: symptom, at: now)
                 }
             case .threshold:
-                guard rule.isComplete, let threshold = observation.set.thresholds[rule.key.name] else { continue }
+                guard let threshold = observation.set.thresholds[rule.key.name] else { continue }
                 let due = symptoms.filter { number % 5 == 0 || now - $0.lastFailing < 5_000_000_000 }
-                let evidence = ThresholdRecovery(queries: queries, observation: observation, threshold: threshold, now: now)
+                let evidence = ThresholdRecovery(
+                    queries: queries, observation: observation, threshold: threshold, isComplete: rule.isComplete, now: now)
                 found.merge(await evidence.recoveries(of: due)) { $1 }
             }
         }

@@ -13,6 +13,8 @@ struct ThresholdRecovery: Sendable {
     let queries: QueryCoordinator
     let observation: AlertSources.Observation
     let threshold: ThresholdDefinition
+    /// Whether all triggered states are known. Otherwise only a value is evidence, and only if no timeout may be running.
+    let isComplete: Bool
     let now: Int64
 
     private static let second: Int64 = 1_000_000_000
@@ -21,6 +23,7 @@ struct ThresholdRecovery: Sendable {
 
     func recoveries(of symptoms: [Symptom]) async -> [Symptom.Key: Recovery] {
         let isFlow = observation.set.flows[threshold.metric] != nil
+        guard isComplete || !isFlow && threshold.timeout == nil else { return [:] }
         let agents = symptoms.map { $0.condition.location.agent.flatMap { IPAddress($0) } }
         let rows =
             isFlow ? nil : await MetricRows(threshold.metric, at: symptoms.map(\.condition.location), queries, at: observation.instant)
@@ -51,7 +54,9 @@ struct ThresholdRecovery: Sendable {
         }
         // After an interruption, names that a filter needs and slow counters take a while to return.
         let patience = max(3 * report.liveness.pollingInterval(agent), (isUninterrupted ? 10 : 600) * ThresholdRecovery.second)
-        guard report.listeningSince != nil, heard.upperBound - max(heard.lowerBound, symptom.lastFailing) > patience else { return nil }
+        guard isComplete, report.listeningSince != nil, heard.upperBound - max(heard.lowerBound, symptom.lastFailing) > patience else {
+            return nil
+        }
         guard let reading else { return Recovery(at: now, because: "the metric is no longer reported") }
         let isChecked =
             reading.arrival > symptom.lastFailing && observation.instant.nanoseconds - reading.arrival > ThresholdRecovery.second

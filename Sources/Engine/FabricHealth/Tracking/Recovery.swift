@@ -89,7 +89,12 @@ extension FabricReport {
             let watched = max(poll.statusSince, liveness.heard(agent)?.lowerBound ?? .max)
             return poll.status == .up && poll.polled > lastFailing && poll.polled - watched > hold
         }
-        guard isUp, hold > 0, let since = current.map(\.statusSince).max() else { return .unknown }
+        // Which member of a LAG is at the other end is unknown, so none may have changed lately.
+        let farMembers = ends.count == 1 ? survey.link(at: ends[0])?.peer.map(survey.inventory.physicalPorts) ?? [] : []
+        let isFarStable = farMembers.compactMap { port($0)?.counters }.allSatisfy {
+            !$0.hasChanged || $0.polled - $0.statusSince > interval / 2 * 3
+        }
+        guard isUp, isFarStable, hold > 0, let since = current.map(\.statusSince).max() else { return .unknown }
         return .ok(since: since)
     }
 
