@@ -81,7 +81,8 @@ extension PortPoll: WireCodable {
         guard status != .unknown else { return }
         writer.write(hasChanged)
         for time in [polled, statusSince] { writer.write(time) }
-        for number in [speed, inputRate, outputRate, previousOutputRate] { writer.write(float: number) }
+        // Earlier releases accept only one NaN, so a reset is a negative zero, which no rate is.
+        for number in [speed, wasReset ? -0.0 : inputRate, outputRate, previousOutputRate] { writer.write(float: number) }
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -92,6 +93,7 @@ extension PortPoll: WireCodable {
         statusSince = try reader.time()
         speed = try reader.float()
         inputRate = try reader.float()
+        if inputRate == 0, inputRate.sign == .minus { inputRate = PortPoll.rateAfterReset }
         outputRate = try reader.float()
         previousOutputRate = try reader.float()
     }

@@ -17,7 +17,7 @@ package struct PortPoll: Sendable, BitwiseCopyable {
     /// Whether the counters began again, as after a reboot: before the last poll, or before the port was first seen down.
     package var wasReset: Bool { inputRate.bitPattern == PortPoll.rateAfterReset.bitPattern }
 
-    /// A NaN of its own, so that the encoding for earlier releases stays the same.
+    /// A NaN of its own, so that the layout of the encoding stays the same.
     static var rateAfterReset: Float { Float(nan: 0x5E7, signaling: false) }
 }
 
