@@ -127,7 +127,8 @@ let package = Package(
             "Engine/Queries", ["Bytes", "ExactStatistics", "FloodSampling", "JSON", "NetworkTopology", "SFlow", "ShardEngine", "Wire"], pure
         ),
         module(
-            "Engine/History", ["BGP", "Bytes", "CPrefetch", "FlowLanguage", "NetworkTopology", "Queries", "SFlow", "ShardEngine", "Wire"],
+            "Engine/History",
+            ["BGP", "Bytes", "CPrefetch", "FlowLanguage", "NetworkTopology", "Packets", "Queries", "SFlow", "ShardEngine", "Wire"],
             pure),
 
         module("Engine/FabricHealth", ["Bytes", "JSON", "NetworkTopology", "ShardEngine"], pure),
@@ -177,7 +178,8 @@ let package = Package(
         module("Services/EventLogs", ["Bytes", "FlowExport", "ShardEngine"], common + requests),
         module(
             "Services/QueryDistribution",
-            ["Bytes", "Clocks", "Definitions", "ExactStatistics", "FlowLanguage", "History", "Queries", "ShardEngine"], common + requests),
+            ["Bytes", "Clocks", "Definitions", "ExactStatistics", "FlowLanguage", "History", "NetworkTopology", "Queries", "ShardEngine"],
+            common + requests),
         module(
             "Services/Monitors",
             [

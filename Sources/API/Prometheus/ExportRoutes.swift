@@ -54,9 +54,11 @@ package enum ExportRoutes {
             ]
         ) { request in
             let scrape = try FlowScrape(request, agents: try await context.agents(of: request))
-            let query = scrape.query(try await scraped.nameOrProblem(of: scrape.definition))
+            let query = try await context.withRoles(scrape.query(try await scraped.nameOrProblem(of: scrape.definition)))
             guard let answer = try await context.queries.activeFlows(query, at: context.queries.now) else { return .text("") }
-            return .text(scrape.text(answer, showsType: configuration.showsTypes))
+            return request.reporting(
+                unknownShare: query.mode.unknownShare(of: answer.flows), in: .text(scrape.text(answer, showsType: configuration.showsTypes))
+            )
         }
     }
 
@@ -72,7 +74,7 @@ package enum ExportRoutes {
         Route.Parameter("t", "Smoothing time in seconds (default 15).", example: "2"),
         Route.Parameter("dropped", "`true` counts discarded packets instead.", example: "true"),
         Route.Parameter(
-            "aggMode", "max, min, sum, avg, edge or core (default `max`, or `sum` for discarded packets).", example: "sum"),
+            "aggMode", "max, dedup, min, sum, avg, edge or core (default `max`, or `sum` for discarded packets).", example: "sum"),
         Route.Parameter("maxFlows", "Maximum number of flows (default 20).", example: "100"),
         Route.Parameter("minValue", "Minimum value of a flow (default 0.1).", example: "1000"),
         Route.Parameter("scale", "Multiplier for the value: 8 converts bytes to bits.", example: "8"),

@@ -16,8 +16,12 @@ struct RemoteHistoryHost: HistoryHost {
         let reply: HistoryReply<Request.Response>?
         do throws(PeerError) {
             let stream = try await client.open(ClusterPath.history)
-            try await stream.send(AnyHistoryRequest(request))
-            reply = try await stream.receive()
+            if stream.protocolVersion >= Request.protocolVersion {
+                try await stream.send(AnyHistoryRequest(request))
+                reply = try await stream.receive()
+            } else {
+                reply = .failure(.unsupported)
+            }
             stream.finish()
         } catch {
             if Task.isCancelled { throw CancellationError() }

@@ -12,7 +12,7 @@ extension QueryCoordinator {
 
     /// The query as the definition of its flow requires it.
     func following(definitionOf query: ActiveFlowsQuery) -> ActiveFlowsQuery {
-        guard isFabricWide(query.flow) else { return query }
+        guard isFabricWide(query.flow), query.mode != .dedup else { return query }
         return ActiveFlowsQuery(
             agents: query.agents == .listed(addresses: [Place.fabric.agent], names: []) ? .all : query.agents, flow: query.flow,
             maxFlows: query.maxFlows, minValue: query.minValue, mode: .edge, keyFilter: query.keyFilter)

@@ -18,6 +18,7 @@ package struct QueryCoordinator: Sendable {
     /// Notified when `hosts` has a newer map.
     package var hostChanges = ChangeSignal()
     package var history = HistoryCoordinator(hosts: { [DisabledHistory()] }, now: { 0 })
+    let roleCache = RoleCache()
 
     /// - Parameters:
     ///   - hosts: returns the hosts for a new query.

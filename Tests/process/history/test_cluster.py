@@ -130,6 +130,10 @@ def test_history_spans_workers_of_the_latest_release(directory):
         cluster.wait_map(1)
         with sending(cluster) as sender:
             wait_until("the released worker responds", lambda: totals(cluster.front, COUNTS))
+            cluster.front.ask("/flow/all/json", "PUT", body='{"value":"frames"}')
+            for path in ("/history/flows/ALL/json", "/activeflows/ALL/all/json"):
+                response = cluster.front.ask(f"{path}?aggMode=dedup")
+                check(f"{path}: it does not support dedup", response.status == 503 and "upgrade" in response.text, response.text)
             cluster.add_worker("worker-2")
             wait_settled(cluster, 2)
         wait_equal("every datagram is counted once", lambda: totals(cluster.front, COUNTS), sender.expected)

@@ -20,7 +20,7 @@ package struct FabricRoutes: Sendable {
     package static func routes(_ context: APIContext, _ monitor: FabricMonitor, _ definitions: DefinitionService) -> [Route] {
         let routes = FabricRoutes(context: context, monitor: monitor, definitions: definitions)
         return [routes.discovered, routes.adopt, routes.problems, routes.links, routes.ecmp, routes.drops, routes.path, routes.host]
-            + routes.inventory
+            + routes.inventory + [routes.roles]
     }
 
     func response(_ value: JSONValue) -> HTTPResponse { .json(indent: context.indent) { $0.value(value) } }
@@ -29,9 +29,14 @@ package struct FabricRoutes: Sendable {
         Route(
             .get, "/topology/discovered/json", needs: .read, group: TopologyQuestions.group, summary: "Get the discovered topology",
             details: "Weir extension. The links between switches that samples and counters show, in the format of `/topology/json`, "
-                + "with the `evidence` for each link.",
+                + "with the `evidence` for each link. `coverage` shows how many of the ports with transit traffic have a link.",
             answer: FabricRoutes.object
-        ) { _ in response(await monitor.current().survey.discoveredTopology) }
+        ) { _ in
+            let survey = await monitor.current().survey
+            var document = survey.discoveredTopology.object ?? JSONObject()
+            document.set("coverage", await currentRoles.map { TopologyCoverage(discovered: $0, survey).json } ?? .null)
+            return response(.object(document))
+        }
     }
 
     private var adopt: Route {
@@ -41,13 +46,17 @@ package struct FabricRoutes: Sendable {
             details: "Weir extension. Adds the discovered links to the topology, and removes the configured links that they contradict.",
             answer: .nothing, problems: [503: "some shards are not available"],
             state: { _ in definitions.active.audited(.topology, name: "") },
-            handler: { _ in
+            handler: { request in
                 let survey = await monitor.current(needsSurvey: true).survey
                 guard survey.isComplete else { throw HTTPProblem(503, "discovery is partial while shards are missing; try again") }
-                return try await answering {
+                let response = try await answering {
                     guard let document = survey.adoptedTopology else { return }
                     try await definitions.apply(.put(name: "", Definition(.topology, json: document)))
                 }
+                if let roles = await currentRoles, let warning = TopologyCoverage(configured: roles, survey).warning {
+                    request.warnings.add(warning)
+                }
+                return response
             })
     }
 
@@ -97,7 +106,7 @@ package struct FabricRoutes: Sendable {
         }
     }
 
-    private func choice<Choice: RawRepresentable<String> & CaseIterable>(_ text: String, for name: String) throws -> Choice {
+    func choice<Choice: RawRepresentable<String> & CaseIterable>(_ text: String, for name: String) throws -> Choice {
         guard let choice = Choice(rawValue: text) else {
             throw HTTPProblem.badRequest("\(name)=\(text): expected one of \(Choice.allCases.map(\.rawValue).joined(separator: ", "))")
         }

@@ -10,6 +10,7 @@ internal import NetworkTopology
 internal import Queries
 internal import QueryDistribution
 internal import ShardEngine
+internal import Transport
 
 enum FlowRoutes {
     static func routes(_ context: APIContext) -> [Route] {
@@ -59,13 +60,14 @@ enum FlowRoutes {
                 Sorted by value, largest first, then by key. `flowN` is the number of data sources that report the flow. `agent`, \
                 `dataSource` and `values` come from the data source with the highest rate (the lowest with `min`). `aggMode` selects how \
                 rates from several data sources are combined: `max` (the default, because several switches see the same packets), `min`, \
-                `sum`, `avg`, `edge` (over the edge ports of the topology) or `core` (the maximum over link ports).
+                `sum`, `avg`, `edge` (over the edge ports of the topology), `core` (the maximum over link ports) or `dedup` (each packet \
+                once, with `unknownShare`, the share of the flow at ports of unknown role; needs the history).
                 """,
             pathParameters: [RestAPI.agents, name],
             queryParameters: [
                 Route.Parameter("maxFlows", "Maximum number of flows (default 100).", example: "10"),
                 Route.Parameter("minValue", "Minimum value of a flow.", example: "1000"),
-                Route.Parameter("aggMode", "max, min, sum, avg, edge or core.", example: "sum"),
+                Route.Parameter("aggMode", "max, dedup, min, sum, avg, edge or core.", example: "sum"),
                 Route.Parameter(
                     "filter", "A flow key with its components joined by the definition's `fs`; empty components match anything.",
                     example: "10.0.0.1,"),
@@ -76,21 +78,23 @@ enum FlowRoutes {
             answer: .json(schema: #"{"type":"array","items":{"type":"object"}}"#),
             problems: [400: "invalid parameter"]
         ) { request in
-            let query = try activeQuery(request, agents: try await context.agents(of: request))
+            let query = try await context.withRoles(try activeQuery(request, agents: try await context.agents(of: request)))
             context.warnIfUnknown([query.flow], of: .flow, in: request)
-            if context.queries.isFabricWide(query.flow), context.definitions().topology.isEmpty {
+            if context.queries.isFabricWide(query.flow), query.mode != .dedup, context.definitions().topology.isEmpty {
                 request.warnings.add("flow '\(query.flow)' has aggMode edge, which needs a topology; see /topology/json")
             }
             let instant = context.queries.now, answer = try await context.queries.activeFlows(query, at: instant)
             let errors = try request.isSet("error") ? try await errors(of: answer?.flows ?? [], query, context, at: instant) : nil
-            return .json(indent: context.indent) { json in
+            let response = HTTPResponse.json(indent: context.indent) { json in
                 json.array { json in
                     guard let answer else { return }
                     for (index, flow) in answer.flows.enumerated() {
-                        json.element { write(flow, key: answer.keyText(flow), error: errors.map { $0[index] }, &$0) }
+                        let share = query.mode.unknownShare(of: [flow])
+                        json.element { write(flow, key: answer.keyText(flow), error: errors.map { $0[index] }, unknownShare: share, &$0) }
                     }
                 }
             }
+            return request.reporting(unknownShare: query.mode.unknownShare(of: answer?.flows ?? []), in: response)
         }
     }
 
@@ -116,11 +120,12 @@ enum FlowRoutes {
     }
 
     /// - Parameter error: nil unless it was requested.
-    private static func write(_ flow: ActiveFlowAnswer, key: String, error: Double??, _ json: inout JSONWriter) {
+    private static func write(_ flow: ActiveFlowAnswer, key: String, error: Double??, unknownShare: Double?, _ json: inout JSONWriter) {
         json.object { json in
             json.member("key", key)
             json.member("value", flow.value)
             if let error { json.member("error", orNull: error) }
+            if let unknownShare { json.member("unknownShare", unknownShare) }
             json.member("flowN", flow.tally.count)
             guard let best = flow.tally.best else { return }
             json.member("agent", best.place.agent.description)

@@ -22,7 +22,7 @@ extension HistoryRoutes {
             Route.Parameter("dropped", "true counts drop notifications instead of packet samples.", example: "false"),
             Route.Parameter("fs", "Separator of the key's components (default: a comma).", example: ","),
             Route.Parameter(
-                "aggMode", "max (default), min, sum, avg, edge, core, agent, or ports for a row per data source.", example: "sum"),
+                "aggMode", "max (default), dedup, min, sum, avg, edge, core, agent, or ports for a row per data source.", example: "sum"),
             Route.Parameter("dataSource", "Only this data source of the agents.", example: "1"),
             Route.Parameter("n", "Number of flows (default 10).", example: "10"),
         ] + interval + [step, exact]
@@ -34,14 +34,17 @@ extension HistoryRoutes {
                 Evaluates a flow definition over the recorded datagrams. `total` is the sum of value × sampling rate, `rate` the total per \
                 recorded second, `points` the mean rate of each step (null in gaps), and `error` the relative half-width of the total's 95 % \
                 confidence interval. `other` sums the remaining flows. `oneIn` is the coarsest downsampling used. `truncated` is true if \
-                there were too many keys to rank them all.
+                there were too many keys to rank them all. With `aggMode=dedup`, which counts each packet once, `unknownShare` is the share \
+                of the traffic at ports of unknown role.
                 """,
             pathParameters: [RestAPI.agents], queryParameters: flowParameters, answer: .json(schema: #"{"type":"object"}"#),
             problems: problems
         ) { request in
             let query = try await flowsQuery(request, context, hasPoints: true)
             let result = try await readingHistory { try await context.queries.history.flows(query) }
-            return .json(indent: context.indent) { json in json.object { $0.members(of: result, query) } }
+            return request.reporting(
+                unknownShare: result.unknownShare,
+                in: .json(indent: context.indent) { json in json.object { $0.members(of: result, query) } })
         }
         let csv = Route(
             .get, "/history/flows/{agents}/csv", needs: .read, group: group, summary: "Get the top flows of a past interval as CSV",
@@ -51,7 +54,7 @@ extension HistoryRoutes {
             let query = try await flowsQuery(request, context, hasPoints: request.text("step") != nil)
             let result = try await readingHistory { try await context.queries.history.flows(query) }
             request.warn(gaps: result.gaps, oneIn: result.oneIn, isTruncated: result.isTruncated)
-            return table(result, query).response
+            return request.reporting(unknownShare: result.unknownShare, in: table(result, query).response)
         }
         return [json, csv]
     }
@@ -74,6 +77,9 @@ extension HistoryRoutes {
         query.count = try request.count ?? query.count
         query.isExact = try request.isSet("exact")
         if hasPoints { query.step = try request.step(for: query.interval, seriesCount: query.count) }
+        if query.mode == .dedup {
+            query.roles = try await context.roles(for: query.definition, agents: query.agents, source: query.source, in: query.interval)
+        }
         return query
     }
 
@@ -124,6 +130,7 @@ extension JSONWriter {
             json.members(of: flow)
         }
         member("other") { json in if let other = result.other { json.object { $0.members(of: other) } } else { json.null() } }
+        if let share = result.unknownShare { member("unknownShare", share) }
         member("truncated", result.isTruncated)
         member("recordedSeconds", result.seconds)
         member(gaps: result.gaps)

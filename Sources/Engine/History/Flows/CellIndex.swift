@@ -74,6 +74,11 @@ struct CellIndex: Sendable {
         return number < 0 ? nil : Int(number)
     }
 
+    /// The cell that has this one's flow key and no origin.
+    func numberOfKey(_ cell: Int) -> Int? {
+        withBytes(cell) { number(of: $0.extracting(origin(cell).nameBytes..<$0.byteCount), CellOrigin()) }
+    }
+
     /// The number of a cell; a new one gets the next number.
     mutating func insert(_ key: RawSpan, _ origin: CellOrigin) -> Int {
         let hash = hash(key, origin), slot = slot(of: key, origin, hash)

@@ -41,8 +41,7 @@ struct DatagramEvaluator: DatagramVisitor, ~Copyable {
     /// The index of the datagram that the counter has been given, if any.
     private var counted: Int?
     // Of the current datagram and sample.
-    private var inferred: [FlowSample] = []
-    private var nextInferred = 0
+    private var inferred = InferredSamples()
     private var origin = Origin()
     private var facts: Uncounted<SampleFacts>
 
@@ -64,8 +63,7 @@ struct DatagramEvaluator: DatagramVisitor, ~Copyable {
         if !rows.hasRoom(forSamples: header.sampleCount, byteCount: bytes.byteCount) || datagrams.count >= SampleRows.capacity { flush() }
         rows.beginDatagram(of: entry.agent, weight: 1, byteCount: bytes.byteCount)
         datagrams.append(Datagram(entry: entry, agent: agent, weight: weight))
-        RecordedDatagram.readInferred(in: payload, into: &inferred)
-        nextInferred = 0
+        inferred.read(payload)
         ahead.removeAll()
         guard inferred.isEmpty, let indices = ahead.read(bytes, header) else { return decodeSamples(bytes, header, into: &self) }
         for index in indices where ahead[index].kind != .counter && !addPlain(index, in: bytes) {
@@ -124,15 +122,8 @@ struct DatagramEvaluator: DatagramVisitor, ~Copyable {
     // MARK: DatagramVisitor
 
     mutating func beginFlowSample(_ sample: FlowSample) -> Bool {
-        var sample = sample
-        if nextInferred < inferred.count, inferred[nextInferred].dataSource == sample.dataSource,
-            inferred[nextInferred].sequenceNumber == sample.sequenceNumber, sample.samplingRate == 0 || sample.omitsDataSource
-        {
-            (sample.samplingRate, sample.isInferredEgress) = (inferred[nextInferred].samplingRate, inferred[nextInferred].isInferredEgress)
-            nextInferred += 1
-        }
-        origin = Origin(
-            source: sample.port.map { DataSource(classNumber: 0, index: $0) } ?? sample.dataSource, isIngress: sample.direction == .ingress)
+        let sample = inferred.completed(sample)
+        origin = Origin(source: sample.portOrDataSource, isIngress: sample.direction == .ingress)
         facts = rows.nextFacts
         facts.with { $0.beginPacketSample(sample) }
         return true

@@ -11,7 +11,11 @@ internal import Wire
 /// What both scans count.
 struct FlowScan: Sendable {
     /// What distinguishes cells with the same key.
-    enum Grouping: UInt8, Sendable, WireCodable { case none, direction, agent, source }
+    enum Grouping: UInt8, Sendable, WireCodable {
+        case none, direction, agent, source
+        /// One cell for all edge ports and one for each port of unknown role. Transit ports are not counted.
+        case role
+    }
 
     let definition: FlowDefinition
     var grouping: Grouping
@@ -20,6 +24,8 @@ struct FlowScan: Sendable {
     let source: SourceName?
     /// Whether variances are those of packet sampling alone, as in the live tables.
     var ignoresDownsampling = false
+    /// For the grouping `role`.
+    var roles = PortRoles()
 
     fileprivate func run(_ selection: Selection, _ context: ScanContext, _ counter: FlowCounter, _ compiled: CompiledFlow) -> ScanReport {
         var evaluator = DatagramEvaluator(compiled, context, counter: counter)
@@ -96,6 +102,7 @@ final class FlowCounter {
     private(set) var points: Tallies
     private var datagram = CountedDatagram()
     private var agent: ScannedAgent?
+    private var roles: [SourceName: PortRoles.Directions] = [:]
     private var origin = CellOrigin()
     private var step = 0
 
@@ -112,7 +119,8 @@ final class FlowCounter {
         datagram = CountedDatagram(number: datagram.number + 1, arrival: entry.arrival, weight: weight)
         datagram.clusterFactor = scan.ignoresDownsampling ? 0 : Double(weight) * Double(weight - 1)
         self.agent = agent
-        if scan.grouping == .agent || scan.grouping == .source { origin = CellOrigin(agent: entry.agent, kind: .numbered) }
+        if scan.grouping != .none, scan.grouping != .direction { origin = CellOrigin(agent: entry.agent, kind: .numbered) }
+        if scan.grouping == .role { roles = scan.roles.byAgent[entry.agent] ?? [:] }
         step = series?.steps.index(of: entry.arrival) ?? 0
     }
 
@@ -124,6 +132,14 @@ final class FlowCounter {
         switch scan.grouping {
         case .none, .agent: break
         case .direction: origin.kind = hit.isIngress ? .ingress : .egress
+        case .role:
+            let port = hit.sourceName == nil ? roles[.numbered(hit.source)] : nil
+            switch (hit.isIngress ? port?.ingress : port?.egress) ?? scan.roles.unlisted {
+            case .edge: return add(hit, key: key, CellOrigin())
+            case .transit: return
+            case .unknown: break
+            }
+            fallthrough
         case .source:
             if let name = hit.sourceName { return add(hit, key: key, named: name) }
             origin.source = UInt64(hit.source.classNumber) << 32 | UInt64(hit.source.index)
@@ -139,7 +155,10 @@ final class FlowCounter {
 
     private func add(_ hit: SampleHit, key: RawSpan, _ origin: CellOrigin) {
         guard let count = series?.count else { return cells.add(hit, of: datagram, key: key, origin) }
-        guard let number = series?.cells.number(of: key, origin) ?? (series?.restHasAll == true ? count : nil) else { return }
+        let listed = series?.cells.number(of: key, origin)
+        // By role, the rest is the traffic at edge ports whose flows are not listed.
+        if scan.grouping == .role, listed.map({ $0 >= count }) ?? (origin.kind != .anywhere) { return }
+        guard let number = listed ?? (series?.restHasAll == true ? count : nil) else { return }
         points.add(hit, of: datagram, to: min(number, count) * stepCount + step)
     }
 }
@@ -158,6 +177,7 @@ extension FlowScan: WireCodable {
         writer.write(isCore)
         writer.write(source)
         writer.write(ignoresDownsampling)
+        if grouping == .role { writer.write(roles) }
     }
 
     init(from reader: inout WireReader) throws(WireError) {
@@ -167,6 +187,7 @@ extension FlowScan: WireCodable {
         self.init(
             definition: definition, grouping: try reader.value(), isEdge: try reader.value(), isCore: try reader.value(),
             source: try reader.value(), ignoresDownsampling: try reader.value())
+        if grouping == .role { roles = try reader.value() }
     }
 }
 

@@ -25,8 +25,8 @@ private struct FlowQueryRun {
     let needsNames: Bool
 
     init(_ query: HistoryFlowsQuery) throws {
-        guard (0...HistoryFlowsQuery.countMax).contains(query.count) else {
-            throw QueryError("n must be between 0 and \(HistoryFlowsQuery.countMax)")
+        guard (0...query.countMax).contains(query.count) else {
+            throw QueryError("n must be between 0 and \(query.countMax)")
         }
         self.query = query
         steps = try Steps(query.interval, step: query.step)
@@ -38,7 +38,8 @@ private struct FlowQueryRun {
         try steps.check(seriesCount: query.count, pointsMax: function == .count ? 10_000 : Steps.pointsMax)
         // Sums and means of functions would mean nothing: these modes apply the function to the samples of all data sources.
         mode = function != .rate && [.avg, .edge].contains(query.mode) ? .sum : query.mode
-        scan.grouping = mode == .sum ? .none : mode == .edge ? .direction : mode == .agent ? .agent : .source
+        scan.grouping = mode == .sum ? .none : mode == .edge ? .direction : mode == .agent ? .agent : mode == .dedup ? .role : .source
+        scan.roles = query.roles
     }
 
     func result(_ plan: ScanPlan) async throws -> HistoryFlows {
@@ -60,6 +61,7 @@ private struct FlowQueryRun {
         let coverage = plan.coverage(steps, unreadable: report.unreadable)
         var result = HistoryFlows(
             oneIn: max(1, report.coarsest), isTruncated: ranking.cells.isTruncated, gaps: coverage.gaps, seconds: coverage.seconds)
+        if query.mode == .dedup { result.unknownShare = unknownShare(of: ranking.cells) }
         for (series, row) in ranking.top.enumerated() {
             var flow = flow(series, of: points, divisor: mode == .avg ? Double(row.cellCount) : 1, coverage)
             flow.key = ActiveFlow.keyText(Array(ranking.cells.index.key(row.cell)), separator: query.definition.fs)
@@ -75,21 +77,37 @@ private struct FlowQueryRun {
         return result
     }
 
+    /// For a value with a function, the share of the samples.
+    private func unknownShare(of cells: FlowCells) -> Double {
+        var edge = FixedSum(), unknown = FixedSum()
+        for cell in 0..<cells.index.count {
+            let traffic = function == .rate ? abs(cells.tallies.value(cell)) : Double(cells.tallies.items[cell].samples)
+            if cells.index.origin(cell).kind == .anywhere { edge.add(traffic) } else { unknown.add(traffic) }
+        }
+        return PortRole.unknownShare(edge: edge.value, unknown: unknown.value)
+    }
+
     /// The totals of the first scan in the form of the second one's result.
     private func totals(_ ranking: FlowRanking) -> Tallies {
         var totals = Tallies(function, count: ranking.top.count + 1)
         for (series, row) in ranking.top.enumerated() { totals.merge(ranking.cells.tallies, row.cell, into: series) }
-        if function == .rate { for row in ranking.rest { totals.merge(ranking.cells.tallies, row.cell, into: ranking.top.count) } }
+        guard function == .rate else { return totals }
+        for row in ranking.rest {
+            // Ports of unknown role may have the same packets. Over many small flows, these would add up.
+            let cell = mode == .dedup ? ranking.cells.index.numberOfKey(row.cell) : row.cell
+            if let cell { totals.merge(ranking.cells.tallies, cell, into: ranking.top.count) }
+        }
         return totals
     }
 
     private func recount(_ ranking: FlowRanking, _ plan: ScanPlan) async throws -> (Tallies, ScanReport) {
         var scan = scan, listed = CellIndex()
-        let countsAll = [.sum, .avg, .ports].contains(mode)
+        let countsAll = [.sum, .avg, .ports, .dedup].contains(mode)
         if mode == .avg { scan.grouping = .none }
         for row in ranking.top + (countsAll || function != .rate ? [] : ranking.rest) {
             _ = mode == .avg ? listed.insertKey(row.cell, of: ranking.cells.index) : listed.insert(row.cell, of: ranking.cells.index)
         }
+        if mode == .dedup { for row in ranking.top { _ = listed.insertKey(row.cell, of: ranking.cells.index) } }
         let layout = SeriesLayout(steps: steps, cells: listed, count: ranking.top.count, restHasAll: countsAll && function == .rate)
         return try await plan.series(scan, layout, function)
     }

@@ -7,7 +7,7 @@ package import ShardEngine
 package struct HistoryFlowsQuery: Sendable {
     /// How a flow's totals at several data sources are combined; see `ActiveFlowsQuery.Mode`.
     package enum Mode: String, CaseIterable, Sendable {
-        case max, min, sum, avg, edge, core
+        case max, min, sum, avg, edge, core, dedup
         /// The largest sum over the data sources of one agent.
         case agent
         /// Not combined: a flow is listed once for each data source.
@@ -20,6 +20,8 @@ package struct HistoryFlowsQuery: Sendable {
     /// Arrival times. Unit: nanoseconds since the Unix epoch.
     package var interval: Range<Int64>
     package var mode = Mode.max
+    /// For mode `dedup`.
+    package var roles = PortRoles()
     /// Restricts the query to one data source of the selected agents.
     package var source: SourceName?
     /// Number of flows.
@@ -28,6 +30,9 @@ package struct HistoryFlowsQuery: Sendable {
     package var step: Int64?
     /// Whether all retained datagrams are read, however long that takes.
     package var isExact = false
+
+    /// The limit of `count`.
+    package var countMax = HistoryFlowsQuery.countMax
 
     package static let countMax = 10_000
 
@@ -60,6 +65,8 @@ package struct HistoryFlows: Sendable {
     package var flows: [HistoryFlow] = []
     /// The sum of all other flows; nil for a value with a function.
     package var other: HistoryFlow?
+    /// See `PortRole.unknownShare`; nil for other modes than `dedup`.
+    package var unknownShare: Double?
     /// The coarsest downsampling of the datagrams that were read.
     package var oneIn = 1
     /// Whether there were too many keys to count them all. The listed totals are exact, but a larger flow may be missing.

@@ -11,6 +11,9 @@ package protocol HistoryRequest: WireCodable, Sendable {
     /// Identifies the request in messages; it must never change or be reused.
     static var number: UInt8 { get }
 
+    /// The first version of the protocol between nodes that supports the request.
+    static var protocolVersion: Int { get }
+
     /// The agents whose names must be current. Hosts otherwise update names only periodically.
     var namedAgents: AgentSelector? { get }
 
@@ -19,6 +22,8 @@ package protocol HistoryRequest: WireCodable, Sendable {
 }
 
 extension HistoryRequest {
+    /// Workers without a history refuse the stream, whatever the request.
+    package static var protocolVersion: Int { 0 }
     package var namedAgents: AgentSelector? { nil }
 }
 
@@ -33,6 +38,8 @@ package enum HistoryError: UInt8, Error, WireCodable {
     /// Too many scans are in progress.
     case busy
     case invalidResponse
+    /// A worker runs a release that does not know the request.
+    case unsupported
 }
 
 /// A request of any type, as a message.
@@ -41,6 +48,7 @@ package struct AnyHistoryRequest: WireCodable, Sendable {
 
     private static let types: [any HistoryRequest.Type] = [
         SurveyRequest.self, FlowTotalsRequest.self, FlowSeriesRequest.self, PortsRequest.self, DatagramsRequest.self, PinRequest.self,
+        RoleEvidenceRequest.self,
     ]
 
     package init(_ request: any HistoryRequest) { self.request = request }

@@ -51,3 +51,33 @@ enum RecordedDatagram {
         }
     }
 }
+
+/// Completes the flow samples of a recorded datagram with what the shard inferred about them.
+struct InferredSamples {
+    private var samples: [FlowSample] = []
+    private var next = 0
+
+    var isEmpty: Bool { samples.isEmpty }
+
+    mutating func read(_ payload: RawSpan) {
+        RecordedDatagram.readInferred(in: payload, into: &samples)
+        next = 0
+    }
+
+    /// Must be called for each flow sample, in order.
+    mutating func completed(_ sample: FlowSample) -> FlowSample {
+        guard next < samples.count, samples[next].dataSource == sample.dataSource, samples[next].sequenceNumber == sample.sequenceNumber,
+            sample.samplingRate == 0 || sample.omitsDataSource
+        else { return sample }
+        var sample = sample
+        sample.samplingRate = samples[next].samplingRate
+        sample.isInferredEgress = samples[next].isInferredEgress
+        next += 1
+        return sample
+    }
+}
+
+extension FlowSample {
+    /// The data source under which its flows are counted.
+    var portOrDataSource: DataSource { port.map { DataSource(classNumber: 0, index: $0) } ?? dataSource }
+}

@@ -14,11 +14,13 @@ extension ActiveFlowsQuery: WireCodable {
         writer.write(number: minValue)
         writer.write(mode)
         writer.write(keyFilter)
+        if mode == .dedup { writer.write(roles) }
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
         self.init(
             agents: try reader.value(), flow: try reader.text(), maxFlows: try reader.value(),
             minValue: try reader.finiteNumber(), mode: try reader.value(), keyFilter: try reader.value())
+        if mode == .dedup { roles = try reader.value() }
     }
 }

@@ -18,6 +18,8 @@ package struct ActiveFlowsQuery: Hashable, Sendable {
         case edge
         /// The largest rate at ports with links.
         case core
+        /// Each packet once: the sum over the ports whose role is `edge`, or the rate at one port of unknown role if that is larger.
+        case dedup
 
         /// Whether the rates at all data sources are needed, not only the largest or smallest.
         var keepsRates: Bool { self != .max && self != .min && self != .core }
@@ -28,6 +30,8 @@ package struct ActiveFlowsQuery: Hashable, Sendable {
     package let maxFlows: Int
     package let minValue: Double
     package let mode: Mode
+    /// For mode `dedup`.
+    package var roles = PortRoles()
     /// See ``KeyPattern``; nil for all flows.
     package let keyFilter: String?
 
@@ -112,7 +116,16 @@ extension ActiveFlowsQuery.Mode {
         case .sum: sum(rates) { $0.value }
         case .avg: rates.isEmpty ? 0 : sum(rates) { $0.value } / Double(rates.count)
         case .edge: Swift.max(sum(rates) { $0.value * $0.ingressShare }, sum(rates) { $0.value * (1 - $0.ingressShare) })
+        case .dedup: rates.reduce(sum(rates) { $0.value * $0.ingressShare }) { Swift.max($0, $1.value * (1 - $1.ingressShare)) }
         }
+    }
+
+    /// See ``PortRole/unknownShare(edge:unknown:)``; nil for other modes than `dedup`.
+    package func unknownShare(of flows: [ActiveFlowAnswer]) -> Double? {
+        guard self == .dedup else { return nil }
+        let rates = flows.flatMap(\.tally.rates)[...]
+        return PortRole.unknownShare(
+            edge: sum(rates) { abs($0.value) * $0.ingressShare }, unknown: sum(rates) { abs($0.value) * (1 - $0.ingressShare) })
     }
 
     /// The exact sum, rounded once, which does not depend on the order of addition.
@@ -165,7 +178,7 @@ extension ActiveFlowsQuery {
     func selects(_ view: AgentView, source: Int) -> Bool {
         guard agents.selects(view, source: source) else { return false }
         return switch mode {
-        case .max, .min, .sum, .avg: true
+        case .max, .min, .sum, .avg, .dedup: true
         case .edge: view.portClass(source) == .edge
         case .core: view.portClass(source) == .core
         }

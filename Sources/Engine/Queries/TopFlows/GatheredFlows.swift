@@ -9,7 +9,7 @@ package import ShardEngine
 package struct FlowRate: Sendable, BitwiseCopyable {
     /// Rate per second, in the unit of the definition's value.
     package let value: Double
-    /// Share of it that comes from ingress samples, 0 to 1.
+    /// Share of it that comes from ingress samples, 0 to 1. In mode `dedup`, from samples whose role is `edge` and not unknown.
     package let ingressShare: Double
 }
 
@@ -36,10 +36,18 @@ package final class GatheredFlows: @unchecked Sendable {
     package var count: Int { records.count }
 
     /// Adds an agent's flows, as far as responses show them.
-    /// - Parameter selects: whether to include a data source.
-    fileprivate func add(_ view: AgentView, flow: Int, where selects: (_ source: Int) -> Bool) {
+    /// - Parameters:
+    ///   - roles: nil unless the mode is `dedup`.
+    ///   - selects: whether to include a data source.
+    fileprivate func add(_ view: AgentView, flow: Int, roles: PortRoles?, where selects: (_ source: Int) -> Bool) {
         guard let reader = FlowTableReader(view, flow: flow) else { return }
-        reader.copyShown(agent: Int32(agents.count), to: &records, keys: &keys, furtherValues: &values, where: selects)
+        let bySource = roles.map { roles in
+            let ports = roles.byAgent[view.agent.address]
+            return view.agent.sources.map { ports?[$0] ?? PortRoles.Directions(roles.unlisted) }
+        }
+        reader.copyShown(
+            agent: Int32(agents.count), to: &records, keys: &keys, furtherValues: &values,
+            adjust: bySource.map { roles in { roles[$0].counted($1, ingressShare: $2) } }, where: selects)
         agents.append((view.agent.address, view.agent.sources))
         // The new records are still in the cache.
         let hasher = FlowKeyHasher.shared
@@ -74,7 +82,7 @@ extension [Shard] {
         forEachView(of: query.agents, at: instant) { capacity += FlowTableReader($0, flow: flow)?.countMax ?? 0 }
         let gathered = GatheredFlows(capacity: capacity)
         forEachView(of: query.agents, at: instant, reading: AgentParts(flow: flow)) { view in
-            gathered.add(view, flow: flow) { query.selects(view, source: $0) }
+            gathered.add(view, flow: flow, roles: query.mode == .dedup ? query.roles : nil) { query.selects(view, source: $0) }
         }
         return gathered
     }

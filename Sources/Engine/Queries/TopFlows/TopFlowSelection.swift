@@ -249,7 +249,7 @@ extension ActiveFlowsQuery.Mode {
         switch self {
         case .max, .core: .largest
         case .min, .avg: .atMostLargest
-        case .sum, .edge: .atMostSum
+        case .sum, .edge, .dedup: .atMostSum
         }
     }
 

@@ -49,8 +49,10 @@ package struct FlowTableReader {
     package var countMax: Int { state.table.chunks.count * min(FlowChunks.places, state.table.shape.shownCount) }
 
     /// Appends the flows that the selected data sources show, and the definition's further values for each.
+    /// - Parameter adjust: replaces a flow's value and ingress share, or returns nil to omit the flow.
     package func copyShown(
         agent: Int32, to flows: inout Slab<FlowCopy>, keys: inout FlowKeyStore, furtherValues: inout [Double],
+        adjust: ((_ source: Int, _ value: Double, _ ingressShare: Double) -> (value: Double, share: Double)?)? = nil,
         where selects: (_ source: Int) -> Bool
     ) {
         let hasFurtherValues = !state.flow.compiled.valuesFunctions.isEmpty
@@ -59,10 +61,15 @@ package struct FlowTableReader {
             state.table.prefetchFlows(source + 4)
             forEachShown(of: source, &scale) { place, value in
                 let entry = state.table.chunks[entry: place]
+                var rate = (value: value, share: state.table.ingressShare(place))
+                if let adjust {
+                    guard let adjusted = adjust(source, value, rate.share) else { return }
+                    rate = adjusted
+                }
                 flows.append(
                     FlowCopy(
-                        key: keys.add(entry, of: state.table), source: UInt16(truncatingIfNeeded: source), agent: agent, value: value,
-                        ingressShare: state.table.ingressShare(place), arrival: entry.arrival))
+                        key: keys.add(entry, of: state.table), source: UInt16(truncatingIfNeeded: source), agent: agent, value: rate.value,
+                        ingressShare: rate.share, arrival: entry.arrival))
                 if hasFurtherValues { furtherValues += state.furtherValues(state.reading(place, at: instant), at: instant) }
             }
         }

@@ -1,0 +1,197 @@
+"""aggMode=dedup: each packet once, or else a share of unknown role. Against the simulator, hand-built networks and real captures."""
+
+import json
+import math
+import pathlib
+import random
+import socket
+import struct
+import subprocess
+
+from weirtest import CAPTURES, HAS_CAPTURES, SHARED, check, equal, figure, framed, opaque, skip, wait_equal, weir
+from weirtest.captures import replay
+from weirtest.clusters import clustered
+from weirtest.switches import Network, mac, replayed
+
+PAIRS = {"keys": "ipsource,ipdestination", "value": "frames", "t": 20, "n": 20}
+INTERNAL = 0x3FFFFFFF
+
+
+def total(server, agents="ALL", query="", mode="dedup"):
+    """The total of all flows, and the share of unknown role."""
+    response = server.json(f"/history/flows/{agents}/json?aggMode={mode}&{query}")
+    return sum(flow["total"] for flow in [*response["flows"], response["other"]]), response.get("unknownShare")
+
+
+def near(what, found, expected, tolerance=0.05):
+    check(what, abs(found - expected) <= tolerance * expected, f"{found} instead of {expected}")
+
+
+def defining(directory, **definitions):
+    path = pathlib.Path(directory, "definitions.json")
+    path.write_text(json.dumps(definitions))
+    return "--define", path
+
+
+def test_simulated_fabric(directory):
+    leaves, hosts, path = 24, 4, pathlib.Path(directory, "fabric.pcap")
+    subprocess.run([weir(), "simulate", "--write", path, "--duration", "120", "--rate", "10000", "--leaves", str(leaves), "--spines", "4",
+                    "--elephants", "12"], check=True, capture_output=True)
+    with replayed(path, *defining(directory, flows={"protocols": {"keys": "ipprotocol", "value": "bytes", "t": 10}})) as server:
+        # Every packet enters at one of the leaves' first ports.
+        entries = f"filter=agent~10[.]0[.]1[.].*%26inputifindex={','.join(map(str, range(1, hosts + 1)))}"
+        truth, _ = total(server, query=entries, mode="sum")
+        found, unknown = total(server)
+        figure("dedup / truth", round(found / truth, 4))
+        near("the total", found, truth, 0.01)
+        check("hardly anything is unknown", unknown < 0.02, unknown)
+        check("the sum counts packets twice", total(server, mode="sum")[0] > 2 * truth)
+        for query in ("keys=stack&n=1", "keys=stack&n=1&step=10s"):
+            near(f"the rows and `other` add up with {query}", total(server, query=query)[0], found, 0.001)
+        csv = server.get("/history/flows/ALL/csv?aggMode=dedup")
+        equal("CSV has the share in a header", float(csv.headers["weir-unknown-share"]), unknown)
+        equal("a spine alone", total(server, "spine1"), (total(server, "spine1", mode="sum")[0], 0))
+        equal("a packet is dropped once", total(server, query="dropped=true"), (total(server, query="dropped=true", mode="sum")[0], 0))
+
+        live = server.get("/activeflows/ALL/protocols/json?aggMode=dedup&filter=6")
+        rates = server.json("/flowlocations/ALL/protocols/json?key=6")
+        near("the live rate", live.json[0]["value"], sum(
+            rate["value"] for rate in rates if rate["agent"].startswith("10.0.1.") and int(rate["dataSource"]) <= hosts), 0.01)
+        equal("with its share", live.json[0]["unknownShare"], float(live.headers["weir-unknown-share"]))
+
+        coverage = server.json("/topology/discovered/json")["coverage"]
+        check("discovery is partial, and says so", 0 < coverage["linkedPorts"] < coverage["transitPorts"], coverage)
+        adoption = server.ask("/topology/discovered/json", "POST")
+        check("so does adoption", "the topology is partial" in adoption.headers.get("warning", ""), adoption.headers)
+        equal("of the same links", server.json("/fabric/roles/json")["coverage"], {"configured": coverage, "discovered": coverage})
+        check("aggMode=edge now counts packets twice", total(server, mode="edge")[0] > 1.1 * truth)
+        adopted, unknown_after = total(server)
+        check("dedup is no worse", abs(adopted - truth) <= abs(found - truth) and unknown_after <= unknown, (adopted, found, truth))
+
+
+def packet(source, destination, port, ttl, payload=b"", to_port=5000):
+    addresses = socket.inet_aton(source) + socket.inet_aton(destination)
+    header = struct.pack(">BBHHHBBH", 0x45, 0, 1000, 0, 0, ttl, 17, 0) + addresses + struct.pack(">4H", port, to_port, 980, 0)
+    return b"\x08\x00" + header + payload
+
+
+class Traffic(Network):
+    """Each point on a path samples on its own: a switch, its input port, its output port if it samples on egress, and the frame."""
+
+    def __init__(self):
+        super().__init__()
+        self.random, self.names, self.truth = random.Random(1), {}, {}
+
+    def send(self, case, samples, *path, during=(1, 60), entry=0):
+        """A flow that has this many samples at each point on average, or exactly one. The truth is their number at the point `entry`."""
+        for index, (switch, input_port, output_port, frame) in enumerate(path):
+            self.names.setdefault(case, set()).add(name := f"{case}-{switch}")
+            count = 1 if samples == 1 else sum(self.random.random() < 0.1 for _ in range(math.ceil(10 * samples)))
+            self.truth[case] = self.truth.get(case, 0) + (1000 * count if index == entry else 0)
+            for _ in range(count):
+                self.add(self.random.uniform(*during), name, lambda n=name, i=input_port, o=output_port, f=frame: framed(1, struct.pack(
+                    ">8I", self.number(n, o or i, "flow"), o or i, 1000, 0, 0, i, o, 1) + framed(1, struct.pack(">III", 1, 1018, 4) + opaque(f))))
+
+    def agents_of(self, case):
+        return ";".join(self.agent(name) for name in self.names[case])
+
+
+def untidy_networks():
+    net = Traffic()
+
+    def routed(source, destination, port, ttl=64, sender=0):
+        """The frames at three routers."""
+        return [mac(101 + hop) + mac(100 + hop if hop else sender) + packet(source, destination, port, ttl - hop) for hop in range(3)]
+
+    def across(host, frames, leaf="leaf1"):
+        return [(leaf, host, 0, frames[0]), ("spine", 1 if leaf == "leaf1" else 3, 0, frames[1]), ("leaf2", 49, 0, frames[2])]
+
+    for host in range(1, 4):
+        source, destination = f"10.1.0.{host}", f"10.2.0.{host}"
+        for port, samples in [(1, 40), (2, 40), *((mouse, 0.5) for mouse in range(10, 20))]:
+            frames = routed(source, destination, port, sender=host)
+            path = across(host, frames)
+            net.send("bridges", samples, *across(host, [frames[0]] * 3))
+            net.send("servers", samples, (f"server{host}", INTERNAL, 2, frames[0]), *path,
+                     (f"receiver{host}", 2, 0, routed(source, destination, port, 61)[0]), entry=1)
+            net.send("both-directions", samples, *path, ("leaf1", host, 49, frames[1]), ("spine", 1, 2, frames[1]), ("leaf2", 49, host, frames[2]))
+            net.send("egress", samples, ("leaf1", host, 49, frames[0]), ("spine", 1, 2, frames[1]), ("leaf2", 49, host, frames[2]))
+            net.send("egress-and-local", samples, ("leaf1", host, 49, frames[0]), ("leaf2", 49, host, frames[1]))
+            net.send("egress-and-local", samples, ("leaf2", 9, host, routed("10.2.0.9", destination, port)[0]))
+            tunnel = [mac(201 + hop) + mac(200 + hop) + packet(
+                "10.0.0.1", "10.0.0.2", 50000 + port, 64 - hop, struct.pack(">II", 1 << 27, 256) + frames[0], 4789) for hop in range(2)]
+            net.send("vxlan", samples, *across(host, [frames[0], *tunnel]))
+            net.send("mlag", samples, *across(host, frames, "leaf1" if port % 2 else "leaf3"))
+            net.send("anycast", samples, *across(host, routed("192.0.2.1", destination, port, 50 + host, sender=host)))
+        for leaf, during in [("leaf1", (1, 20)), ("leaf3", (42, 60))]:
+            net.send("moved", 30, *across(host, routed(source, destination, 1, sender=host), leaf), during=during)
+        for leaf in (1, 3):
+            net.send("sprayed", 30, *across(host, routed(source, destination, 1, sender=10 * leaf + host), f"leaf{leaf}"))
+    for number in range(300):
+        # A spoofed source is sampled at one point only.
+        for hop in range(3):
+            frames = routed(f"100.{hop}.{number // 250}.{number % 250}", "10.2.0.1", 53, 57)
+            net.send("flood", 1, across(1, frames)[hop], entry=0 if hop == 0 else None)
+            net.send("bridged-flood", 1, across(1, [frames[0]] * 3)[hop], entry=0 if hop == 0 else None)
+    return net
+
+
+def test_untidy_networks(directory):
+    net = untidy_networks()
+    path = net.write(pathlib.Path(directory, "untidy.pcap"))
+
+    def state(server):
+        flows = server.json("/history/flows/ALL/json?aggMode=dedup&keys=ipsource&from=-1m&step=10s&n=5")
+        # Gaps have the number of shards.
+        return [flows | {"gaps": None}, server.json("/activeflows/ALL/pairs/json?aggMode=dedup"), server.json("/fabric/roles/json")]
+
+    with replayed(path, *defining(directory, flows={"pairs": PAIRS})) as server:
+        for case, truth in net.truth.items():
+            found, unknown = total(server, net.agents_of(case), "value=frames")
+            figure(case, f"{found / truth:.2f} of the truth, {unknown} unknown")
+            if case in ("egress-and-local", "sprayed"):
+                check(f"{case}: the share is reported", unknown > 0.3, unknown)
+                check(f"{case}: the truth is within the bounds", found <= truth <= 1.1 * found / (1 - unknown), (found, unknown, truth))
+            else:
+                # Where two points have the same packets and TTL, either may count them, with its own sampling error.
+                near(case, found, truth, 0.15 if case in ("bridges", "bridged-flood") else 0.01)
+        unclear = server.get(f"/activeflows/{net.agents_of('sprayed')}/pairs/json?aggMode=dedup")
+        check("a large share is a warning", "unknown role" in unclear.headers.get("warning", ""), unclear.headers)
+        expected = state(server)
+    with clustered(workers=3, options=defining(directory, flows={"pairs": PAIRS})) as cluster:
+        cluster.add_ingest("ingest-1", *replay(path)).wait_line("replayed ", 100)
+        wait_equal("a cluster has the same results", lambda: state(cluster.front), expected)
+
+
+def test_configured_topology(directory):
+    """Sources that are sampled once each, with different destinations, are no evidence."""
+    net = Traffic()
+    for number in range(40):
+        for hop, switch in enumerate(["border", "core"]):
+            net.send("net", 1, (switch, 1, 0, mac(1) + mac(2) + packet(f"100.{hop}.0.{number}", f"10.2.0.{number}", 53, 57 - hop)),
+                     entry=0 if hop == 0 else None)
+    nodes = {name: {"agent": net.agent(f"net-{name}"), "ports": {"1": {"ifindex": "1"}, "2": {"ifindex": "2"}}} for name in ("border", "core")}
+    links = {"inner": {"node1": "border", "port1": "2", "node2": "core", "port2": "1"},
+             "transit": {"node1": "border", "port1": "1", "node2": "unmonitored", "port2": "1"}}
+    with replayed(net.write(pathlib.Path(directory, "net.pcap"))) as server:
+        equal("without a topology all is unknown", total(server, query="value=frames")[1], 1)
+        server.ask("/topology/json", "PUT", body=json.dumps({"nodes": nodes, "links": links}))
+        equal("the topology decides, also at a link to a router without sFlow", total(server, query="value=frames"), (net.truth["net"], 0))
+    with replayed(pathlib.Path(directory, "net.pcap"), "--history-memory", 0, *defining(directory, flows={"pairs": PAIRS})) as server:
+        response = server.ask("/activeflows/ALL/pairs/json?aggMode=dedup")
+        check("it needs the history", response.status == 404 and "history is disabled" in response.text, response.text)
+        equal("discovery does not", server.json("/topology/discovered/json")["coverage"], None)
+
+
+def test_real_networks():
+    if not HAS_CAPTURES:
+        return skip("the shared captures", "they are not here")
+    with replayed(CAPTURES / "ecmp.pcap") as server:
+        edge = server.json("/fabric/roles/json?role=edge")["ports"]
+        equal("ecmp.pcap has four host ports", sorted(port["node"] for port in edge), ["leaf1", "leaf1", "leaf2", "leaf2"])
+    # The lab's hosts are at the leaves' ports swp1 and swp2, and one of them has an agent.
+    for name in ("healthy", "trunk", "linux-routers-hsflowd"):
+        with replayed(SHARED / "data" / "lab" / f"{name}.pcap") as server:
+            ports = server.json("/fabric/roles/json")["ports"]
+            equal(name, [(port["agent"], port["port"], port["direction"], port["role"]) for port in ports if port["role"] != "transit"],
+                  [(f"10.99.0.{leaf}", f"swp{port}", "ingress", "edge") for leaf, port in [(11, 1), (11, 2), (12, 1), (12, 2), (13, 1)]])
