@@ -10,6 +10,12 @@ struct ProtectionDefinitionTests {
         return try ProtectionDefinition(json: RelaxedJSON.parse(Array(text.utf8), sizeMax: 1 << 20), &warnings)
     }
 
+    @Test func wellKnownCommunitiesMayBeJoined() throws {
+        let members = #""groups":{"web":{"prefixes":["192.0.2.0/24"]}},"actions":["blackhole"],"blackhole":"198.51.100.66","communities":"#
+        _ = try definition(#"{\#(members)"blackhole-no-export"}"#)
+        #expect(throws: DefinitionError.self) { try definition(#"{\#(members)"blackhole-no"}"#) }
+    }
+
     @Test func everyMember() throws {
         let text = """
             {"groups":{"web":{"prefixes":["192.0.2.0/25"],"mode":"automatic","actions":"limit,discard","limits":{"udp":{"packets":5000}}}},\

@@ -36,6 +36,9 @@ import Testing
             try shownAgain(.route, #"{"prefix":"203.0.113.0/24","nexthop":"198.51.100.1","communities":["blackhole","1:2"]}"#)
                 == #"{"prefix":"203.0.113.0/24","nexthop":"198.51.100.1","communities":"1:2-65535:666"}"#)
         #expect(
+            try shownAgain(.route, #"{"prefix":"203.0.113.0/24","nexthop":"198.51.100.1","communities":"no-peer-blackhole-no-export"}"#)
+                == #"{"prefix":"203.0.113.0/24","nexthop":"198.51.100.1","communities":"65535:666-65535:65281-65535:65284"}"#)
+        #expect(
             try shownAgain(.rule, #"{"match":{"protocol":[17,"=6"],"destination":"::/1"},"then":{"traffic-rate":0}}"#)
                 == #"{"match":{"destination":"::/1","protocol":"17|=6"},"then":{"traffic-rate":"0"}}"#)
     }

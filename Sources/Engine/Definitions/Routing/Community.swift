@@ -14,7 +14,7 @@ enum Community {
     ) throws(DefinitionError) -> Set<Value> {
         var values: Set<Value> = []
         for item in try members.list(name, countMax: DefinitionLimits.communities) {
-            for part in names[item] == nil ? item.split(separator: "-").map(String.init) : [item] {
+            for part in parts(of: item) {
                 guard let value = parse(part) else {
                     throw DefinitionError(.badValue, at: members.place(of: name), "expected \(expected), found \(shown(part))")
                 }
@@ -22,6 +22,13 @@ enum Community {
             }
         }
         return values
+    }
+
+    /// Names such as `no-export` contain the separator themselves.
+    private static func parts(of text: String) -> [String] {
+        text.split(separator: "-").reduce(into: []) { parts, part in
+            if parts.last == "no" { parts[parts.count - 1] += "-\(part)" } else { parts.append(String(part)) }
+        }
     }
 
     static func standard(_ text: String) -> UInt32? {
