@@ -17,12 +17,12 @@ package final class MessageSender: Sendable {
     private static let sendTime = TimeAmount.seconds(5)
     /// A server may check the client's certificate after the handshake, and reject it by closing the connection, which looks like
     /// success once the message is written. So the first message waits this long, and later ones do once a minute.
-    private static let rejectionTime = Duration.milliseconds(300)
+    private static let rejectionTime = TimeAmount.milliseconds(300)
 
     private let authoritiesFile: String?
     private let certificate: ClientCertificate?
     /// The TLS context is created anew after each interval and after a failure, so that renewed certificates are read.
-    private let accepted = Mutex<(trust: TLSContext, until: ContinuousClock.Instant)?>(nil)
+    private let accepted = Mutex<(trust: TLSContext, until: ContinuousClock.Instant, serverCloses: Bool)?>(nil)
 
     /// - Parameter authoritiesFile: certificates in PEM that are trusted in addition to those of the system.
     /// - Throws: when a file is unusable.
@@ -44,7 +44,7 @@ package final class MessageSender: Sendable {
         }
     }
 
-    /// Returns when the message has left this machine. TCP and TLS may still lose it.
+    /// Returns when the message has left this machine; with TLS, when the server has read it, as far as that can be known.
     package func send(_ message: ByteBuffer, to host: String, port: Int, over way: Way) async throws {
         switch way {
         case .udp: try await closing(datagramChannel(host, port)) { try await $0.writeAndFlush(message).get() }
@@ -57,19 +57,46 @@ package final class MessageSender: Sendable {
         let recent = accepted.withLock { $0.take() }.flatMap { $0.until > .now ? $0 : nil }
         let trust = try recent?.trust ?? loadTrust(), alerts = TLSAlerts()
         let channel = try await connection(host, port) { try $0.addHandlers(TLSHandler(trust, serverName: host), alerts) }
-        try await closing(channel) { channel in
-            do {
+        let hasUnreadData = channel.eventLoop.makePromise(of: Bool.self)
+        var serverCloses = false
+        do {
+            try await closing(channel) { channel in
                 // TLS holds back a write until the handshake is complete.
                 try await channel.writeAndFlush(ByteBuffer()).get()
-                if recent == nil { try await Task.sleep(for: MessageSender.rejectionTime) }
-                guard channel.isActive else { throw rejection(alerts.first) }
-                try await channel.writeAndFlush(message).get()
-            } catch ChannelError.ioOnClosedChannel {
-                throw rejection(alerts.first)
+                if recent == nil { await waitForClose(of: channel) }
+                try await channel.eventLoop.flatSubmit { () -> EventLoopFuture<Void> in
+                    guard channel.isActive else { return channel.eventLoop.makeFailedFuture(ChannelError.ioOnClosedChannel) }
+                    let detector = UnreadDataDetector(hasUnreadData: hasUnreadData)
+                    return channel.eventLoop.makeCompletedFuture {
+                        try channel.pipeline.syncOperations.addHandler(detector, position: .first)
+                    }.flatMap { channel.setOption(.allowRemoteHalfClosure, value: true) }.flatMap { channel.writeAndFlush(message) }
+                }.get()
+                // Some servers close after one message. They would leave the end of TLS unread, which looks like a rejection.
+                guard recent?.serverCloses ?? true else { return }
+                try await holdWrites(true, of: channel)
+                await waitForClose(of: channel)
+                serverCloses = !channel.isActive
+                try await holdWrites(false, of: channel)
             }
+        } catch {
+            hasUnreadData.fail(error)
+            throw error is IOError || error as? ChannelError == .ioOnClosedChannel ? rejection(alerts.first) : error
         }
-        if let alert = alerts.first { throw rejection(alert) }
-        accepted.withLock { $0 = recent ?? (trust, .now + .seconds(60)) }
+        if try await hasUnreadData.futureResult.get() || alerts.first != nil { throw rejection(alerts.first) }
+        accepted.withLock { $0 = (trust, recent?.until ?? .now + .seconds(60), serverCloses) }
+    }
+
+    private func waitForClose(of channel: any Channel) async {
+        let end = channel.eventLoop.makePromise(of: Void.self)
+        channel.eventLoop.scheduleTask(in: MessageSender.rejectionTime) { end.succeed() }
+        channel.closeFuture.cascade(to: end)
+        try? await end.futureResult.get()
+    }
+
+    private func holdWrites(_ holds: Bool, of channel: any Channel) async throws {
+        try await channel.eventLoop.submit {
+            (try? channel.pipeline.syncOperations.handler(type: UnreadDataDetector.self))?.holdsWrites = holds
+        }.get()
     }
 
     private func rejection(_ alert: TLSError?) -> MessageSendError {

@@ -1,6 +1,7 @@
 """What a test notification reports: redirects, the receiver's reason without secrets, and which servers are trusted."""
 
 import http.server
+import select
 import ssl
 import urllib.parse
 
@@ -79,6 +80,41 @@ def tls_server(scheme, certificate):
     with socket.create_server(("127.0.0.1", 0)) as listener:
         threading.Thread(target=serve, args=(listener,), daemon=True).start()
         yield f"tls://127.0.0.1:{listener.getsockname()[1]}"
+
+
+def test_a_syslog_server_that_refuses_after_the_handshake(directory):
+    certificate = issue(directory, "syslog")
+    context, received = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER), []
+    context.load_cert_chain(*certificate)
+
+    def read_all(connection):
+        received.append(b"".join(iter(lambda: connection.recv(4096), b"")))
+
+    def read_one(connection):
+        received.append(connection.recv(4096))
+
+    def refuse_at_once(connection):
+        connection.shutdown(socket.SHUT_RDWR)
+
+    def refuse_late(connection):
+        select.select([connection], [], [])
+
+    behaviors = [refuse_late, read_all, refuse_late, read_all, refuse_at_once, read_one, read_one]
+
+    def serve(listener):
+        for behavior in behaviors:
+            with contextlib.suppress(OSError), context.wrap_socket(listener.accept()[0], server_side=True) as connection:
+                behavior(connection)
+
+    with socket.create_server(("127.0.0.1", 0)) as listener, serving(*LOOPBACK, "--notify-ca", certificate[0], **QUIET) as server:
+        threading.Thread(target=serve, args=(listener,), daemon=True).start()
+        for behavior in behaviors:
+            response = attempt(server, f"tls://127.0.0.1:{listener.getsockname()[1]}")
+            if behavior in (read_all, read_one):
+                check(f"{behavior.__name__} succeeds", response.status < 300, response.text)
+            else:
+                check(f"{behavior.__name__} fails", response.status == 502 and "after the TLS handshake" in response.text, response.text)
+        wait_equal("the other messages have arrived", lambda: sum(b" weir " in message for message in received), 4)
 
 
 @pytest.mark.parametrize("scheme", ["https", "tls"])
