@@ -143,10 +143,11 @@ def test_traffic():
         several_routes(server)
 
 
-def test_coverage_and_own_prefixes():
-    """1,500 prefixes of the router's own AS have equal traffic at one port, which reports its largest 1,000."""
-    networks = [ipaddress.ip_network(f"10.{100 + number // 256}.{number % 256}.0/24") for number in range(1500)]
-    with serving(*SERVER) as server:
+@pytest.mark.parametrize(("options", "count", "expected"), [(["--history-memory", "0"], 1500, (1000, 67)), ([], 12_000, (12_000, 100))])
+def test_coverage_and_own_prefixes(options, count, expected):
+    """Prefixes of the router's own AS have equal traffic at one port. Its flow table has the largest 1,000, and the history has all."""
+    networks = [ipaddress.ip_network(f"10.{100 + number // 256}.{number % 256}.0/24") for number in range(count)]
+    with serving(*SERVER, *options) as server:
         define(server, "/bgp/neighbor/peer/json", {"address": "127.0.0.8", "as": SYSTEM})
         define(server, "/bgp/source/all/json", {"neighbor": "peer", **SLOWLY})
         define(server, "/flow/own/json", {"keys": "bgpdestinationas", "value": "bytes", "filter": f"bgpdestinationas={SYSTEM}", **SLOWLY})
@@ -160,13 +161,21 @@ def test_coverage_and_own_prefixes():
 
         wait_until("an empty AS path is the router's own AS", lambda: send(networks[-1:]) or server.json("/activeflows/ALL/own/json"), 60)
         top(server)
+
+        def received():
+            return server.json("/agents/json")[AGENTS[0]]["sFlowFlowSamples"]
+
+        before = received()
         for first in range(0, len(networks), 50):
             send(networks[first:first + 50])
+            # So that the socket's buffer does not overflow.
+            if first % 1000 == 0:
+                wait_until("the samples have arrived", lambda: received() >= before + first + 50, 30)
 
         def coverage():
             answer = top(server, "maxPrefixes=20000")
             return len(answer["topPrefixes"]), round(answer["valuePercentCoverage"])
-        wait_equal("the coverage counts the prefixes that are left out", coverage, (1000, 67), 30)
+        wait_equal("the coverage counts the prefixes that are left out", coverage, expected, 30)
         peer.close()
 
 

@@ -41,7 +41,8 @@ package enum PrefixRoutes {
                 answer: .json(schema: #"{"type":"object","additionalProperties":true}"#), problems: [404: "neighbor not found"]
             ) { request in
                 let neighbor = try await Neighbor(request, context, speaker), top = try TopPrefixes(request, isIPv6: isIPv6)
-                let traffic = try await PrefixTraffic(of: neighbor, isIPv6: isIPv6, bySource: top.isBySource, context, flow)
+                let traffic = try await PrefixTraffic(
+                    of: neighbor, isIPv6: isIPv6, bySource: top.isBySource, count: top.countMax, context, flow)
                 return top.answer(neighbor, traffic, indent: context.indent)
             }
         } + [networks(context, speaker, flow), prefix(context, speaker)]

@@ -9,7 +9,7 @@ internal import Transport
 struct TopPrefixes {
     let isIPv6: Bool
     let isBySource: Bool
-    private let countMax: Int
+    let countMax: Int
     private let valueMin: Double
     private let lengthMin: Int
     private let includesCovered: Bool
