@@ -13,7 +13,7 @@ import Testing
         "/flowkeys/json", "/activeflows/ALL/srcdst/json", "/events/json", "/flows/json",
         "/html/login.html", "/html/login.js", "/html/style.css", "/html/icon.svg", "/html/", "/api", "/api/", "/api/index.html",
         "/html/components/csv.js", "/html/data/api.js", "/html/views/overview.js", "/flowkeys/descriptions/json", "/cluster/json",
-        "/topology/nodes/json",
+        "/topology/nodes/json", "/topology/unmatched/json",
         "/topology/links/json", "/topology/ports/EDGE/json", "/topology/status/json", "/topology/unknown/json",
         "/topology/locate/json?address=10.0.0.1", "/topology/hosts/ALL/json", "/topology/tree/json", "/triggered/ALL/json",
         "/datasource/10.0.0.1/1/json",

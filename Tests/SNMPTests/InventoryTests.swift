@@ -23,21 +23,40 @@ private func device(_ objects: [String: String], failingAt broken: String? = nil
 
 @Suite struct InventoryTests {
     @Test func namesAndAliases() throws {
-        var objects = ["\(sysName).0": "leaf1", "\(ifAlias).7": "to spine1", "\(ifAlias).8": "", "\(ifDescr).7": "ignored"]
+        var objects = ["\(sysName).0": "leaf1", "\(ifAlias).7": "to spine1", "\(ifAlias).8": "", "\(ifDescr).7": "port 7"]
         for index in 1...60 { objects["\(ifName).\(index)"] = "swp\(index)" }
         let inventory = try DeviceInventory(device(objects))
-        #expect(inventory.systemName == "leaf1" && inventory.aliases == [7: "to spine1"] && inventory.neighbors == [])
-        #expect(inventory.names == Dictionary(uniqueKeysWithValues: (1...60).map { ($0, "swp\($0)") }))
+        #expect(inventory.names.system == "leaf1" && inventory.names.aliases == [7: "to spine1"] && inventory.lldp.neighbors == [])
+        #expect(inventory.names.others == [7: ["port 7"]] && inventory.failure == nil)
+        #expect(inventory.names.interfaces == Dictionary(uniqueKeysWithValues: (1...60).map { ($0, "swp\($0)") }))
     }
 
     @Test func descriptionsReplaceMissingNames() throws {
-        let inventory = try DeviceInventory(device(["\(ifDescr).1": "FastEthernet0/1"]))
-        #expect(inventory.systemName == nil && inventory.names == [1: "FastEthernet0/1"])
+        let inventory = try DeviceInventory(device(["\(ifDescr).1": "FastEthernet0/1", "\(ifName).2": "Fa0/2"]))
+        #expect(inventory.names.system == nil && inventory.names.interfaces == [1: "FastEthernet0/1", 2: "Fa0/2"])
     }
 
     @Test func textsHaveNoControlCharacters() throws {
         let objects = ["\(ifName).1": " a\r\nb\u{7F}\0rest", "\(ifName).2": "\t ", "\(ifName).3.1": "two indexes"]
-        #expect(try DeviceInventory(device(objects)).names == [1: "a  b"])
+        let inventory = try DeviceInventory(device(objects))
+        #expect(inventory.names.interfaces == [1: "a  b"] && inventory.failure == "ifName: unexpected index")
+    }
+
+    @Test func encodings() {
+        func row(_ bytes: some Sequence<UInt8>) -> SNMPSession.Row { SNMPSession.Row(index: [], bytes: Array(bytes)) }
+        #expect(row([0x42, 0xFC, 0x72, 0x6F]).text == "Büro" && row([0x63, 0xE9]).text == "cé" && row("Büro".utf8).text == "Büro")
+        #expect(row("üü".utf8.dropLast()).text == "ü\u{FFFD}")
+        #expect(row("02:00:00:00:00:0a".utf8).mac == MACAddress(0x0200_0000_000A) && row([2, 0, 0, 0, 0, 10]).name == nil)
+    }
+
+    @Test func unusualNeighborIndexes() throws {
+        let objects = [
+            "\(ifName).11": "swp1", "\(ifName).12": "swp2", "\(ifName).13": "xe-0/0/3", "\(ifName).14": "xe-0/0/3.0",
+            // Port 1 is a bridge port, and 12 has the name of its neighbor's port as its description.
+            "1.3.6.1.2.1.17.1.4.1.2.1": "11", "\(localPorts).3.12": "12", "\(localPorts).4.12": "swp1", "\(ifAlias).12": "swp1",
+            "\(remotes).7.1.5": "a", "\(remotes).7.0.12.1.5": "b", "\(remotes).7.0.14.1": "c",
+        ]
+        #expect(try DeviceInventory(device(objects)).lldp.neighbors.map(\.ifIndex) == [11, 12, 13])
     }
 
     @Test func neighborsAreAtTheInterfacesOfTheirPortNumbers() throws {
@@ -52,7 +71,7 @@ private func device(_ objects: [String: String], failingAt broken: String? = nil
             // The first neighbor again, with another time mark.
             "\(remotes).7.900.1.1": "Ethernet1",
         ]
-        let neighbors = try #require(try DeviceInventory(device(objects)).neighbors)
+        let neighbors = try DeviceInventory(device(objects)).lldp.neighbors
         #expect(neighbors.map(\.ifIndex) == [501, 502, 3])
         #expect(neighbors.map(\.systemName) == ["spine1", nil, nil] && neighbors.map(\.portName) == ["Ethernet1", nil, nil])
         #expect(neighbors.map(\.portMAC) == [nil, MACAddress(0x4142_4344_4546), nil])
@@ -62,8 +81,19 @@ private func device(_ objects: [String: String], failingAt broken: String? = nil
 
     @Test func unreadableNeighborsAreUnknownAndLeaveTheNames() throws {
         let inventory = try DeviceInventory(device(["\(ifName).1": "swp1"], failingAt: remotes))
-        #expect(inventory.names == [1: "swp1"] && inventory.neighbors == nil)
+        #expect(inventory.names.interfaces == [1: "swp1"] && !inventory.lldp.hasAllNeighbors)
+        #expect(inventory.failure == "lldpRemPortId: no response")
         #expect(throws: SNMPError.self) { try DeviceInventory(device(["\(ifName).1": "swp1"], failingAt: ifName)) }
+    }
+
+    @Test func knownNamesStandInForAFailedColumn() throws {
+        let objects = ["\(ifName).1": "Te1", "\(ifDescr).1": "TenGigE1", "\(ifAlias).1": "uplink", "\(sysName).0": "leaf1"]
+        let known = try DeviceInventory(device(objects)).names
+        for column in [ifName, ifDescr, ifAlias, sysName] {
+            let inventory = try DeviceInventory(device(objects, failingAt: column), known: known, probesInterfaces: column == sysName)
+            #expect(inventory.names == known && inventory.failure != nil, "\(column)")
+        }
+        #expect(try DeviceInventory(device(objects, failingAt: ifName)).names.interfaces == [1: "TenGigE1"])
     }
 }
 
@@ -75,33 +105,42 @@ private func device(_ objects: [String: String], failingAt broken: String? = nil
         return (1...UInt32(count)).map { SNMPSession.Row(index: column + [last + $0]) }
     }
 
-    @Test func anEndlessTableIsCutOff() throws {
-        #expect(try SNMPSession(now: { 0 }) { endless(after: $0, count: $1) }.walk(column).count == 20_000)
+    @Test func anEndlessTableIsCutOff() {
+        let walk = SNMPSession(now: { 0 }) { endless(after: $0, count: $1) }.walk(column)
+        #expect(walk.rows.count == 20_000 && walk.error?.description == "more than 20000 rows")
     }
 
-    @Test func identifiersMustIncrease() {
-        let session = SNMPSession(now: { 0 }) { _, _ in [SNMPSession.Row(index: column + [1])] }
-        #expect(#expect(throws: SNMPError.self) { try session.walk(column) }?.description == "object identifiers do not increase")
+    @Test func aLoopEndsTheWalk() {
+        let walk = SNMPSession(now: { 0 }) { _, _ in [SNMPSession.Row(index: column + [1])] }.walk(column)
+        #expect(walk.rows.count == 1 && walk.error?.description == "object identifiers repeat")
     }
 
-    @Test func aSlowDeviceIsAbandonedAfterTwoMinutes() {
+    @Test func rowsMayComeInAnyOrder() {
+        let order = [column] + [7, 2, 9, 1].map { column + [$0] }
+        let walk = SNMPSession(now: { 0 }) { name, _ in order.drop { $0 != name }.dropFirst().prefix(2).map { SNMPSession.Row(index: $0) } }
+            .walk(column)
+        #expect(walk.rows.map(\.index) == [[7], [2], [9], [1]] && walk.error == nil)
+    }
+
+    @Test func aSlowColumnGetsOneMinuteAndADeviceFive() {
         var seconds: Int64 = 0
         let session = SNMPSession(now: { seconds * 1_000_000_000 }) { name, _ in
             seconds += 1
             return endless(after: name, count: 1)
         }
-        #expect(throws: SNMPError.self) { try session.walk(column) }
-        #expect(seconds == 120)
+        let walks = (1...6).map { _ in session.walk(column) }
+        #expect(walks.map(\.rows.count) == [60, 60, 60, 60, 60, 0] && walks.allSatisfy { $0.error != nil })
     }
 
-    @Test func requestsStaySmallAfterALargeOneHasFailed() throws {
+    @Test(arguments: [(4, [25, 4, 4, 4]), (1, [25, 4] + Array(repeating: 1, count: 11))])
+    func requestsStaySmallAfterALargeOneHasFailed(limit: Int, expected: [Int]) {
         var counts: [Int] = []
         let session = SNMPSession(now: { 0 }) { name, count throws(SNMPError) in
             counts.append(count)
-            guard count <= 4 else { throw SNMPError(description: "tooBig") }
+            guard count <= limit else { throw SNMPError(description: "tooBig") }
             return endless(after: name, count: count)
         }
-        #expect(try session.walk(column, rowsMax: 10).map(\.index) == (1...10).map { [$0] })
-        #expect(counts == [10, 4, 4, 2])
+        #expect(session.walk(column, rowsMax: 10).rows.map(\.index) == (1...10).map { [$0] })
+        #expect(counts == expected)
     }
 }

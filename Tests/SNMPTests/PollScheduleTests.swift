@@ -17,11 +17,13 @@ private struct PolledAgent {
     }
 
     /// - Returns: the seconds until the next poll, given what the agent reports after this one.
-    mutating func poll(succeeds: Bool = true, restarts: UInt64 = 0, interfaces: Int = 1, unpolled: Int = 0) -> Double {
+    mutating func poll(
+        _ outcome: PollSchedule.Outcome = .complete, restarts: UInt64 = 0, interfaces: Int = 1, unpolled: Int = 0, portUp: Int64? = nil
+    ) -> Double {
         let now = schedule.due
         schedule.begin()
-        schedule.end(hasSucceeded: succeeds, refresh: .seconds(3600), now: now)
-        schedule.observe(PolledAgent.summary(restarts: restarts, interfaces: interfaces, unpolled: unpolled))
+        schedule.end(outcome, refresh: .seconds(3600), now: now)
+        schedule.observe(PolledAgent.summary(restarts: restarts, interfaces: interfaces, unpolled: unpolled), portUp: portUp)
         return (schedule.due - now) / Duration.seconds(1)
     }
 }
@@ -33,10 +35,10 @@ private func isJittered(_ seconds: Double, from expected: Double) -> Bool { (0.9
 
     @Test mutating func failuresBackOffUpToTheRefreshInterval() {
         for failures in 0..<100 {
-            let seconds = agent.poll(succeeds: false)
+            let seconds = agent.poll(.failed)
             #expect(isJittered(seconds, from: failures < 9 ? Double(10 << failures) : 3600))
         }
-        let waits = [agent.poll(), agent.poll(succeeds: false)]
+        let waits = [agent.poll(), agent.poll(.failed)]
         #expect(isJittered(waits[0], from: 3600) && isJittered(waits[1], from: 10))
     }
 
@@ -45,6 +47,21 @@ private func isJittered(_ seconds: Double, from expected: Double) -> Bool { (0.9
         #expect(waits == [2, 4, 8, 16, 32, 64, 128, 256, 300, 300])
         let later = [agent.poll(restarts: 10), agent.poll(restarts: 11)]
         #expect(isJittered(later[0], from: 3600) && later[1] == 2)
+    }
+
+    @Test mutating func aPortThatComesUpCausesTwoPolls() {
+        let waits = [agent.poll(portUp: 5), agent.poll(portUp: 5), agent.poll(portUp: 5), agent.poll(portUp: 6)]
+        #expect(waits[0] == 2 && isJittered(waits[1], from: 35) && isJittered(waits[2], from: 3600) && waits[3] == 2)
+    }
+
+    @Test mutating func aFlappingPortIsRateLimited() {
+        let waits = (1...20).map { agent.poll(portUp: $0) }
+        #expect(waits.prefix(4) == [2, 4, 8, 16] && waits.dropFirst(5).allSatisfy { isJittered($0, from: 35) })
+    }
+
+    @Test mutating func aPartialPollBacksOffButFollowsEvents() {
+        let waits = [agent.poll(.partial), agent.poll(.partial), agent.poll(.partial, portUp: 1)]
+        #expect(isJittered(waits[0], from: 10) && isJittered(waits[1], from: 20) && waits[2] == 2)
     }
 
     @Test mutating func onlyANewInterfaceWithoutANameCausesAPoll() {

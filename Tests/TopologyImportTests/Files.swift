@@ -101,7 +101,7 @@ enum Files {
     private static func json0Interface(_ port: String, _ remote: String) -> String {
         """
         {"name": "\(port)", "via": "LLDP", "chassis": [{"id": [{"type": "mac", "value": "x"}], "name": [{"value": "spine1"}]}],
-         "port": [{"id": [{"type": "local", "value": "517"}], "descr": [{"value": "\(remote)"}]}]}
+         "port": [{"id": [{"type": "mac", "value": "02:00:00:00:00:04"}], "descr": [{"value": "\(remote)"}]}]}
         """
     }
 }

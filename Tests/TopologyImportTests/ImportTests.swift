@@ -71,6 +71,47 @@ private let malformed: [(text: String, error: String)] = [
         #expect(try imported(other.utf8, node: "spine1", into: imported(Files.lldp.utf8)).cables == Files.links)
     }
 
+    private func lldpctl(_ neighbors: String...) -> [UInt8] {
+        let entries = neighbors.enumerated().map { #"{"swp\#($0 + 1)": \#($1)}"# }
+        return Array(#"{"lldp": {"interface": [\#(entries.joined(separator: ","))]}}"#.utf8)
+    }
+
+    @Test func aDescriptionIsNotAPortName() throws {
+        let file = lldpctl(
+            Files.neighbor("spine1", "local", "513", description: "to leaf1"),
+            Files.neighbor("spine1", "local", "518", description: "swp2"),
+            Files.neighbor("spine2", "mac", "02:00:00:00:00:03", description: "to leaf1"),
+            Files.neighbor("spine2", "mac", "02:00:00:00:00:04", description: "leaf1:swp4"),
+            Files.neighbor("spine2", "ifalias", "uplink1"), Files.neighbor("server", "mac", "02:00:00:00:00:05", description: "enp3s0f1np1")
+        )
+        let topology = try imported(file), warnings = try TopologyFile(file, format: nil, node: "leaf1").warnings
+        #expect(topology.cables == ["leaf1:swp1 spine1:513", "leaf1:swp2 spine1:518"])
+        #expect(topology.node(named: "spine1")?.ports.map(\.ifIndex) == [513, 518])
+        #expect(warnings.count == 1 && warnings[0].contains("and 2 more: skipped"))
+    }
+
+    @Test func neighborsGetTheNamesThatTheirAgentsReport() throws {
+        let file = lldpctl(Files.neighbor("spine1", "local", "513"), Files.neighbor("spine1", "local", "etp1"))
+        let known = [
+            NamedInterface(ifIndex: 513, name: "et-0/0/0", otherNames: []),
+            NamedInterface(ifIndex: 1, name: "Ethernet0", otherNames: ["etp1"]),
+        ]
+        let document = try TopologyFile(file, format: nil, node: "leaf1")
+            .document(addingTo: .empty, interfaces: { $0 == "spine1" ? known : [] }, excluding: { _ in false })
+        var warnings: [DefinitionWarning] = []
+        #expect(try Topology(json: document, &warnings).cables == ["leaf1:swp1 spine1:et-0/0/0", "leaf1:swp2 spine1:Ethernet0"])
+    }
+
+    @Test func containerlabKindsNumberTheirPorts() throws {
+        let file = """
+            topology:
+              defaults: {kind: sonic-vm}
+              nodes: {a: {}, b: {kind: juniper_vjunosswitch}, c: {kind: linux}}
+              links: [{endpoints: ["a:eth1", "b:eth1"]}, {endpoints: ["a:eth2", "c:eth2"]}]
+            """
+        #expect(try imported(file.utf8).cables == ["a:Ethernet0 b:ge-0/0/0", "a:Ethernet4 c:eth2"])
+    }
+
     @Test func mergingMovesACable() throws {
         let moved = try imported("node1,port1,node2,port2\nleaf1,swp50,spine2,swp1".utf8, into: imported(Files.lldp.utf8))
         #expect(moved.cables == ["leaf1:swp49 spine1:Ethernet1/1", "leaf1:swp50 spine2:swp1"])

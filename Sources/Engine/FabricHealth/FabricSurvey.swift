@@ -41,7 +41,7 @@ package struct FabricSurvey: Sendable {
     private static let lossHold: Int64 = 600_000_000_000
 
     init(
-        _ devices: [DeviceState], isComplete: Bool, topology: Topology, reported: [ReportedNeighbor], stored: StoredInventory,
+        _ devices: [DeviceState], isComplete: Bool, topology: Topology, reported: [PolledDevice], stored: StoredInventory,
         after previous: FabricSurvey?,
         at now: Int64
     ) {

@@ -10,6 +10,8 @@ package struct NodePorts: Sendable {
 
     private var byIfIndex: [UInt32: Place] = [:]
     private var byName: [String: Place] = [:]
+    /// The ports that have no ifIndex, and the interfaces that `match` has found for them.
+    private var unnumbered: [String] = [], matched: [UInt32: Place] = [:]
 
     /// - Parameter ends: the ends of links at this node.
     init(_ node: Topology.Node, ends: [Topology.LinkEnd], linkOfEnd: [Topology.LinkEnd: String]) {
@@ -17,6 +19,7 @@ package struct NodePorts: Sendable {
             let link = linkOfEnd[Topology.LinkEnd(node: node.name, port: port.name)]
             let place = Place(node: node.name, port: port.name, link: link)
             byName[port.name] = place
+            if port.ifIndex == nil { unnumbered.append(port.name) }
             // If two ports have the same ifindex, an end of a link is preferred, then the first one.
             if let ifIndex = port.ifIndex, byIfIndex[ifIndex]?.link == nil, link != nil || byIfIndex[ifIndex] == nil {
                 byIfIndex[ifIndex] = place
@@ -24,20 +27,44 @@ package struct NodePorts: Sendable {
         }
         for end in ends where byName[end.port] == nil {
             byName[end.port] = Place(node: end.node, port: end.port, link: linkOfEnd[end])
+            unnumbered.append(end.port)
         }
     }
 
     /// Adds the ports of another node with the same agent; existing ones are kept.
     mutating func add(_ other: NodePorts) {
         byIfIndex.merge(other.byIfIndex) { known, _ in known }
+        unnumbered += other.unnumbered.filter { byName[$0] == nil }
         byName.merge(other.byName) { known, _ in known }
     }
+
+    /// Finds the interfaces of the ports that the topology names differently from the agent. An interface is at most one port.
+    /// - Returns: the ports that have neither an ifIndex nor an interface.
+    @discardableResult package mutating func match(_ interfaces: @autoclosure () -> [NamedInterface]) -> [Place] {
+        guard !unnumbered.isEmpty else { return [] }
+        let interfaces = interfaces(), names = Set(interfaces.compactMap(\.name))
+        let missing = unnumbered.filter { !names.contains($0) }
+        guard !missing.isEmpty else { return [] }
+        let index = InterfaceIndex(interfaces), matches = missing.map(index.match)
+        var found: Set<String> = []
+        for likeness in InterfaceIndex.Likeness.allCases {
+            for case (let name, let match?) in zip(missing, matches) where match.likeness == likeness {
+                guard match.interfaces.allSatisfy({ place(ifIndex: $0.ifIndex, ifName: $0.name) == nil }) else { continue }
+                for interface in match.interfaces { matched[interface.ifIndex] = byName[name] }
+                found.insert(name)
+            }
+        }
+        return missing.filter { !found.contains($0) }.compactMap { byName[$0] }
+    }
+
+    /// The port to which the topology gives this ifIndex.
+    package func place(numbered ifIndex: UInt32) -> Place? { byIfIndex[ifIndex] }
 
     /// The port of an interface, found by its ifIndex if the topology has one, or else by its name. nil: the topology does not
     /// mention the interface, so it is an edge port.
     package func place(ifIndex: UInt32?, ifName: String?) -> Place? {
         if let ifIndex, let place = byIfIndex[ifIndex] { return place }
-        return ifName.flatMap { byName[$0] }
+        return ifName.flatMap { byName[$0] } ?? ifIndex.flatMap { matched[$0] }
     }
 
     /// The link that ends at an interface; nil when there is none.

@@ -6,6 +6,8 @@ internal import Clocks
 
 package struct SNMPError: Error, Sendable, CustomStringConvertible {
     package let description: String
+    /// Whether the device has accepted the request and failed on its object, so that others may work.
+    var concernsObject = false
 }
 
 /// There is one per process, because the library has one set of credentials.
@@ -31,12 +33,15 @@ package struct SNMPClient: Sendable {
         (self.port, self.timeoutSeconds) = (port, timeoutSeconds)
     }
 
-    package func inventory(of device: IPAddress) throws(SNMPError) -> DeviceInventory {
+    /// - Parameters:
+    ///   - known: from earlier polls. They stand in for what cannot be read.
+    ///   - failureCount: of the polls before this one.
+    package func inventory(of device: IPAddress, known: DeviceInventory.Names, failureCount: Int) throws(SNMPError) -> DeviceInventory {
         let peer = device.isIPv6 ? "udp6:[\(device)]:\(port)" : "udp:\(device):\(port)"
         guard let handle = csnmp_open(peer, Int(timeoutSeconds * 1e6), 1) else { throw SNMPError(description: "cannot open a socket") }
         defer { csnmp_close(handle) }
         let session = SNMPSession(now: { monotonicNow }) { name, count throws(SNMPError) in try objects(handle, after: name, count: count) }
-        return try DeviceInventory(session)
+        return try DeviceInventory(session, known: known, probesInterfaces: failureCount % 2 == 1)
     }
 }
 
@@ -48,14 +53,18 @@ private final class Response {
 
 private func objects(_ handle: OpaquePointer, after name: [UInt32], count: Int) throws(SNMPError) -> [SNMPSession.Row] {
     let response = Response()
+    var concernsObject: Int32 = 0
     let error = csnmp_next(
         handle, name, name.count, Int32(count),
         { owner, name, nameCount, bytes, byteCount, integer in
             guard let owner else { return }
-            let value = UnsafeBufferPointer(start: bytes, count: min(byteCount, Response.valueBytesMax))
+            // Some devices send a numeric port ID as an integer.
+            let value =
+                bytes == nil
+                ? Array(String(integer).utf8) : Array(UnsafeBufferPointer(start: bytes, count: min(byteCount, Response.valueBytesMax)))
             Unmanaged<Response>.fromOpaque(owner).takeUnretainedValue().rows.append(
-                SNMPSession.Row(index: Array(UnsafeBufferPointer(start: name, count: nameCount)), bytes: Array(value), integer: integer))
-        }, Unmanaged.passUnretained(response).toOpaque())
-    if let error { throw SNMPError(description: String(cString: error)) }
+                SNMPSession.Row(index: Array(UnsafeBufferPointer(start: name, count: nameCount)), bytes: value, integer: integer))
+        }, Unmanaged.passUnretained(response).toOpaque(), &concernsObject)
+    if let error { throw SNMPError(description: String(cString: error), concernsObject: concernsObject != 0) }
     return response.rows
 }

@@ -55,7 +55,7 @@ struct MemberFeeds {
         var updates: [DeviceDirectoryUpdate] = [], part: DeviceDirectory = [:], count = 0
         for (agent, names) in changed {
             part[agent] = names
-            count += 1 + names.names.count + names.aliases.count
+            count += 1 + names.names.count + names.aliases.count + 2 * names.otherNames.count
             guard count > 50_000 else { continue }
             updates.append(DeviceDirectoryUpdate(changed: part))
             (part, count) = ([:], 0)

@@ -23,7 +23,7 @@ package actor FabricMonitor {
     }
 
     private let queries: QueryCoordinator
-    private let reportedNeighbors: @Sendable () async -> [ReportedNeighbor]
+    private let reportedNeighbors: @Sendable () async -> [PolledDevice]
     private let collector: @Sendable () -> CollectorStatus
     private let storage: InventoryStorage
     private let isDurable: Bool
@@ -59,7 +59,7 @@ package actor FabricMonitor {
     ///   - reportedNeighbors: LLDP neighbors from outside sFlow. It is called for each survey, and must not wait for the network.
     package init(
         queries: QueryCoordinator, records: RecordBackend, collector: @escaping @Sendable () -> CollectorStatus, logger: Logger,
-        reportedNeighbors: @escaping @Sendable () async -> [ReportedNeighbor] = { [] }
+        reportedNeighbors: @escaping @Sendable () async -> [PolledDevice] = { [] }
     ) {
         self.queries = queries
         self.collector = collector

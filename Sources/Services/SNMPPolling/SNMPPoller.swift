@@ -21,6 +21,8 @@ package actor SNMPPoller {
         package var client: Result<SNMPClient, SNMPError>?
         /// Empty for the default.
         package var allowed: [AddressPrefix]
+        /// The SNMP address of agents for which it is not the agent address.
+        package var addresses: [IPAddress: IPAddress] = [:]
         package var refresh: Duration
         /// Whether agents may come from a capture or the simulator. Their addresses then belong to another network, or to none.
         package var isReplaying: @Sendable () -> Bool
@@ -37,12 +39,14 @@ package actor SNMPPoller {
 
     package struct Status: Sendable {
         package enum State: String, Sendable {
-            case disabled, unavailable, pending, ok, failed
+            case disabled, unavailable, pending, ok, partial, failed
             case notAllowed = "not_allowed"
         }
 
-        package let state: State
+        package var state: State
         package var error: String?
+        /// Where it is polled, unless that is the agent address.
+        package var address: IPAddress?
         package var names: DeviceNames?, neighbors: [RemoteSystem] = []
         package var sinceLastPoll: Duration?, untilNextPoll: Duration?
     }
@@ -51,9 +55,7 @@ package actor SNMPPoller {
         var schedule: PollSchedule
         var lastSeen: Duration
         var error: String?
-        var neighbors: [RemoteSystem] = []
-        /// When they were read. Unit: nanoseconds since the Unix epoch.
-        var neighborsSeen: Int64 = 0
+        var lldp = LLDPRecord()
     }
 
     private let configuration: Configuration
@@ -65,13 +67,15 @@ package actor SNMPPoller {
     private var directory: DeviceDirectory = [:], nameCount = 0
     /// Whether the names that the workers have from earlier leaders were taken over.
     private var hasAdopted = false
-    /// Agents that are due, the most urgent last, and those that are being polled.
-    private var queue: [IPAddress] = [], running: Set<IPAddress> = []
+    /// Agents that are due, the most urgent last; those that are being polled; and those of them whose poll began in this second.
+    private var queue: [IPAddress] = [], running: Set<IPAddress> = [], recent: Set<IPAddress> = []
     /// Polls that may still begin in this second.
     private var budget = 0
     private var nextQuery = Duration.zero
 
-    private static let concurrentMax = 64, pollsPerSecond = 200, agentsMax = 100_000, namesMax = 2_000_000
+    /// Polls that wait for slow or silent agents cost little, so only the recent ones count toward the lower limit.
+    private static let recentMax = 64, concurrentMax = 512
+    private static let pollsPerSecond = 200, agentsMax = 100_000, namesMax = 2_000_000
     /// Longer than a device takes to reboot.
     private static let absenceMax = Duration.seconds(900)
     private static let loopback = ["127.0.0.0/8", "::1"].compactMap { AddressPrefix($0) }
@@ -119,29 +123,24 @@ package actor SNMPPoller {
         return addresses.map { address in
             guard let client = configuration.client else { return Status(state: .disabled) }
             if case .failure(let error) = client { return Status(state: .unavailable, error: error.description) }
-            guard allowed.contains(address) else { return Status(state: .notAllowed, names: directory[address]) }
-            guard let agent = agents[address], let last = agent.schedule.lastPoll else {
-                return Status(state: .pending, names: directory[address])
+            var status = Status(state: .pending, address: configuration.addresses[address], names: directory[address])
+            if !allowed.contains(target(address)) {
+                status.state = .notAllowed
+            } else if let agent = agents[address], let last = agent.schedule.lastPoll {
+                status.state = agent.error == nil ? .ok : agent.schedule.failureCount == 0 ? .partial : .failed
+                status.error = agent.error
+                status.neighbors = agent.lldp.neighbors
+                status.sinceLastPoll = now - last
+                status.untilNextPoll = max(.zero, agent.schedule.due - now)
             }
-            return Status(
-                state: agent.error == nil ? .ok : .failed, error: agent.error, names: directory[address], neighbors: agent.neighbors,
-                sinceLastPoll: now - last, untilNextPoll: max(.zero, agent.schedule.due - now))
+            return status
         }
     }
 
-    /// Evidence for topology discovery, except from agents whose polls keep failing: it would outrank newer evidence.
-    package var reportedNeighbors: [ReportedNeighbor] {
-        agents.filter { $0.value.schedule.failureCount < 3 }.ordered { $0.key < $1.key }.flatMap { address, agent in
-            agent.neighbors.map { remote in
-                var neighbor = LLDPNeighbor(seen: agent.neighborsSeen)
-                (neighbor.systemName, neighbor.chassisMAC) = (remote.systemName, remote.chassisMAC)
-                neighbor.portName = remote.portName
-                neighbor.portMAC = remote.portMAC
-                neighbor.portDescription = remote.portDescription
-                return ReportedNeighbor(agent: address, ifIndex: remote.ifIndex, neighbor: neighbor)
-            }
-        }
-    }
+    /// Evidence for topology discovery.
+    package var devices: [PolledDevice] { agents.ordered { $0.key < $1.key }.map { $1.lldp.device($0, names: directory[$0]) } }
+
+    private func target(_ agent: IPAddress) -> IPAddress { configuration.addresses[agent] ?? agent }
 
     private var allowed: PrefixSet {
         guard configuration.allowed.isEmpty else { return PrefixSet(configuration.allowed) }
@@ -151,11 +150,12 @@ package actor SNMPPoller {
     private func observeAgents() async {
         guard let (found, isComplete) = await queries.gatherReportingCompleteness(NamingQuery(agents: .all, includesNames: !hasAdopted))
         else { return }
-        let allowed = allowed, now = clock.elapsed()
-        for summary in found where agents[summary.agent] != nil || agents.count < SNMPPoller.agentsMax && allowed.contains(summary.agent) {
+        let portUps = await portUps(), allowed = allowed, now = clock.elapsed()
+        for summary in found
+        where agents[summary.agent] != nil || agents.count < SNMPPoller.agentsMax && allowed.contains(target(summary.agent)) {
             var agent = agents[summary.agent] ?? Agent(schedule: PollSchedule(summary, now: now), lastSeen: now)
             agent.lastSeen = now
-            agent.schedule.observe(summary)
+            agent.schedule.observe(summary, portUp: portUps[summary.agent])
             agents[summary.agent] = agent
             if let names = summary.names, directory[summary.agent] == nil { set(names, of: summary.agent) }
         }
@@ -166,51 +166,82 @@ package actor SNMPPoller {
         }
     }
 
+    /// The last time that a port of each agent came up, if that was recently. It may have another cable now.
+    private func portUps() async -> [IPAddress: Int64] {
+        let devices = await queries.gatherReportingCompleteness(FabricQuery(allPorts: false))?.answer.devices ?? []
+        return devices.reduce(into: [:]) { times, device in
+            times[device.agent] = device.ports.filter { $0.counters.hasChanged && $0.counters.status == .up }.map(\.counters.statusSince)
+                .max()
+        }
+    }
+
     /// Agents that have never failed come first, so that silent ones cannot delay them.
     private func planPolls() {
         let allowed = allowed, now = clock.elapsed()
-        let due = agents.filter { $1.schedule.due <= now && !running.contains($0) && allowed.contains($0) }
+        let due = agents.filter { $1.schedule.due <= now && !running.contains($0) && allowed.contains(target($0)) }
         queue = due.ordered {
-            ($0.value.schedule.failureCount, $0.value.schedule.due) > ($1.value.schedule.failureCount, $1.value.schedule.due)
+            ($0.value.schedule.retryCount, $0.value.schedule.due) > ($1.value.schedule.retryCount, $1.value.schedule.due)
         }
         .map(\.key)
         budget = SNMPPoller.pollsPerSecond
+        recent = []
         startPolls()
     }
 
     private func startPolls() {
         guard case .success(let client)? = configuration.client else { return }
-        while budget > 0, running.count < SNMPPoller.concurrentMax, let address = queue.popLast() {
+        while budget > 0, recent.count < SNMPPoller.recentMax, let address = queue.last {
+            let schedule = agents[address]?.schedule, failureCount = schedule?.failureCount ?? 0
+            // Half of the threads are reserved for agents whose last poll was complete, and new ones.
+            guard running.count < SNMPPoller.concurrentMax / (schedule?.retryCount ?? 0 > 0 ? 2 : 1) else { return }
+            queue.removeLast()
             budget -= 1
             running.insert(address)
+            recent.insert(address)
             agents[address]?.schedule.begin()
+            let target = target(address), known = knownNames(of: address), began = queries.now.nanoseconds
             startThread(named: "weir-snmp") { [self] in
-                let result = Result { () throws(SNMPError) in try client.inventory(of: address) }
-                Task { await finish(address, result) }
+                let result = Result { () throws(SNMPError) in try client.inventory(of: target, known: known, failureCount: failureCount) }
+                Task { await finish(address, result, began: began) }
             }
         }
     }
 
-    private func finish(_ address: IPAddress, _ result: Result<DeviceInventory, SNMPError>) {
+    private func knownNames(of address: IPAddress) -> DeviceInventory.Names {
+        var names = DeviceInventory.Names()
+        guard let known = directory[address] else { return names }
+        names.system = known.systemName
+        names.interfaces = known.names
+        names.aliases = known.aliases
+        names.others = known.otherNames
+        return names
+    }
+
+    private func finish(_ address: IPAddress, _ result: Result<DeviceInventory, SNMPError>, began: Int64) {
         running.remove(address)
+        recent.remove(address)
         defer { startPolls() }
         guard var agent = agents[address] else { return }
+        var inventory: DeviceInventory?
         switch result {
-        case .success(let inventory) where nameCount - (directory[address]?.names.count ?? 0) + inventory.names.count > SNMPPoller.namesMax:
+        case .success(let read) where nameCount - (directory[address]?.names.count ?? 0) + read.names.interfaces.count > SNMPPoller.namesMax:
             agent.error = "the limit of \(SNMPPoller.namesMax) interface names is reached"
-        case .success(let inventory):
-            agent.error = nil
-            if let neighbors = inventory.neighbors { (agent.neighbors, agent.neighborsSeen) = (neighbors, queries.now.nanoseconds) }
-            let old = directory[address]
-            if old?.systemName != inventory.systemName || old?.names != inventory.names || old?.aliases != inventory.aliases {
-                set(DeviceNames(systemName: inventory.systemName, names: inventory.names, aliases: inventory.aliases), of: address)
-            }
+        case .success(let read):
+            agent.error = read.failure
+            inventory = read
         case .failure(let error): agent.error = error.description
         }
+        if let names = inventory?.names, directory[address] == nil || names != knownNames(of: address) {
+            set(
+                DeviceNames(systemName: names.system, names: names.interfaces, aliases: names.aliases, otherNames: names.others),
+                of: address)
+        }
+        agent.lldp.update(inventory?.lldp, began: began)
         if let error = agent.error {
             logger.debug("SNMP poll failed", metadata: ["agent": "\(address)", "error": "\(error)"])
         }
-        agent.schedule.end(hasSucceeded: agent.error == nil, refresh: configuration.refresh, now: clock.elapsed())
+        let outcome: PollSchedule.Outcome = inventory == nil ? .failed : agent.error == nil ? .complete : .partial
+        agent.schedule.end(outcome, refresh: configuration.refresh, now: clock.elapsed())
         agents[address] = agent
     }
 

@@ -28,7 +28,24 @@ extension TopologyFile {
                 throw ImportError(origin, #"expected two endpoints, as in endpoints: ["leaf1:eth1", "spine1:eth1"]"#)
             }
             if let name = strangers.first { throw ImportError(origin, "\(JSONValue.excerpt(of: name)) is not in topology.nodes") }
-            try add(ends[0], ends[1], from: origin)
+            let named = ends.map { node, port in
+                let body = topology["nodes"]?[node], group = body?["group"]?.scalar.flatMap { topology["groups"]?[$0] }
+                let kind = (body?["kind"] ?? group?["kind"] ?? topology["defaults"]?["kind"])?.scalar
+                return (node: node, port: TopologyFile.portName(port, kind: kind ?? ""))
+            }
+            try add(named[0], named[1], from: origin)
+        }
+    }
+
+    /// The name inside the device of a container's `ethN`, for the kinds that number their ports differently.
+    private static func portName(_ name: String, kind: String) -> String {
+        guard name.hasPrefix("eth"), let number = UInt16(name.dropFirst(3)).map(Int.init), number > 0 else { return name }
+        switch kind {
+        case "sonic-vs", "sonic-vm": return "Ethernet\(4 * (number - 1))"
+        case "juniper_vjunosswitch", "juniper_vjunosrouter", "juniper_vmx", "juniper_vsrx": return "ge-0/0/\(number - 1)"
+        case "juniper_vjunosevolved": return "et-0/0/\(number - 1)"
+        case "cisco_n9kv": return "Ethernet1/\(number)"
+        default: return name
         }
     }
 }

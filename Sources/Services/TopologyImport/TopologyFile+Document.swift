@@ -7,11 +7,18 @@ package import NetworkTopology
 extension TopologyFile {
     /// - Parameters:
     ///   - base: its links stay, unless the file connects one of their ports differently.
+    ///   - interfaces: those that a node's agent reports.
     ///   - isExcluded: whether the cables of a node are left out.
-    package func document(addingTo base: Topology, excluding isExcluded: (String) -> Bool) throws -> JSONValue {
+    package func document(
+        addingTo base: Topology, interfaces: (_ node: String) -> [NamedInterface] = { _ in [] }, excluding isExcluded: (String) -> Bool
+    ) throws -> JSONValue {
         var names = NodeNames(base.nodes.map(\.name)), byEnd: [Topology.LinkEnd: Cable] = [:], accepted: [Cable] = []
+        var ports = PortNames()
         for var cable in cables where !isExcluded(cable.ends.0.node) && !isExcluded(cable.ends.1.node) {
-            if hasReportedNames { cable.ends = (names.resolve(cable.ends.0), names.resolve(cable.ends.1)) }
+            if hasReportedNames {
+                cable.ends = (names.resolve(cable.ends.0), names.resolve(cable.ends.1))
+                ports.resolve(&cable, interfaces)
+            }
             let (a, b) = cable.ends
             guard a != b else { throw ImportError(cable.origin, "\(a.text) is connected to itself") }
             // Many files list each cable from both sides.
@@ -48,8 +55,53 @@ extension TopologyFile {
             links.set(name, .object(link))
         }
         var document = base.document
+        if accepted.contains(where: { $0.ifIndex != nil }) { document.set("nodes", nodes(of: base, adding: accepted)) }
         document.set("links", .object(links))
         return .object(document)
+    }
+
+    /// Adds the ports that are known by their ifIndex.
+    private func nodes(of base: Topology, adding cables: [Cable]) -> JSONValue {
+        var nodes = base.document["nodes"]?.object ?? JSONObject()
+        let numbered = Dictionary(grouping: cables.filter { $0.ifIndex != nil }, by: \.ends.1.node)
+        for (name, cables) in numbered.ordered(by: { $0.key < $1.key }) {
+            var node = nodes[name]?.object ?? JSONObject()
+            var ports = node["ports"]?.object ?? JSONObject()
+            for cable in cables where ports[cable.ends.1.port] == nil {
+                var port = JSONObject()
+                port.set("ifindex", .string(String(cable.ifIndex ?? 0)))
+                ports.set(cable.ends.1.port, .object(port))
+            }
+            node.set("ports", .object(ports))
+            nodes.set(name, .object(node))
+        }
+        return .object(nodes)
+    }
+}
+
+/// Gives a port the name that its agent reports. A device and its neighbor may name it differently, which would make two links of one
+/// cable.
+private struct PortNames {
+    private var nodes: [String: (index: InterfaceIndex, names: [UInt32: String?])] = [:]
+
+    mutating func resolve(_ cable: inout Cable, _ interfaces: (String) -> [NamedInterface]) {
+        cable.ends.0 = resolve(cable.ends.0, ifIndex: nil, interfaces) ?? cable.ends.0
+        guard let end = resolve(cable.ends.1, ifIndex: cable.ifIndex, interfaces) else { return }
+        cable.ends.1 = end
+        cable.ifIndex = nil
+    }
+
+    private mutating func resolve(_ end: Topology.LinkEnd, ifIndex: UInt32?, _ interfaces: (String) -> [NamedInterface]) -> Topology
+        .LinkEnd?
+    {
+        if nodes[end.node] == nil {
+            let all = interfaces(end.node)
+            nodes[end.node] = (InterfaceIndex(all), Dictionary(all.map { ($0.ifIndex, $0.name) }) { first, _ in first })
+        }
+        guard let (index, names) = nodes[end.node],
+            let name = index.interfaces(named: end.port).first?.name ?? ifIndex.flatMap({ names[$0] ?? nil })
+        else { return nil }
+        return Topology.LinkEnd(node: end.node, port: name)
     }
 }
 

@@ -28,8 +28,8 @@ extension TopologyFile {
             let origin = "interface \(JSONValue.excerpt(of: port)) of \(JSONValue.excerpt(of: node))"
             if seen.count > 1 {
                 skip(origin, because: "it has several neighbors")
-            } else if let name = seen[0].systemName, let remote = seen[0].portName {
-                try add((node, port), (name, remote), from: origin)
+            } else if let name = seen[0].systemName, let remote = seen[0].port {
+                try add((node, port), (name, remote.name), ifIndex: remote.ifIndex, from: origin)
             } else {
                 skip(origin, because: "the neighbor does not send its system name and port name")
             }
@@ -45,11 +45,32 @@ extension JSONValue {
         return chassis["id"] == nil ? chassis.object?.members.first?.name : chassis["name"]?.tlvText
     }
 
-    /// A port ID can also be a MAC address or a number. Such devices have the name in the description.
-    fileprivate var portName: String? {
+    /// A locally assigned ID that is a number is normally the ifIndex. If the ID is an address, only the description can be the name.
+    fileprivate var port: (name: String, ifIndex: UInt32?)? {
         guard let port = self["port"]?.elements.first, let id = port["id"]?.elements.first else { return nil }
         let type = id["type"]?.scalar ?? "", text = id.tlvText
-        if type == "ifname" || type == "local" && text.flatMap({ Int($0) }) == nil { return text }
-        return port["descr"]?.tlvText ?? (type == "ifalias" || type == "local" ? text : nil)
+        if let text, type == "ifname" || type == "local" {
+            return (text, type == "local" ? UInt32(text).flatMap { $0 > 0 ? $0 : nil } : nil)
+        }
+        let candidates = [type == "ifalias" ? text : nil, port["descr"]?.tlvText]
+        return candidates.compactMap(\.self).first(where: \.isInterfaceName).map { ($0, nil) }
+    }
+}
+
+extension String {
+    private static let interfaceTypes: Set<Substring> = [
+        "e", "em", "en", "eno", "enp", "ens", "enx", "et", "eth", "ether", "etp", "fa", "fo", "ge", "gi", "hu", "ma", "management", "mgmt",
+        "p", "port", "qsfp", "sfp", "swp", "te", "twe", "vmnic", "xe", "xge",
+    ]
+
+    /// Whether it has the form of `swp1` or `Ethernet1/1`, which is what devices advertise unless an operator has written a description.
+    fileprivate var isInterfaceName: Bool {
+        let text = lowercased(), head = text.prefix { !$0.isNumber }, rest = text[head.endIndex...]
+        let type = head.last == "-" || head.last == " " ? head.dropLast() : head
+        // Letters between the numbers, as in `enp3s0f1np1`, but no words.
+        guard !rest.isEmpty,
+            rest.split(whereSeparator: { $0.isNumber || "/:.".contains($0) }).allSatisfy({ $0.count <= 2 && $0.allSatisfy(\.isLetter) })
+        else { return false }
+        return String.interfaceTypes.contains(type) || !type.contains(" ") && (type.hasSuffix("ethernet") || type.hasSuffix("gige"))
     }
 }

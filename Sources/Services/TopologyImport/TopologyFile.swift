@@ -16,14 +16,16 @@ struct Cable {
     var ends: (Topology.LinkEnd, Topology.LinkEnd)
     /// Where the file has it, such as `line 7`.
     let origin: String
+    /// Of the second end, if the file identifies it by a number.
+    var ifIndex: UInt32?
 }
 
-package struct TopologyFile {
+package struct TopologyFile: Sendable {
     package enum Format: String, CaseIterable, Sendable { case dot, containerlab, lldp, netbox, csv }
 
     private(set) var cables: [Cable] = []
     /// Whether names are as devices report them, so that one device may appear with and without its domain.
-    var hasReportedNames = false
+    package internal(set) var hasReportedNames = false
     /// By cause: the first entry that was skipped, and their number.
     private var skipped: [(cause: String, origin: String, count: Int)] = []
 
@@ -78,14 +80,17 @@ package struct TopologyFile {
         }
     }
 
-    mutating func add(_ first: (node: String, port: String), _ second: (node: String, port: String), from origin: String) throws {
+    mutating func add(
+        _ first: (node: String, port: String), _ second: (node: String, port: String), ifIndex: UInt32? = nil, from origin: String
+    ) throws {
         guard cables.count < TopologyFile.cablesMax else { throw ImportError(origin, "more than \(TopologyFile.cablesMax) cables") }
         let names = [first.node, first.port, second.node, second.port].map(\.trimmed)
         guard !names.contains("") else { throw ImportError(origin, "each end of a link needs a device and a port") }
         if let name = names.first(where: { $0.utf8.count > TopologyFile.nameBytesMax || $0.utf8.contains { $0 < 0x20 } }) {
             throw ImportError(origin, "the name \(JSONValue.excerpt(of: name)) is too long or contains a control character")
         }
-        cables.append(Cable(ends: (.init(node: names[0], port: names[1]), .init(node: names[2], port: names[3])), origin: origin))
+        cables.append(
+            Cable(ends: (.init(node: names[0], port: names[1]), .init(node: names[2], port: names[3])), origin: origin, ifIndex: ifIndex))
     }
 
     /// - Parameter cause: one of a few constant texts.

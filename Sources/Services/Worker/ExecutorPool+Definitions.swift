@@ -29,6 +29,7 @@ extension ExecutorPool {
     }
 
     package func setDeviceNames(_ names: DeviceDirectory) async {
+        history?.setDeviceNames(names)
         for executor in executors { await executor.run { shards in shards.first?.memory.deviceNames = names } }
     }
 

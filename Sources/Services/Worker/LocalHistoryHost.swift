@@ -20,6 +20,7 @@ package final class LocalHistoryHost: HistoryHost {
     private struct Current {
         var topology = Topology.empty
         var routes: AgentRoutes?
+        var deviceNames: DeviceDirectory = [:]
         var environment: @Sendable () async -> FlowEnvironment = { FlowEnvironment(seed: 0) }
     }
 
@@ -30,6 +31,7 @@ package final class LocalHistoryHost: HistoryHost {
 
     package func setTopology(_ topology: Topology) { current.withLock { $0.topology = topology } }
     package func setRoutes(_ routes: AgentRoutes?) { current.withLock { $0.routes = routes } }
+    func setDeviceNames(_ names: DeviceDirectory) { current.withLock { $0.deviceNames = names } }
     package func setEnvironment(_ environment: @escaping @Sendable () async -> FlowEnvironment) {
         current.withLock { $0.environment = environment }
     }
@@ -42,7 +44,8 @@ package final class LocalHistoryHost: HistoryHost {
         return try await service.scan { [store = service.store] isCancelled in
             try request.respond(
                 ScanContext(
-                    store: store, environment: environment, topology: current.topology, routes: current.routes, isCancelled: isCancelled))
+                    store: store, environment: environment, topology: current.topology, routes: current.routes,
+                    deviceNames: current.deviceNames, isCancelled: isCancelled))
         }
     }
 

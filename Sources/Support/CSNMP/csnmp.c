@@ -20,7 +20,7 @@
     F(snmp_errstring) F(snmp_free_pdu) F(snmp_pdu_create) F(snmp_sess_async_send) F(snmp_sess_close) F(snmp_sess_init) \
     F(snmp_sess_open) F(snmp_sess_read2) F(snmp_sess_session) F(snmp_sess_timeout) F(snmp_sess_transport) F(snmpv3_get_report_type) \
     F(usm_create_user_from_session) F(usm_free_user) F(usm_get_userList) F(usm_lookup_auth_type) \
-    F(usm_lookup_priv_type) F(usm_remove_user)
+    F(usm_lookup_priv_type) F(usm_remove_user) F(search_enginetime_list) F(set_enginetime)
 #define DECLARE(name) __typeof__(name) *name;
 static struct {
     FUNCTIONS(DECLARE)
@@ -35,6 +35,9 @@ struct csnmp_session {
     void *handle;
     int is_waiting;
     netsnmp_pdu *response;
+    /// The agent's boots and time, while the mutex is not held.
+    enginetime clock;
+    int has_clock;
 };
 
 const char *csnmp_load(void) {
@@ -78,7 +81,6 @@ const char *csnmp_set_user(const char *user, const char *auth_protocol, const ch
     settings.securityName = strdup(user);
     settings.securityNameLen = strlen(user);
     settings.securityLevel = SNMP_SEC_LEVEL_NOAUTH;
-    settings.flags |= SNMP_FLAGS_DONT_PROBE;
     if (!*auth_password) return *priv_password ? "snmp.privpasswd requires snmp.authpasswd" : NULL;
 
     settings.securityLevel = SNMP_SEC_LEVEL_AUTHNOPRIV;
@@ -108,6 +110,8 @@ csnmp_session *csnmp_open(const char *peer, long timeout_microseconds, int retri
     session->handle = lib.snmp_sess_open(&wanted);
     if (session->handle) {
         open_count++;
+        // Opening clears this flag. Without it the library would discover the engine itself, and wait with the mutex held.
+        lib.snmp_sess_session(session->handle)->flags |= SNMP_FLAGS_DONT_PROBE;
         fcntl(lib.snmp_sess_transport(session->handle)->sock, F_SETFD, FD_CLOEXEC);
     }
     pthread_mutex_unlock(&lock);
@@ -119,16 +123,40 @@ csnmp_session *csnmp_open(const char *peer, long timeout_microseconds, int retri
 void csnmp_close(csnmp_session *session) {
     pthread_mutex_lock(&lock);
     lib.snmp_sess_close(session->handle);
-    // Keys and times are stored per engine ID. They would accumulate, and reject a device that restarted without counting its boots.
+    // Keys are stored per engine ID, and would accumulate.
     if (--open_count == 0) {
         for (struct usmUser *user; (user = lib.usm_get_userList());) {
             lib.usm_remove_user(user);
             lib.usm_free_user(user);
         }
-        lib.free_etimelist();
     }
     pthread_mutex_unlock(&lock);
     free(session);
+}
+
+/// The library stores times by engine ID, but devices that were cloned from one image share theirs, and all but the oldest would be
+/// outside the time window. So its table has only the entry of the session that holds the mutex.
+static void enter(csnmp_session *session) {
+    pthread_mutex_lock(&lock);
+    if (!session->has_clock) return;
+    const netsnmp_session *state = lib.snmp_sess_session(session->handle);
+    const u_int length = (u_int)state->securityEngineIDLen;
+    lib.set_enginetime(state->securityEngineID, length, session->clock.engineBoot, session->clock.engineTime, 1);
+    enginetime *entry = lib.search_enginetime_list(state->securityEngineID, length);
+    if (!entry) return;
+    session->clock.engineID = entry->engineID;
+    session->clock.next = entry->next;
+    *entry = session->clock;
+}
+
+static void leave(csnmp_session *session) {
+    const netsnmp_session *state = lib.snmp_sess_session(session->handle);
+    const u_int length = (u_int)state->securityEngineIDLen;
+    const enginetime *entry = length ? lib.search_enginetime_list(state->securityEngineID, length) : NULL;
+    session->has_clock = entry != NULL;
+    if (entry) session->clock = *entry;
+    lib.free_etimelist();
+    pthread_mutex_unlock(&lock);
 }
 
 static int on_event(int event, netsnmp_session *unused, int request, netsnmp_pdu *pdu, void *owner) {
@@ -150,9 +178,10 @@ static const char *exchange(csnmp_session *session, netsnmp_pdu *request) {
     }
     struct pollfd readable = {lib.snmp_sess_transport(session->handle)->sock, POLLIN, 0};
     while (session->is_waiting) {
-        pthread_mutex_unlock(&lock);
-        const int is_readable = poll(&readable, 1, 50) > 0;
-        pthread_mutex_lock(&lock);
+        const int milliseconds = (int)(lib.snmp_sess_session(session->handle)->timeout / 1000) + 1;
+        leave(session);
+        const int is_readable = poll(&readable, 1, milliseconds) > 0;
+        enter(session);
         if (is_readable) {
             netsnmp_large_fd_set set;
             lib.netsnmp_large_fd_set_init(&set, readable.fd + 1);
@@ -190,7 +219,7 @@ static const char *deliver(netsnmp_pdu *response, csnmp_receiver receiver, void 
         uint32_t name[MAX_OID_LEN];
         const size_t count = object->name_length < MAX_OID_LEN ? object->name_length : MAX_OID_LEN;
         for (size_t i = 0; i < count; i++) name[i] = (uint32_t)object->name[i];
-        if (object->type == ASN_INTEGER && object->val.integer)
+        if ((object->type == ASN_INTEGER || object->type == ASN_GAUGE) && object->val.integer)
             receiver(owner, name, count, NULL, 0, *object->val.integer);
         else if (object->type == ASN_OCTET_STR && object->val.string)
             receiver(owner, name, count, object->val.string, object->val_len, 0);
@@ -200,13 +229,14 @@ static const char *deliver(netsnmp_pdu *response, csnmp_receiver receiver, void 
     return NULL;
 }
 
-const char *csnmp_next(csnmp_session *session, const uint32_t *name, size_t name_count, int count, csnmp_receiver receiver, void *owner) {
+const char *csnmp_next(csnmp_session *session, const uint32_t *name, size_t name_count, int count, csnmp_receiver receiver, void *owner,
+                       int *concerns_object) {
     // The library formats some messages in one static buffer.
     static _Thread_local char message[128];
     oid wide[MAX_OID_LEN];
     if (name_count > MAX_OID_LEN) return "object identifier too long";
     for (size_t i = 0; i < name_count; i++) wide[i] = name[i];
-    pthread_mutex_lock(&lock);
+    enter(session);
     const char *error = discover_engine(session);
     if (!error) {
         const int is_bulk = settings.version != SNMP_VERSION_1 && count > 1;
@@ -217,9 +247,10 @@ const char *csnmp_next(csnmp_session *session, const uint32_t *name, size_t name
     }
     if (!error) {
         error = deliver(session->response, receiver, owner);
+        *concerns_object = session->response->command == SNMP_MSG_RESPONSE && session->response->errstat != SNMP_ERR_AUTHORIZATIONERROR;
         lib.snmp_free_pdu(session->response);
     }
     if (error) snprintf(message, sizeof message, "%s", error);
-    pthread_mutex_unlock(&lock);
+    leave(session);
     return error ? message : NULL;
 }

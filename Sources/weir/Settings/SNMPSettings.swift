@@ -1,9 +1,25 @@
-// Settings for polling names by SNMP. All but the last four are properties of sFlow-RT.
+// Settings for polling names by SNMP. All but the last five are properties of sFlow-RT.
 
 package import Bytes
 
 package enum SNMPVersion: String, CaseIterable, Sendable {
     case v1 = "1", v2c = "2c", v3 = "3"
+}
+
+package struct SNMPAddress: Equatable, Sendable {
+    package let agent: IPAddress, address: IPAddress
+}
+
+extension SettingKind where Value == SNMPAddress {
+    fileprivate static var snmpAddress: SettingKind {
+        SettingKind(
+            expected: "an agent address and its SNMP address, such as 10.0.0.1=192.168.0.1", placeholder: "AGENT=ADDRESS",
+            parse: { text in
+                let parts = text.split(separator: "=", omittingEmptySubsequences: false).map { IPAddress(trimmed(String($0)))?.unmapped }
+                guard parts.count == 2, let agent = parts[0], let address = parts[1] else { return nil }
+                return SNMPAddress(agent: agent, address: address)
+            }, format: { "\($0.agent)=\($0.address)" })
+    }
 }
 
 /// Read like the members of `SettingKeys`: `settings.snmpIfname`.
@@ -28,15 +44,18 @@ package final class SNMPKeys: Sendable {
         help: "SNMPv3 authentication password; enables authentication")
     package let snmpPrivProtocol = SettingKey<String>(
         "snmp.privprotocol", .text, default: "aes128", for: [.serve, .coordinator],
-        help: "SNMPv3 privacy protocol: des, aes128, aes192 or aes256")
+        help: "SNMPv3 privacy protocol: des, aes128, aes192 or aes256, or aes192c or aes256c for Cisco's variants")
     package let snmpPrivPassword = SettingKey<String?>(
         "snmp.privpasswd", .optional(.text), default: nil, for: [.serve, .coordinator], isSecret: { _ in true },
         help: "SNMPv3 privacy password; enables encryption")
     package let snmpPort = SettingKey<Int>(
         "snmp.port", .integer(1...65_535), default: 161, for: [.serve, .coordinator], help: "UDP port of the agents' SNMP service")
+    package let snmpAddress = SettingKey<[SNMPAddress]>(
+        "snmp.address", .list(of: .snmpAddress), default: [], for: [.serve, .coordinator],
+        help: "Poll these agents at another address than their sFlow agent address")
     package let snmpAllow = SettingKey<[AddressPrefix]>(
         "snmp.allow", .list(of: .addressPrefix), default: [], for: [.serve, .coordinator],
-        help: "Poll only agents with these addresses; defaults to private ranges and loopback, and to loopback for a replay or the demo")
+        help: "Poll only these addresses; defaults to private ranges and loopback, and to loopback for a replay or the demo")
     /// Unit: seconds.
     package let snmpTimeout = SettingKey<Double>(
         "snmp.timeout", .seconds(0.1...30), default: 2, for: [.serve, .coordinator],
@@ -50,6 +69,6 @@ package final class SNMPKeys: Sendable {
         SettingGroup(
             "SNMP", snmpIfname, snmpVersion, snmpCommunity, snmpUser, snmpAuthProtocol, snmpAuthPassword, snmpPrivProtocol,
             snmpPrivPassword,
-            snmpPort, snmpAllow, snmpTimeout, snmpRefresh)
+            snmpPort, snmpAddress, snmpAllow, snmpTimeout, snmpRefresh)
     }
 }

@@ -1,4 +1,4 @@
-"""Names by SNMP, from Net-SNMP's snmpd and from snmpsim.
+"""Names by SNMP, from Net-SNMP's snmpd, from snmpsim and from simulated devices.
 
 Each test runs in its own network namespace, which has only loopback addresses: whatever Weir polls, nothing leaves the machine.
 """
@@ -33,6 +33,7 @@ from weirtest import (
 )
 from weirtest.clusters import clustered
 
+from migration import snmp_agents
 from migration.test_forwarding import packet, put
 
 PORT = 1161
@@ -256,13 +257,13 @@ def test_only_allowed_agents_are_polled(directory):
         polled(cluster.front, [local])
 
 
-def test_cluster(directory):
+def test_cluster():
     agents = [f"127.0.0.{number}" for number in range(2, 12)]
     expected = {(agent, "1"): "swp1" for agent in agents}
     with clustered(workers=1, coordinators=2, options=[*SNMP, "--shards", 16]) as cluster:
         leader = wait_until("a leader", lambda: next((node for node in cluster.coordinators if node.leads), None))
         follower = next(node for node in cluster.coordinators if node is not leader)
-        with snmpsim(directory, switch()):
+        with snmp_agents.agents(PORT, dict.fromkeys(agents, snmp_agents.Device(switch()))):
             send_udp(int(cluster.add_ingest("ingest-1", "--sflow-port", "0").ready["sflow"]), [counters(agent, 1, 1) for agent in agents])
             wait_equal("names", lambda: names(follower), expected)
             equal("the state, through a follower", status(follower, agents[0])["state"], "ok")
@@ -274,14 +275,14 @@ def test_cluster(directory):
         wait_equal("names survive the failover and the move", lambda: names(follower), expected)
 
 
-def test_many_agents(directory):
-    """More silent agents than polls can run at once."""
+def test_many_agents():
+    """More silent agents than polls begin at once."""
     count = int(os.environ.get("SNMP_AGENTS", "350"))
     agents = [f"127.1.{number // 250}.{number % 250 + 1}" for number in range(count)]
     dead = agents[::5]
     objects = {"1.3.6.1.2.1.1.5.0": "leaf", f"{IF_NAME}.1": "swp1"}
-    with snmpsim(directory, objects), serving("--sflow-port", "0", *SNMP, "--snmp-timeout", "1") as server:
-        # A socket bound to the agent's own address takes precedence over that of snmpsim.
+    devices = {agent: snmp_agents.Device(objects) for agent in agents if agent not in dead}
+    with snmp_agents.agents(PORT, devices), serving("--sflow-port", "0", *SNMP, "--snmp-timeout", "1") as server:
         silent, began = Silent(dead), time.monotonic()
         send_udp(server.sflow, [counters(agent, 1, 1) for agent in agents])
         equal("ingest does not wait", wait_until("all agents", lambda: len(server.json("/agents/json")) == count), True)

@@ -16,8 +16,9 @@ package enum SNMPRoute {
         Route(
             .get, "/snmp/{agents}/json", needs: .read, group: "Agents", summary: "Get the state of SNMP polling",
             details: """
-                Weir extension. An object keyed by agent. `state` is `disabled`, `unavailable`, `not_allowed`, `pending`, `ok` or `failed`, \
-                with the reason in `error`. `interfaces` counts the names that were polled, `unnamed` the interfaces that have a name \
+                Weir extension. An object keyed by agent. `state` is `disabled`, `unavailable`, `not_allowed`, `pending`, `ok`, `partial` or \
+                `failed`, with the reason in `error`. `address` is where the agent is polled, if `snmp.address` sets it. \
+                `interfaces` counts the names that were polled, `unnamed` the interfaces that have a name \
                 from neither sFlow nor SNMP, and `unnamedIfIndexes` lists the first five. `neighbors` are the LLDP neighbors. `lastPoll` \
                 and `nextPoll` are milliseconds from now.
                 """,
@@ -39,6 +40,7 @@ package enum SNMPRoute {
     private static func write(_ agent: NamingSummary, _ status: SNMPPoller.Status, _ json: inout JSONWriter) {
         json.member("state", status.state.rawValue)
         if let error = status.error { json.member("error", error) }
+        if let address = status.address { json.member("address", address.description) }
         if let name = status.names?.systemName { json.member("sysName", name) }
         json.member("interfaces", status.names?.names.count ?? 0)
         json.member("unnamed", agent.unnamedCount)

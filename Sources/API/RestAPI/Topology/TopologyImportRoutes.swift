@@ -7,6 +7,8 @@ package import HTTPRouter
 internal import JSON
 internal import NIOCore
 internal import NetworkTopology
+internal import Queries
+internal import QueryDistribution
 internal import ShardEngine
 internal import TopologyImport
 internal import Transport
@@ -14,13 +16,14 @@ internal import Transport
 package enum TopologyImportRoutes {
     private static let formats = TopologyFile.Format.allCases.map(\.rawValue).joined(separator: ", ")
 
-    package static func routes(_ service: DefinitionService, indent: Int) -> [Route] {
+    package static func routes(_ context: APIContext, _ service: DefinitionService) -> [Route] {
         [Route.Method.put, .post].map { method in
             Route(
                 method, "/topology/import/json", needs: DefinitionKind.topology.permissionToChange(service), group: TopologyQuestions.group,
                 summary: method == .put ? "Import the topology from a file" : "Equivalent to PUT",
                 details: "Weir extension. The body is Graphviz DOT, a containerlab topology, the output of `lldpctl -f json`, a NetBox "
-                    + "cable export or CSV. The response is the new topology. Entries that were skipped are reported in `Warning` headers.",
+                    + "cable export or CSV. The response is the new topology. Entries that were skipped, and ports that match no interface, "
+                    + "are reported in `Warning` headers.",
                 queryParameters: [
                     Route.Parameter("format", "One of \(formats); by default it is recognized.", example: "dot"),
                     Route.Parameter("node", "For `lldpctl`: the device that it ran on.", example: "leaf1"),
@@ -33,9 +36,9 @@ package enum TopologyImportRoutes {
                 state: { _ in service.active.audited(.topology, name: "") }
             ) { request in
                 let isDryRun = try flag("dryRun", of: request)
-                let topology = try await read(request, addingTo: flag("merge", of: request) ? service.active.topology : .empty)
+                let topology = try await read(request, context, addingTo: flag("merge", of: request) ? service.active.topology : .empty)
                 if !isDryRun { _ = try await service.change(.put(name: "", .topology(topology))) }
-                return .json(indent: indent) { $0.value(.object(topology.document)) }
+                return .json(indent: context.indent) { $0.value(.object(topology.document)) }
             }
         }
     }
@@ -49,7 +52,7 @@ package enum TopologyImportRoutes {
         return text == "true"
     }
 
-    private static func read(_ request: RouteRequest, addingTo base: Topology) async throws -> Topology {
+    private static func read(_ request: RouteRequest, _ context: APIContext, addingTo base: Topology) async throws -> Topology {
         let body = request.http.body
         guard body.readableBytes <= TopologyFile.bytesMax else { throw HTTPProblem(413, "the file exceeds \(TopologyFile.bytesMax) bytes") }
         let format = try request.text("format").map { text in
@@ -60,16 +63,34 @@ package enum TopologyImportRoutes {
         }
         let excluded = request.values("exclude").flatMap { $0.split(separator: ",") }.map { ShardEngine.Pattern(String($0)) }
         guard excluded.count <= 100 else { throw HTTPProblem.badRequest("exclude: at most 100 patterns are allowed") }
-        do {
-            return try await onFileThread {
-                let file = try TopologyFile(Array(body.readableBytesView), format: format, node: request.text("node"))
-                let document = try file.document(addingTo: base) { name in excluded.contains { $0.matches(.text(name)) } }
-                for warning in file.warnings { request.warnings.add(warning) }
-                var warnings: [DefinitionWarning] = []
-                return try Topology(json: document, &warnings)
+        @Sendable func topology(of file: TopologyFile, _ known: NodeInterfaces) throws -> Topology {
+            let document = try file.document(addingTo: base, interfaces: known.interfaces) { name in
+                excluded.contains { $0.matches(.text(name)) }
             }
+            var warnings: [DefinitionWarning] = []
+            return try Topology(json: document, &warnings)
+        }
+        do {
+            let file = try await onFileThread {
+                try TopologyFile(Array(body.readableBytesView), format: format, node: request.text("node"))
+            }
+            var result = try await onFileThread { try topology(of: file, NodeInterfaces()) }
+            // An import does not depend on the workers, and its response is not partial without them.
+            let known = await Completeness.$current.withValue(Completeness()) { try? await NodeInterfaces(result, context.queries) }
+            if let known, file.hasReportedNames { result = try await onFileThread { try topology(of: file, known) } }
+            for warning in file.warnings + warnings(about: known?.unmatchedPorts(of: result) ?? []) { request.warnings.add(warning) }
+            return result
         } catch let error where error is ImportError || error is DefinitionError {
             throw HTTPProblem.badRequest("\(error)")
         }
+    }
+
+    private static func warnings(about ports: [NodeInterfaces.UnmatchedPort]) -> [String] {
+        let shown = ports.prefix(5).map { port in
+            "port \(JSONValue.excerpt(of: port.place.port)) of \(JSONValue.excerpt(of: port.place.node)) matches no interface; the agent "
+                + (port.examples.isEmpty ? "reports no port names" : "has names such as \(port.examples.joined(separator: ", "))")
+        }
+        let more = ports.count - shown.count
+        return shown + (more > 0 ? ["\(more) more ports match no interface; see /topology/unmatched/json"] : [])
     }
 }

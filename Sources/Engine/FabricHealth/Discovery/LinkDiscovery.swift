@@ -1,23 +1,8 @@
 // Finds the links between switches. Every kind of evidence proposes links; a proposal that is ambiguous, or that contradicts more
 // reliable evidence, is dropped. A missing link is better than a false one.
 
-package import Bytes
-internal import NetworkTopology
-package import ShardEngine
-
-/// An LLDP neighbor that was not learned from samples, but from an agent's LLDP-MIB.
-package struct ReportedNeighbor: Hashable, Sendable {
-    package let agent: IPAddress
-    /// The agent's own port.
-    package let ifIndex: UInt32
-    package let neighbor: LLDPNeighbor
-
-    package init(agent: IPAddress, ifIndex: UInt32, neighbor: LLDPNeighbor) {
-        self.agent = agent
-        self.ifIndex = ifIndex
-        self.neighbor = neighbor
-    }
-}
+internal import Bytes
+internal import ShardEngine
 
 /// Maps keys to values, except keys that were given different values.
 struct UniqueIndex<Key: Hashable, Value: Equatable> {
@@ -39,7 +24,7 @@ struct LinkDiscovery {
     private static let lifetime: Int64 = 86_400_000_000_000, grace: Int64 = 300_000_000_000
 
     /// Ordered by their ends.
-    func links(reported: [ReportedNeighbor]) -> [FabricLink] {
+    func links(reported: [PolledDevice]) -> [FabricLink] {
         var links: [FabricLink?] = [], linkAt: [Endpoint: Int] = [:]
         let frames = FrameEvidence(self)
         for proposals in lldpLinks(reported) + [lacpLinks, lagLinks, frames.mirroredLinks, frames.adapterLinks] {
@@ -127,49 +112,21 @@ struct LinkDiscovery {
     // MARK: LLDP
 
     /// The proposals of the LLDP-MIB, and those of sampled frames.
-    private func lldpLinks(_ reported: [ReportedNeighbor]) -> [[FabricLink]] {
+    private func lldpLinks(_ reported: [PolledDevice]) -> [[FabricLink]] {
         var sampled: [(Endpoint, LLDPNeighbor)] = []
         forEachPort { device, port in
             guard let neighbor = port.lldp, isCurrent(neighbor.seen, at: port) else { return }
             sampled.append((Endpoint(device: device, ifIndex: port.ifIndex), neighbor))
         }
-        guard !reported.isEmpty || !sampled.isEmpty else { return [] }
-        let polled = reported.compactMap { entry in
-            inventory.indexOfAgent[entry.agent].map { (Endpoint(device: $0, ifIndex: entry.ifIndex), entry.neighbor) }
+        let polled = reported.flatMap { entry in
+            inventory.indexOfAgent[entry.agent].map { device in entry.neighbors.map { (Endpoint(device: device, ifIndex: $0), $1) } } ?? []
         }
-        var owners = UniqueIndex<MACAddress, Int>(), names: [(name: String, element: Int)] = []
-        for (index, device) in inventory.devices.enumerated() {
-            for adapter in device.adapters { owners.add(adapter.mac, index) }
-            for name in Set([device.hostName, device.node].compactMap { $0.map { HostName($0).text } }) { names.append((name, index)) }
-        }
-        let byName = HostNameIndex(names), directories = inventory.devices.map(PortDirectory.init)
-        func device(_ neighbor: LLDPNeighbor) -> Int? {
-            let named = Set(neighbor.systemName.map { byName.closest(to: HostName($0)) } ?? [])
-            return neighbor.managementAddress.flatMap { inventory.indexOfAgent[$0] } ?? neighbor.chassisMAC.flatMap { owners[$0] }
-                ?? (named.count == 1 ? named.first : nil)
-        }
+        guard !polled.isEmpty || !sampled.isEmpty else { return [] }
+        var directory = LLDPDirectory(inventory, polled: reported)
         return [(LinkEvidence.Kind.lldpMIB, polled), (.lldp, sampled)].map { kind, neighbors in
             neighbors.compactMap { end, neighbor in
-                guard let device = device(neighbor), let ifIndex = directories[device].port(advertisedAs: neighbor) else {
-                    return nil
-                }
-                return proposal(end, Endpoint(device: device, ifIndex: ifIndex), LinkEvidence(kind: kind, seen: neighbor.seen))
+                directory.endpoint(of: neighbor).flatMap { proposal(end, $0, LinkEvidence(kind: kind, seen: neighbor.seen)) }
             }
         }
-    }
-}
-
-/// The ports of a device by what LLDP may advertise about them.
-private struct PortDirectory {
-    private var byName = UniqueIndex<String, UInt32>(), byMAC = UniqueIndex<MACAddress, UInt32>()
-
-    init(_ device: DeviceState) {
-        for port in device.ports { if let name = port.name { byName.add(name, port.ifIndex) } }
-        for adapter in device.adapters where device.index(ofPort: adapter.ifIndex) != nil { byMAC.add(adapter.mac, adapter.ifIndex) }
-    }
-
-    func port(advertisedAs neighbor: LLDPNeighbor) -> UInt32? {
-        neighbor.portName.flatMap { byName[$0] } ?? neighbor.portDescription.flatMap { byName[$0] }
-            ?? neighbor.portMAC.flatMap { byMAC[$0] }
     }
 }

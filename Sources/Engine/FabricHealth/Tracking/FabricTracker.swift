@@ -55,7 +55,7 @@ package struct FabricTracker: Sendable {
     /// Repeats the checks that need all ports. Call `update` next.
     /// - Parameter devices: with all their ports, ordered by agent.
     package mutating func survey(
-        _ devices: [DeviceState], isComplete: Bool, topology: Topology, reported: [ReportedNeighbor] = [], at now: Int64
+        _ devices: [DeviceState], isComplete: Bool, topology: Topology, reported: [PolledDevice] = [], at now: Int64
     ) {
         report.liveness.inventory.admit(devices, at: now)
         report.survey = FabricSurvey(

@@ -5,7 +5,7 @@ internal import Bytes
 package import FlowLanguage
 package import NetworkTopology
 internal import Queries
-internal import ShardEngine
+package import ShardEngine
 
 /// Groups, maps, the topology and routes are those of the time of the query.
 package struct ScanContext: Sendable {
@@ -13,17 +13,19 @@ package struct ScanContext: Sendable {
     let environment: FlowEnvironment
     let topology: Topology
     let routes: AgentRoutes?
+    let deviceNames: DeviceDirectory
     let profiles: [IPAddress: AgentProfile]
     let isCancelled: @Sendable () -> Bool
 
     package init(
-        store: HistoryStore, environment: FlowEnvironment, topology: Topology, routes: AgentRoutes?,
+        store: HistoryStore, environment: FlowEnvironment, topology: Topology, routes: AgentRoutes?, deviceNames: DeviceDirectory = [:],
         isCancelled: @escaping @Sendable () -> Bool
     ) {
         self.store = store
         self.environment = environment
         self.topology = topology
         self.routes = routes
+        self.deviceNames = deviceNames
         self.isCancelled = isCancelled
         profiles = store.profiles.byAgent
     }

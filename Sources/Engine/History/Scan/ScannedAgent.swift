@@ -22,7 +22,8 @@ final class ScannedAgent {
         self.pins = pins
         let profile = context.profiles[address]
         self.profile = profile
-        naming = AgentNaming(address, hostName: profile?.hostName, in: context.topology)
+        naming = AgentNaming(address, hostName: profile?.hostName, in: context.topology).matching(
+            (profile?.interfaceNames.entries ?? []).map { NamedInterface($0.key, name: $0.value, polled: context.deviceNames[address]) })
     }
 
     /// The coarsest level at which any of the agent's times is read from the layers, rather than from its pins.

@@ -122,6 +122,7 @@ final class SampleNames: TopologyNames, HostDirectory, @unchecked Sendable {
     func place(of agent: Agent, found: Int64, node name: String?, isEdge: [UInt32: Bool], linksOfLAGs: [UInt32: String]) -> SampledPlace? {
         // If the agent's address does not lead to a node, the stored name does: it is where the host name led.
         let naming = AgentNaming(agent.address, hostName: name, in: name == nil ? .empty : shard.topology)
+            .matching(AgentView(agent, at: Instant(nanoseconds: found), of: shard).namedInterfaces)
         guard naming.node == name else { return nil }
         return SampledPlace(topologyNumber: topologyNumber, found: found, naming: naming, linksOfLAGs: linksOfLAGs, isEdge: isEdge)
     }
@@ -133,6 +134,7 @@ final class SampleNames: TopologyNames, HostDirectory, @unchecked Sendable {
             return place
         }
         let naming = AgentNaming(agent.address, hostName: view(of: agent).hostName, in: shard.topology)
+            .matching(view(of: agent).namedInterfaces)
         // Saturated: an arrival may be the largest possible number.
         let place = SampledPlace(
             topologyNumber: topologyNumber, found: min(arrival, .max - SampleNames.placeLifetime), naming: naming,

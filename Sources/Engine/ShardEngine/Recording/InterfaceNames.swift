@@ -34,7 +34,7 @@ package struct InterfaceNames: Equatable, Sendable {
         if !missing.isEmpty { self = InterfaceNames(ordered: (entries + missing).ordered { $0.key < $1.key }) }
     }
 
-    private var entries: [(key: UInt32, value: String)] { names.indices.map { (ifIndexes[$0], names[$0]) } }
+    package var entries: [(key: UInt32, value: String)] { names.indices.map { (ifIndexes[$0], names[$0]) } }
 }
 
 extension InterfaceNames: WireCodable {

@@ -7,7 +7,7 @@ package import NetworkTopology
 package struct AgentNaming: Sendable {
     /// nil when the agent is not in the topology.
     package let node: String?
-    private let ports: NodePorts?
+    private var ports: NodePorts?
 
     /// - Parameter hostName: evaluated only when the address leads to no node.
     package init(_ agent: IPAddress, hostName: @autoclosure () -> String?, in topology: Topology) {
@@ -16,13 +16,23 @@ package struct AgentNaming: Sendable {
         ports = topology.ports(of: agent, hostName: name)
     }
 
-    /// The name in the topology, or else the one that the agent reports.
-    package func portName(_ ifIndex: UInt32, reported: @autoclosure () -> String?) -> String? {
-        ports?.place(ifIndex: ifIndex, ifName: nil)?.port ?? reported()
+    /// The same, but it also finds the ports that the topology names differently from the agent.
+    package func matching(_ interfaces: @autoclosure () -> [NamedInterface]) -> AgentNaming {
+        var naming = self
+        naming.ports?.match(interfaces())
+        return naming
     }
 
-    /// Differs from `node` where several nodes share the agent's address, as the bridges of an Open vSwitch host do.
-    func node(ofPort ifIndex: UInt32, reported: String?) -> String? { ports?.place(ifIndex: ifIndex, ifName: reported)?.node ?? node }
+    /// The name that the topology gives the ifIndex, or else the one that the agent reports.
+    package func portName(_ ifIndex: UInt32, reported: @autoclosure () -> String?) -> String? {
+        ports?.place(numbered: ifIndex)?.port ?? reported()
+    }
+
+    /// Its node differs from `node` where several nodes share the agent's address, as the bridges of an Open vSwitch host do.
+    func port(_ ifIndex: UInt32, reported: String?) -> (node: String?, name: String?) {
+        let place = ports?.place(ifIndex: ifIndex, ifName: reported)
+        return (place?.node ?? node, place?.port ?? reported)
+    }
 
     /// The link that ends at the interface, or else at its LAG.
     package func link(_ ifIndex: UInt32, reported: @autoclosure () -> String?, linksOfLAGs: @autoclosure () -> [UInt32: String]) -> String?

@@ -2,6 +2,7 @@
 // fall back to them where an agent sends no name. So they need no snapshot, and are already there when a shard moves.
 
 package import Bytes
+package import NetworkTopology
 package import Wire
 
 package typealias DeviceDirectory = [IPAddress: DeviceNames]
@@ -11,21 +12,44 @@ package final class DeviceNames: Sendable, WireCodable {
     package let systemName: String?
     /// ifName and ifAlias by ifIndex.
     package let names: [UInt32: String], aliases: [UInt32: String]
+    /// The ifDescr and the LLDP port ID, where they differ from the name. No text has a control character.
+    package let otherNames: [UInt32: [String]]
 
-    package init(systemName: String?, names: [UInt32: String], aliases: [UInt32: String]) {
+    /// Other names are encoded as aliases that begin with a line break, at an ifIndex with this bit inverted. The MIB has no such
+    /// interfaces, so nodes that do not know other names ignore them and pass them on.
+    private static let otherNamesBit: UInt32 = 1 << 31
+
+    package init(systemName: String?, names: [UInt32: String], aliases: [UInt32: String], otherNames: [UInt32: [String]] = [:]) {
         self.systemName = systemName
         self.names = names
         self.aliases = aliases
+        self.otherNames = otherNames
     }
 
     package func encode(into writer: inout WireWriter) {
         writer.write(systemName)
         writer.write(names)
-        writer.write(aliases)
+        let others = otherNames.map { ($0 ^ DeviceNames.otherNamesBit, "\n" + $1.joined(separator: "\n")) }
+        writer.write(aliases.merging(others) { alias, _ in alias })
     }
 
     package convenience init(from reader: inout WireReader) throws(WireError) {
-        self.init(systemName: try reader.value(), names: try reader.value(), aliases: try reader.value())
+        let systemName: String? = try reader.value(), names: [UInt32: String] = try reader.value()
+        var aliases: [UInt32: String] = try reader.value(), otherNames: [UInt32: [String]] = [:]
+        for (key, text) in aliases where text.hasPrefix("\n") {
+            aliases[key] = nil
+            otherNames[key ^ DeviceNames.otherNamesBit] = text.split(separator: "\n").map(String.init)
+        }
+        self.init(systemName: systemName, names: names, aliases: aliases, otherNames: otherNames)
+    }
+}
+
+extension NamedInterface {
+    /// Adds the names that were polled by SNMP.
+    package init(_ ifIndex: UInt32, name: String?, polled: DeviceNames?) {
+        let ifName = polled?.names[ifIndex], others = polled?.otherNames[ifIndex] ?? []
+        self.init(
+            ifIndex: ifIndex, name: name ?? ifName, otherNames: ifName.map { name == nil || $0 == name ? others : others + [$0] } ?? others)
     }
 }
 

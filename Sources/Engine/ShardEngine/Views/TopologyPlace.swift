@@ -1,7 +1,7 @@
 // The place of an agent and its ports in the topology, computed for each query from what is known at its instant.
 
 internal import SFlow
-internal import NetworkTopology
+package import NetworkTopology
 
 /// Whether a port faces hosts or other switches.
 package enum PortClass: Hashable, Sendable {
@@ -30,14 +30,14 @@ extension AgentView {
     /// The link that ends at the interface, or at its LAG.
     package func link(_ source: Int) -> String? {
         guard let place, let ifIndex = ifIndex(ofSource: source) else { return nil }
-        return place.naming(of: self).link(ifIndex, reported: interfaceName(ofSource: source), linksOfLAGs: place.linksOfLAGs(of: self))
+        return place.portNaming(of: self).link(ifIndex, reported: interfaceName(ofSource: source), linksOfLAGs: place.linksOfLAGs(of: self))
     }
 
     /// The interface's node, and its name in the topology or else the one that the agent reports.
     package func port(_ source: Int) -> (node: String?, name: String?) {
         let reported = interfaceName(ofSource: source)
-        guard let naming = place?.naming(of: self), let ifIndex = ifIndex(ofSource: source) else { return (nodeName, reported) }
-        return (naming.node(ofPort: ifIndex, reported: reported), naming.portName(ifIndex, reported: reported))
+        guard let naming = place?.portNaming(of: self), let ifIndex = ifIndex(ofSource: source) else { return (nodeName, reported) }
+        return naming.port(ifIndex, reported: reported)
     }
 
     /// The names of all interfaces, by data source; empty if there are none.
@@ -47,6 +47,16 @@ extension AgentView {
             guard case .text(let name) = reading.value else { return }
             if names.isEmpty { names += repeatElement(nil, count: agent.sources.count) }
             names[source] = name
+        }
+    }
+
+    /// The interfaces that are data sources, with all their names.
+    package var namedInterfaces: [NamedInterface] {
+        var names: [String?] = []
+        readInterfaceNames(into: &names)
+        let polled = polledNames
+        return agent.sortedSources.compactMap { source in
+            ifIndex(ofSource: source).map { NamedInterface($0, name: names.isEmpty ? nil : names[source], polled: polled) }
         }
     }
 
@@ -66,7 +76,7 @@ extension AgentView {
 /// The agent's place, looked up on first use, since most queries do not need it. A class, so that copies of a view share the
 /// result.
 final class TopologyPlace {
-    private var naming: AgentNaming?
+    private var naming: AgentNaming?, portNaming: AgentNaming?
     private var lagLinks: [UInt32: String]?
 
     func naming(of view: AgentView) -> AgentNaming {
@@ -75,8 +85,15 @@ final class TopologyPlace {
         return found
     }
 
+    /// Reads the names of all interfaces, which finding the node does not need.
+    func portNaming(of view: AgentView) -> AgentNaming {
+        let found = portNaming ?? naming(of: view).matching(view.namedInterfaces)
+        portNaming = found
+        return found
+    }
+
     func linksOfLAGs(of view: AgentView) -> [UInt32: String] {
-        let found = lagLinks ?? view.linksOfLAGs(naming(of: view))
+        let found = lagLinks ?? view.linksOfLAGs(portNaming(of: view))
         lagLinks = found
         return found
     }

@@ -24,6 +24,8 @@ void csnmp_close(csnmp_session *session);
 typedef void (*csnmp_receiver)(void *owner, const uint32_t *name, size_t name_count, const uint8_t *bytes, size_t byte_count, long integer);
 
 /// Passes up to `count` objects that follow `name` to `receiver`: none at the end of the MIB. Returns NULL, or the error.
-const char *csnmp_next(csnmp_session *session, const uint32_t *name, size_t name_count, int count, csnmp_receiver receiver, void *owner);
+/// Sets `concerns_object` if the agent has accepted the request itself.
+const char *csnmp_next(csnmp_session *session, const uint32_t *name, size_t name_count, int count, csnmp_receiver receiver, void *owner,
+                       int *concerns_object);
 
 #endif

@@ -74,7 +74,7 @@ struct ControlPlane: Sendable {
         poller = SNMPPoller(snmp, queries: queries, clock: clock, logger: logger, publish: node.publishDeviceNames)
         fabricMonitor = FabricMonitor(
             queries: queries, records: node.records, collector: { node.collectorStatus }, logger: logger,
-            reportedNeighbors: { [poller] in await poller.reportedNeighbors })
+            reportedNeighbors: { [poller] in await poller.devices })
         fabricThresholds = FabricThresholds(queries: queries, events: node.events, leader: leader, logEvents: node.logEvents)
 
         let notifications = try NotificationSettings(settings)

@@ -126,7 +126,7 @@ final class PublicServer: Sendable {
         let definitions = control.node.definitions, speaker = control.node.speaker
         let scraped = control.scrapedFlows, protector = control.protector, monitor = control.fabricMonitor
         var routes = RestAPI.routes(context) + TopologyRoutes.routes(context, definitions) + [SecurityWarnings.route(context)]
-        routes += TopologyImportRoutes.routes(definitions, indent: context.indent)
+        routes += TopologyImportRoutes.routes(context, definitions)
         routes += HistoryRoutes.routes(context)
         routes += TemporaryFlowRoutes.routes(control.consoleFlows, indent: context.indent)
         var definition = DefinitionRoutes.Configuration(indent: context.indent)

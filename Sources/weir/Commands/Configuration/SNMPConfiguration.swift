@@ -1,14 +1,17 @@
 // SNMP polling, from the settings.
 
+internal import Bytes
 internal import SNMP
 internal import SNMPPolling
 internal import Settings
 
 /// A missing library or unusable credentials do not stop the server; the poller reports them.
 func snmpConfiguration(_ settings: Settings, isReplaying: @escaping @Sendable () -> Bool) -> SNMPPoller.Configuration {
-    SNMPPoller.Configuration(
+    var configuration = SNMPPoller.Configuration(
         client: settings.snmpIfname ? Result { () throws(SNMPError) in try snmpClient(settings) } : nil, allowed: settings.snmpAllow,
         refresh: .seconds(settings.snmpRefresh), isReplaying: isReplaying)
+    for entry in settings.snmpAddress { configuration.addresses[entry.agent] = entry.address }
+    return configuration
 }
 
 func snmpClient(_ settings: Settings) throws(SNMPError) -> SNMPClient {

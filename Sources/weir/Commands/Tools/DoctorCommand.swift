@@ -21,13 +21,15 @@ struct DoctorCommand {
         let client = try ServerClient(settings)
         let machine = MachineLook(ports: [settings.sflowPort, settings.nodePort])
         var findings: [Finding] = []
-        var snmp: JSONValue?
+        var snmp: JSONValue?, unmatched: JSONValue?
         var looks: (before: ServerLook, now: ServerLook)?
         do {
             let before = try await queryServer(client)
             try await Task.sleep(for: .seconds(DoctorCommand.pauseSeconds))
             looks = (before, try await queryServer(client))
             snmp = try await ask(client, "/snmp/ALL/json")
+            // A cluster without workers rejects this request, and is reported for that already.
+            unmatched = try? await ask(client, "/topology/unmatched/json")
         } catch let problem as ServerProblem {
             findings.append(problem.finding)
         }
@@ -38,7 +40,7 @@ struct DoctorCommand {
             let agents = AgentJudgement(before: before, now: now)
             findings += settings.agent.map { agents.findings(of: $0) } ?? agents.findings()
             let chosen = settings.agent.map { name in Set(now.agents.filter { $0.address == name || $0.hostName == name }.map(\.address)) }
-            findings += NameJudgement(snmp: snmp, agents: chosen).findings()
+            findings += NameJudgement(snmp: snmp, agents: chosen).findings() + NameJudgement.findings(unmatched: unmatched, agents: chosen)
         }
         let judgement = MachineJudgement(
             machine, sflowPort: settings.sflowPort, nodePort: settings.nodePort, receiving: receiving(looks), senders: senders(looks?.now))
