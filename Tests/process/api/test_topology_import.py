@@ -1,5 +1,6 @@
 """The route that imports topologies: its parameters, warnings and errors. TopologyImportTests has the formats."""
 
+import pytest
 from weirtest import *
 
 LINKS = {("leaf1", "swp49", "spine1", "Ethernet1/1"), ("leaf1", "swp50", "spine1", "Ethernet1/2")}
@@ -45,3 +46,13 @@ def test_errors(server):
         response = send(server, body, query)
         check(expected, response.status == 400 and expected in response.text, response.text)
     equal("nothing was changed", server.json("/topology/json"), {})
+
+
+def test_port_ids_of_junos(server):
+    file = SHARED / "data" / "devices" / "lldpctl.same.json"
+    if not file.exists():
+        pytest.skip(f"no {file.name} in WEIR_SHARED")
+    document = send(server, file.read_bytes(), "node=leaf1").json
+    equal("no description is a name", links(document), {
+        ("leaf1", "swp1", "spine1", "513"), ("leaf1", "swp2", "spine1", "518"), ("leaf1", "swp3", "spine2", "swp7")})
+    equal("the numbers are ifIndexes", document["nodes"]["spine1"]["ports"], {"513": {"ifindex": "513"}, "518": {"ifindex": "518"}})
