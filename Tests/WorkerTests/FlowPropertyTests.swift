@@ -6,11 +6,11 @@ import FlowLanguage
 import QueryDistribution
 import SeededRandom
 import SFlow
-import ShardEngine
 import Testing
 import Worker
 
 @testable import Queries
+@testable import ShardEngine
 
 /// Samples of flows that cross several switches, with loss, duplicates, delays and pauses.
 private struct FlowStream {
@@ -60,7 +60,14 @@ extension Shard {
         for view in [self].views(of: query.agents, at: instant) {
             for source in view.flowSources(flow) where query.selects(view, source: source) {
                 let place = Place(agent: view.agent.address, source: view.agent.sources[source])
-                for reading in view.flows(flow, source: source) where pattern?.matches(reading.key) ?? true {
+                for var reading in view.flows(flow, source: source) where pattern?.matches(reading.key) ?? true {
+                    if query.mode == .dedup {
+                        let roles = query.roles.byAgent[place.agent]?[place.source] ?? PortRoles.Directions(.unknown)
+                        guard let counted = roles.counted(reading.value, ingressShare: reading.ingressShare) else { continue }
+                        reading = FlowReading(
+                            key: reading.key, value: counted.value, ingressShare: counted.share, arrival: reading.arrival,
+                            values: reading.values)
+                    }
                     flows[reading.key, default: FlowTally(query.mode)].add(reading, at: place, keepsRates: query.mode.keepsRates)
                 }
             }
@@ -186,7 +193,14 @@ extension Process {
         await process.pool.setFlows(definitions)
         await process.pool.setTopology(try SameTopology.topology())
         var stream = FlowStream(seed: seed), random = SeededGenerator(seed: seed)
-        var answeredCount = 0
+        var answeredCount = 0, roles = PortRoles()
+        for agent: UInt32 in 0..<16 {
+            for index: UInt32 in 1...3 {
+                var port = PortRoles.Directions(PortRole.allCases.randomElement(using: &random) ?? .edge)
+                port.egress = PortRole.allCases.randomElement(using: &random) ?? .edge
+                roles.byAgent[IPAddress(v4: 0xAC10_0000 + agent), default: [:]][.numbered(DataSource(classNumber: 0, index: index))] = port
+            }
+        }
         for pause: Int64 in [0, 5, 15, 19, 700] {
             stream.pause(pause)
             let arrivals = stream.seconds(8, agents: 20)
@@ -199,10 +213,11 @@ extension Process {
                     let all = ActiveFlowsQuery(agents: .all, flow: definition.name, maxFlows: 10_000, minValue: -1e9, mode: mode)
                     let values = await process.rankedFromAll(all, at: now).map(\.value)
                     for maxFlows in [0, 1, 2, 9, 60, 5_000].shuffled(using: &random).prefix(2) {
-                        let query = ActiveFlowsQuery(
+                        var query = ActiveFlowsQuery(
                             agents: random.chance(4) ? AgentSelector(listing: ["172.16.0.3", "172.16.0.9"]) : .all, flow: definition.name,
                             maxFlows: maxFlows, minValue: random.chance(2) ? 0 : values.randomElement(using: &random) ?? 0, mode: mode,
                             keyFilter: random.chance(4) ? "10.0.0.\(Int.random(in: 0...9, using: &random))" : nil)
+                        if mode == .dedup { query.roles = roles }
                         let answer = try await process.coordinator.activeFlows(query, at: Instant(nanoseconds: now))
                         let found = answer?.flows.map(text) ?? []
                         answeredCount += found.count
