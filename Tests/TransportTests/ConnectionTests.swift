@@ -175,8 +175,7 @@ private let get = "GET /hello HTTP/1.1\r\nHost: x\r\n\r\n"
         } _: { server in
             let silent = try await RawClient.connect(port: server.port)
             #expect(try await silent.receiveAll().isEmpty)
-            let idle = try await RawClient.connect(port: server.port)
-            try await idle.send(get)
+            let idle = try await RawClient.connect(port: server.port, sending: Array(get.utf8))
             #expect(try await idle.receiveAllText().hasSuffix("hello world\n"))
             #expect(server.counters.refused[.timeout] == 0)
         }
@@ -186,8 +185,8 @@ private let get = "GET /hello HTTP/1.1\r\nHost: x\r\n\r\n"
         try await withServer {
             $0.idleTimeoutSeconds = 4
         } _: { server in
-            let client = try await RawClient.connect(port: server.port, autoRead: false)
-            try await client.send("GET /megabytes?1000 HTTP/1.1\r\nHost: x\r\n\r\n")
+            let request = Array("GET /megabytes?1000 HTTP/1.1\r\nHost: x\r\n\r\n".utf8)
+            let client = try await RawClient.connect(port: server.port, autoRead: false, sending: request)
             await server.responder.cancelled.wait()
             #expect(server.counters.refused[.timeout] == 1)
             #expect(server.responder.chunksPulled.load(ordering: .relaxed) < 100)

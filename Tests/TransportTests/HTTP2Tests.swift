@@ -8,9 +8,7 @@ import Testing
 
 @Suite(.timeLimit(.minutes(15))) struct HTTP2Tests {
     private func connect(_ server: TestServer, autoRead: Bool = true) async throws -> RawClient {
-        let client = try await RawClient.connect(port: server.port, autoRead: autoRead)
-        try await client.send(H2.preface + H2.settings())
-        return client
+        try await RawClient.connect(port: server.port, autoRead: autoRead, sending: H2.preface + H2.settings())
     }
 
     private func expectAlive(_ server: TestServer) async throws {
@@ -177,8 +175,8 @@ import Testing
         try await withServer {
             $0.idleTimeoutSeconds = 3
         } _: { server in
-            let client = try await RawClient.connect(port: server.port)
-            try await client.send(H2.preface + H2.settings([(4, 0)]) + H2.get(stream: 1, path: "/hello"))
+            let request = H2.preface + H2.settings([(4, 0)]) + H2.get(stream: 1, path: "/hello")
+            let client = try await RawClient.connect(port: server.port, sending: request)
             let received = try await client.receive { H2.count(.reset, in: $0) == 1 }
             #expect(H2.count(.data, in: received) == 0)
             await client.close()

@@ -131,6 +131,15 @@ import Testing
         }
     }
 
+    @Test func shutdownCutsOffRequestsThatDelayItsPreparation() async throws {
+        try await withServer { server in
+            let client = try await RawClient.connect(port: server.port, sending: Array("GET /wait HTTP/1.1\r\nHost: x\r\n\r\n".utf8))
+            await server.responder.waiting.arrived.wait()
+            await server.server.shutdown(drainSeconds: 0.05) { await server.responder.cancelled.wait() }
+            #expect(try await client.receiveAll().isEmpty)
+        }
+    }
+
     @Test func startErrorsAreTypedAndClear() async throws {
         try await withServer { running in
             func start(_ configuration: HTTPServerConfiguration) async -> HTTPServerError? {

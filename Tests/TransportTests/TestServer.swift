@@ -51,13 +51,16 @@ final class RawClient: Sendable {
         self.inbox = inbox
     }
 
-    static func connect(port: Int, autoRead: Bool = true) async throws -> RawClient {
+    /// - Parameter first: sent by the event loop. On a busy machine, the caller's task may not continue before the idle timeout.
+    static func connect(port: Int, autoRead: Bool = true, sending first: [UInt8] = []) async throws -> RawClient {
         let loop = MultiThreadedEventLoopGroup.singleton.next()
         let inbox = NIOLoopBoundBox<Inbox>.makeBoxSendingValue(Inbox(), eventLoop: loop)
         let channel = try await ClientBootstrap(group: loop)
             .channelOption(.autoRead, value: autoRead)
             .channelInitializer { channel in
-                channel.eventLoop.makeCompletedFuture { try channel.pipeline.syncOperations.addHandler(Collector(inbox: inbox)) }
+                channel.eventLoop.makeCompletedFuture {
+                    try channel.pipeline.syncOperations.addHandler(Collector(inbox: inbox, first: first))
+                }
             }
             .connect(host: "127.0.0.1", port: port).get()
         return RawClient(channel: channel, inbox: inbox)
@@ -93,7 +96,16 @@ final class RawClient: Sendable {
     private final class Collector: ChannelInboundHandler {
         typealias InboundIn = ByteBuffer
         let inbox: NIOLoopBoundBox<Inbox>
-        init(inbox: NIOLoopBoundBox<Inbox>) { self.inbox = inbox }
+        let first: [UInt8]
+
+        init(inbox: NIOLoopBoundBox<Inbox>, first: [UInt8]) {
+            self.inbox = inbox
+            self.first = first
+        }
+
+        func channelActive(context: ChannelHandlerContext) {
+            if !first.isEmpty { context.channel.writeAndFlush(ByteBuffer(bytes: first), promise: nil) }
+        }
 
         func channelRead(context: ChannelHandlerContext, data: NIOAny) {
             inbox.value.bytes.append(contentsOf: unwrapInboundIn(data).readableBytesView)

@@ -77,18 +77,23 @@ package final class HTTPServer: Sendable {
 
     /// Stops accepting connections, lets requests under way finish, tells clients to send no more, and closes the remaining
     /// connections after `drainSeconds`. Does nothing unless the server is running.
-    package func shutdown(drainSeconds: Double) async {
+    /// - Parameter prepare: what must stop while the server still responds. Its time counts towards `drainSeconds`, since a backlog of
+    ///   requests may be what delays it.
+    package func shutdown(drainSeconds: Double, after prepare: () async -> Void = {}) async {
         let running = state.withLock { state -> Running? in
             guard case .running(let running) = state else { return nil }
             state = .stopped
             return running
         }
-        guard let running else { return }
+        guard let running else { return await prepare() }
+        let loop = running.group.next()
+        let drainTime = TimeAmount.nanoseconds(Int64(min(max(drainSeconds, 0), 3600) * 1e9)), end = NIODeadline.now() + drainTime
+        let cutOff = loop.scheduleTask(deadline: end) { [connections] in connections.closeAll() }
+        await prepare()
+        cutOff.cancel()
         try? await running.listener.close()
         connections.drain()
-        let loop = running.group.next()
-        let drainTime = TimeAmount.nanoseconds(Int64(min(max(drainSeconds, 0), 3600) * 1e9))
-        await connections.waitUntilEmpty(atMost: drainTime, on: loop)
+        await connections.waitUntilEmpty(atMost: max(end - .now(), min(drainTime, .seconds(1))), on: loop)
         connections.closeAll()
         await connections.waitUntilEmpty(atMost: .seconds(1), on: loop)
         // Cancelled responders still report to their event loop, so wait for them. One that ignores its cancellation keeps the

@@ -113,7 +113,8 @@ final class PublicServer: Sendable {
         return port
     }
 
-    func stop() async { await server.shutdown(drainSeconds: PublicServer.drainSeconds) }
+    /// - Parameter prepare: stops the services that use the API, and ends long polls.
+    func stop(after prepare: () async -> Void) async { await server.shutdown(drainSeconds: PublicServer.drainSeconds, after: prepare) }
 
     /// Serves a request that a following coordinator has forwarded.
     @Sendable func respondToForwarded(_ request: HTTPRequest, on stream: MessageStream) async -> HTTPResponse {

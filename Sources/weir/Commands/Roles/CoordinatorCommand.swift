@@ -101,10 +101,11 @@ struct CoordinatorCommand {
         let reason = await ends.wait()
         logger.notice("Stopping", metadata: ["reason": "\(reason)"])
         try? await Task.sleep(for: .seconds(settings.shutdownDelay))
-        await supervisor.stop()
-        events.close()
-        exports.stop()
-        await http.stop()
+        await http.stop {
+            await supervisor.stop()
+            events.close()
+            exports.stop()
+        }
         await speaker?.stop()
         await cluster.stop()
         await view.close()

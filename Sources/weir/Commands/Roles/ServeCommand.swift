@@ -91,19 +91,20 @@ struct ServeCommand {
 
         let reason = await ends.wait()
         logger.notice("Stopping", metadata: ["reason": "\(reason)"])
-        // A capture may wait for work that needs this thread.
-        await onFileThread { () throws(Never) in
-            source.stop()
-            collectors.stop()
+        await http.stop {
+            // A capture may wait for work that needs this thread.
+            await onFileThread { () throws(Never) in
+                source.stop()
+                collectors.stop()
+            }
+            await pool.drain()
+            order?.release(isLast: true)
+            await supervisor.stop()
+            await pool.history?.updateNames()
+            await onFileThread { () throws(Never) in history?.stop() }
+            events.close()
+            exports.stop()
         }
-        await pool.drain()
-        order?.release(isLast: true)
-        await supervisor.stop()
-        await pool.history?.updateNames()
-        await onFileThread { () throws(Never) in history?.stop() }
-        events.close()
-        exports.stop()
-        await http.stop()
         await speaker?.stop()
         pool.stop()
         logger.notice("Stopped", metadata: ["datagrams": "\(counters.snapshot.datagramsReceived)"])
