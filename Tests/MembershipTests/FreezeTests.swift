@@ -78,6 +78,22 @@ import Testing
         #expect(members.map.workers.map(\.name) == ["w0", "w1", "w2"])
     }
 
+    /// One worker has failed with the former leader, and another is slow to find the new one.
+    @Test func aNewLeaderWaitsForTheLastCopyOfAShard() throws {
+        let map = try Self.cluster(7).map, second = 1_000 * Self.millisecond
+        #expect(map.owners.contains { Set([$0.primary, $0.replica]) == [5, 6] })
+        var members = Membership(.init(shardCount: 64, replicas: 2, minWorkers: 7), map: map, now: 0)
+        func join(_ number: Int, at now: Int64) throws {
+            let join = Join(role: .worker, name: "w\(number)", incarnation: 1, port: 1, epoch: map.epoch, version: "")
+            try members.join(join, host: "h", connection: 1, now: now)
+        }
+        for number in 0..<5 { try join(number, at: 0) }
+        #expect(Self.pass(&members, from: 0, seconds: 12) == 0)
+        try join(5, at: 12 * second)
+        #expect(Self.pass(&members, from: 12 * second, seconds: 5) > 0)
+        #expect(members.map.workers.count == 6 && members.map.owners.map(\.lostIn) == map.owners.map(\.lostIn))
+    }
+
     @Test(arguments: [(2, 0), (3, 1), (8, 5)]) func oneThatFallsSilentDoesNot(count: Int, silent: Int) throws {
         var members = try Self.cluster(count)
         let maps = Self.pass(&members, from: 0, seconds: 8, silent: [silent])

@@ -24,7 +24,7 @@ extension Membership {
         // workers may simply fail.) Their heartbeats run out one after the other, so late workers count as well. A worker that
         // was restarted does not count: the new process proves that the old one is dead.
         let vanished = map.workers.filter { alive.contains($0) ? isLate($0, now) : !isReplaced($0, now) }
-        if !gone.isEmpty, vanished.count > 1, vanished.count * 3 > map.workers.count {
+        if !gone.isEmpty, vanished.count > 1, vanished.count * 3 > map.workers.count || mayStillJoinWithLastCopy(vanished) {
             suspicionEnd = now + configuration.silenceMaximum
         }
         // They also come back one after the other, so stay frozen a little longer.
@@ -89,6 +89,16 @@ extension Membership {
 
     private func isReplaced(_ worker: ShardMap.Worker, _ now: Int64) -> Bool {
         members[worker.name].map { $0.join.incarnation != worker.incarnation && isAlive($0, now) } ?? false
+    }
+
+    /// Whether these workers have all copies of a shard, and one of its owners has never joined this leader. That one may be alive and
+    /// still trying the former leader's address, and giving it up would discard the shard's state.
+    private func mayStillJoinWithLastCopy(_ workers: [ShardMap.Worker]) -> Bool {
+        let places = Set(workers.compactMap(map.place))
+        return map.owners.contains { owners in
+            let holders = [owners.primary, owners.replica].compactMap(\.self)
+            return holders.allSatisfy(places.contains) && holders.contains { members[map.workers[$0].name] == nil }
+        }
     }
 
     private func isLate(_ worker: ShardMap.Worker, _ now: Int64) -> Bool {
