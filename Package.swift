@@ -379,7 +379,7 @@ let package = Package(
             dependencies: [
                 "ActiveDefinitions", "Alerts", "AlertService", "Bytes", "Clocks", "Definitions", "EventLogs", "FabricHealth", "JSON",
                 "Monitors", "Notifications", "Queries", "QueryDistribution", "RecordStorage", "SeededRandom", "ShardEngine", "Supervision",
-                logging,
+                "Wire", logging,
             ],
             path: "Tests/IncidentBench", exclude: ["README.md"], swiftSettings: common),
         .target(name: "PacketBuilding", path: "Tests/PacketBuilding", swiftSettings: common + busy),

@@ -82,6 +82,14 @@ import Testing
         #expect(network.discovered == ["a:swp1-c:swp1": ["mac"]])
     }
 
+    @Test func aSilentSwitchDoesNotHideNewCabling() {
+        var network = Network()
+        for time in stride(from: 0.0, to: 200, by: 20) { network.switches(time < 50 ? "abc" : "ac", at: time) }
+        network.receive("b", 1, lldpFrame("a", "swp1"))
+        network.receive("c", 1, lldpFrame("a", "swp1"), times: [170])
+        #expect(network.discovered == ["a:swp1-c:swp1": ["lldp"]])
+    }
+
     @Test func evidenceExpiresAfterADay() {
         var network = Network()
         network.cable(("a", 1), ("b", 1), macs: (1, 2))

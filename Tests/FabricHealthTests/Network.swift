@@ -97,8 +97,9 @@ struct Network {
 
     /// The report at the last sample.
     /// - Parameter interval: seconds between evaluations.
-    func report(topology: Topology = .empty, evaluatingEvery interval: Int64 = 10) -> FabricReport {
-        let monitor = Monitor(topology)
+    /// - Parameter restart: when the shard and the tracker are replaced, and only the stored inventory remains.
+    func report(topology: Topology = .empty, evaluatingEvery interval: Int64 = 10, restartingAt restart: Int64? = nil) -> FabricReport {
+        var monitor = Monitor(topology)
         var sequences: [String: UInt32] = [:], evaluated = epoch, now = epoch
         func next(_ series: String) -> UInt32 {
             sequences[series, default: 0] += 1
@@ -109,6 +110,7 @@ struct Network {
             now = epoch + Int64(sample.time * 1e9)
             while evaluated + interval * second < now {
                 evaluated += interval * second
+                if restart == (evaluated - epoch) / second { monitor = monitor.restarted(at: evaluated) }
                 monitor.evaluate(at: evaluated)
             }
             let datagram = Datagram(
@@ -134,6 +136,13 @@ private final class Monitor {
     init(_ topology: Topology) {
         self.topology = topology
         shard.setTopology(topology)
+    }
+
+    func restarted(at now: Int64) -> Monitor {
+        let next = Monitor(topology)
+        let stored = tracker.report.liveness.inventory.switches.compactMapValues { StoredInventory.Switch(record: $0.record) }
+        next.tracker.restore(stored, collector: tracker.collectorRecord, at: now)
+        return next
     }
 
     func evaluate(at now: Int64) {

@@ -39,6 +39,27 @@ private func report(seconds: UInt64, _ counters: (_ device: String, _ time: UInt
         #expect(found.problems.map(\.kind) == kinds)
     }
 
+    /// The link has failed once. Then b dies, and its last poll still shows that first outage.
+    @Test func anOutdatedPollDoesNotConfirmFlapping() throws {
+        let found = try report(seconds: 140) { device, time in
+            device == "b" && time > 100 ? nil : .init(status: time == 100 || time == 140 ? .down : .up)
+        }
+        #expect(found.problems == [])
+    }
+
+    @Test func anEdgePortThatFailsDuringARestartIsReported() {
+        var network = Network()
+        for time in stride(from: 0.0, through: 200, by: 20) {
+            network.describe(time, "a")
+            // Failed, unused, shut down, and enabled again without a cable.
+            network.poll(time, "a", 1, .init(status: time < 110 ? .up : .down))
+            network.poll(time, "a", 2, .init(status: .down))
+            network.poll(time, "a", 3, .init(status: time < 110 ? .up : .disabled))
+            network.poll(time, "a", 4, .init(status: time < 70 ? .up : time < 110 ? .disabled : .down))
+        }
+        #expect(network.report(restartingAt: 110).problems.map(\.summary) == ["a swp1 is down"])
+    }
+
     @Test func errorsAreReportedAtTheReceiverUntilTheyEnd() throws {
         func problems(seconds: UInt64) throws -> [FabricProblem] {
             try report(seconds: seconds) { device, time in

@@ -133,7 +133,7 @@ final class Collector: @unchecked Sendable {
     }
 
     private func startAll() {
-        workers = (0..<(scenario.isCluster ? 2 : 1)).map { _ in Worker(definitions) }
+        workers = (0..<(scenario.isCluster ? 2 : 1)).map { _ in Worker(definitions, isRemote: scenario.isCluster) }
         received = 0
         dropped = 0
         elect(Coordinator(in: self, isStepped: isStepped))
@@ -171,7 +171,7 @@ final class Collector: @unchecked Sendable {
             store.isAvailable = true
             if let leader, leader.term == nil { elect(leader) }
         case .workerKill:
-            workers[event.node] = Worker(definitions)
+            workers[event.node] = Worker(definitions, isRemote: scenario.isCluster)
             warmingUntil = time + 60
         case .workerPause: workers[event.node].isResponding = true
         case .leaderKill, .leaderChange:

@@ -198,9 +198,6 @@ struct Expectations {
         let escalated = max(expectation.due, due(needs.page, from: event.escalation))
         if escalated <= event.end { expectation.criticalDeadline = delivery(of: escalated, since: event.start) }
         expectation.isAmbiguous = isAmbiguous(event, nodes: nodes, interval: interval, lost: lost)
-        if event.kind == .hostPortDown, forgetsStatus(of: nodes[0], between: event.start - 2 * interval, and: expectation.due) {
-            expectation.due = .infinity
-        }
     }
 
     /// The other events that take down an uplink of one of these switches.
@@ -233,22 +230,6 @@ struct Expectations {
             }
             return (linkChanges(near: event, sharing: nodes) + rivals).contains(where: overlaps)
         default: return false
-        }
-    }
-
-    /// A port without a link is a problem only if Weir saw it go down; it is otherwise an unused port.
-    private func forgetsStatus(of node: Int, between start: Double, and end: Double) -> Bool {
-        let interval = fabric.switches[node].pollingInterval
-        let silences = scenario.events.filter { $0.kind.isOfSwitch && $0.target == node }
-        if silences.contains(where: {
-            $0.start <= end && $0.end >= start - Expectations.boot && ($0.kind == .switchDown || $0.end - $0.start > 3 * interval)
-        }) {
-            return true
-        }
-        return scenario.collectorEvents.contains { event in
-            let forgets =
-                [.kill, .restart, .workerKill].contains(event.kind) || event.step >= 600 || event.end - event.start > 3 * interval
-            return forgets && event.includes(switch: node) && event.start <= end && event.end >= start
         }
     }
 

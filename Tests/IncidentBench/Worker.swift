@@ -5,6 +5,7 @@ import Bytes
 import Definitions
 import Queries
 import ShardEngine
+import Wire
 
 final class Worker: ShardHost, @unchecked Sendable {
     private struct Rows: RowSource {
@@ -20,11 +21,14 @@ final class Worker: ShardHost, @unchecked Sendable {
     let shard = Shard()
     let shardCount = 1
     var isResponding = true
+    private let isRemote: Bool
     private var lastSweep: Int64 = 0
 
     private static let unsupported = HostUnavailable(host: "worker", why: "the bench does not support this query")
 
-    init(_ definitions: DefinitionSet) {
+    /// - Parameter isRemote: whether responses pass through the encoding of the node protocol.
+    init(_ definitions: DefinitionSet, isRemote: Bool) {
+        self.isRemote = isRemote
         shard.setThresholds(
             definitions.thresholds.sorted { $0.key < $1.key }.map { ActiveThreshold(name: $0.key, $0.value, in: .standard) })
         shard.setTopology(definitions.topology)
@@ -41,7 +45,8 @@ final class Worker: ShardHost, @unchecked Sendable {
 
     func answer<Query: GatheredQuery>(_ query: Query, at instant: Instant) async throws -> Query.Answer {
         try checkResponding()
-        return query.answer(of: [shard], at: instant)
+        let answer = query.answer(of: [shard], at: instant)
+        return isRemote ? try Query.Answer(wireBytes: answer.wireBytes) : answer
     }
 
     func rows(_ query: RowQuery, at instant: Instant) -> any RowSource {

@@ -25,20 +25,17 @@ package struct FabricSurvey: Sendable {
     /// The index in `links` for each end and each member of an end.
     private(set) var linkAt: [Endpoint: Int] = [:]
     private(set) var peers: [Endpoint: Endpoint] = [:]
-    /// The ports of links that are not up.
+    /// The ports of links that are not up, and other ports that were in use and are down.
     private(set) var portsDown: [Endpoint] = []
     /// By the receiving end.
     private(set) var lossWindows: [Endpoint: [LossWindow]] = [:]
-    /// The last window that showed loss, by the receiving port.
-    private var losses: [FabricProblem.Location: LossWindow] = [:]
+    /// By the receiving port.
+    private var losses: [FabricProblem.Location: LossHistory] = [:]
     package private(set) var groups: [LoadSharingGroup] = []
     /// Number of links of each switch.
     private(set) var linkCounts: [IPAddress: Int] = [:]
     private(set) var problems: [FabricProblem] = []
     package let portCount: Int
-
-    /// How long a loss that was shown stays a problem while the counters suggest but do not prove it. Unit: nanoseconds.
-    private static let lossHold: Int64 = 600_000_000_000
 
     init(
         _ devices: [DeviceState], isComplete: Bool, topology: Topology, reported: [PolledDevice], stored: StoredInventory,
@@ -67,6 +64,7 @@ package struct FabricSurvey: Sendable {
         portsDown = links.flatMap { $0.ends.flatMap(inventory.physicalPorts) }.filter {
             [.down, .disabled].contains(inventory.counters($0)?.status)
         }
+        portsDown += usedPortsDown(of: stored)
         findLoss(after: previous)
         groups = inventory.loadSharingGroups(peers: peers, at: now)
         problems += groups.compactMap(\.problem)
@@ -93,6 +91,19 @@ package struct FabricSurvey: Sendable {
         discovered = down.isEmpty ? confirmed : (confirmed + down).ordered { $0.ends[0] < $1.ends[0] }
     }
 
+    /// Those that a shard has not seen going down.
+    private func usedPortsDown(of stored: StoredInventory) -> [Endpoint] {
+        var found: [Endpoint] = []
+        for (index, device) in inventory.devices.enumerated() {
+            guard let used = stored.switches[device.agent]?.usedPorts else { continue }
+            for port in device.ports.indices where device.ports[port].counters.status == .down && !device.ports[port].counters.hasChanged {
+                let end = Endpoint(device: index, ifIndex: device.ports[port].ifIndex)
+                if used.contains(end.ifIndex), linkAt[end] == nil { found.append(end) }
+            }
+        }
+        return found
+    }
+
     func confirmedLink(at port: Endpoint) -> FabricLink? { confirmedAt[port].map { confirmed[$0] } }
 
     /// Whether a link is known to have been there since its ports came up. Otherwise its cable may have been moved.
@@ -103,21 +114,18 @@ package struct FabricSurvey: Sendable {
     }
 
     private mutating func findLoss(after previous: FabricSurvey?) {
+        losses = previous?.losses ?? [:]
+        defer { losses = losses.filter { $0.value.isRelevant(at: time) } }
         let miscabled = Set(differences.flatMap { $0.discovered.ends.flatMap(inventory.configuredLinkNames) })
         for link in links where link.ends.count == 2 && !miscabled.contains(link.name) && isVerified(link) {
             guard !link.ends.contains(where: { inventory.devices[$0.device].isSilent(at: time) }) else { continue }
             for (sender, receiver) in [(link.ends[0], link.ends[1]), (link.ends[1], link.ends[0])] {
                 let windows = inventory.lossWindows(from: sender, to: receiver)
-                guard let recent = windows.first else { continue }
+                guard !windows.isEmpty else { continue }
                 lossWindows[receiver] = windows
-                var loss = windows.loss
-                if loss == nil, previous?.losses.isEmpty == false, let shown = previous?.losses[inventory.location(receiver)],
-                    time - shown.end < FabricSurvey.lossHold, recent.lost > shown.lost / shown.sent / 2 * recent.sent
-                {
-                    loss = shown
-                }
-                guard let loss else { continue }
-                losses[inventory.location(receiver)] = loss
+                guard windows.loss != nil || !losses.isEmpty,
+                    let loss = losses[inventory.location(receiver), default: LossHistory()].update(windows, at: time)
+                else { continue }
                 problems.append(inventory.lossProblem(loss, from: sender, to: receiver, link: link.name))
             }
         }

@@ -20,7 +20,7 @@ struct LinkProblems {
     private var failureAtPort: [Endpoint: Failure] = [:], failuresAtSwitch: [IPAddress: [Failure]] = [:]
 
     /// How long a port without a known link is reported after going down.
-    private static let edgeLifetime = hour
+    static let edgeLifetime = hour
     /// A switch with at most so many links lacks so much capacity without one of them that this also explains later congestion.
     private static let fewLinks = 8
 

@@ -34,11 +34,13 @@ struct LinkStatus {
     let agents: [IPAddress]
     let link: FabricLink?
     let report: FabricReport
+    /// Whether the ends are members of a LAG that may belong to different cables, and further polls will tell.
+    var isPairingOpen = false
 
     /// Down, up and down again.
     static let flapsMin = 3
     /// Agents report cached values.
-    private static let staleness = 5 * second
+    fileprivate static let staleness = 5 * second
     /// How long ports may take to come up after their switch has returned, and after they were enabled.
     private static let bootTime = 60 * second, negotiationTime = 30 * second
 
@@ -56,10 +58,17 @@ struct LinkStatus {
         }
         guard let since else { return flaps.count >= LinkStatus.flapsMin ? .flapping(flaps) : .up }
         let isNegotiating = down.contains { !$0.wasUp && $0.poll.polled - $0.poll.statusSince < LinkStatus.negotiationTime }
-        let waits = agents.contains { agent in !down.contains { $0.agent == agent } && !hasConfirmed(agent, since: since) }
+        let waits =
+            hasOutdatedEnd || agents.contains { agent in !down.contains { $0.agent == agent } && !hasConfirmed(agent, since: since) }
         // The latest change may yet turn out to be a shutdown or a reboot.
         if flaps.count >= LinkStatus.flapsMin + (waits ? 1 : 0) { return .flapping(flaps) }
-        return isNegotiating || waits || hasCarriedFrames ? .pending : .down
+        return isNegotiating || waits || isPairingOpen || hasCarriedFrames ? .pending : .down
+    }
+
+    /// Whether one end was last polled during an earlier outage than the one that the other end shows.
+    private var hasOutdatedEnd: Bool {
+        let down = down, lastUp = down.compactMap { $0.wasUp ? $0.transitions.dropLast().last : nil }.max() ?? .min
+        return down.contains { $0.poll.polled < lastUp }
     }
 
     /// Whether a packet sample is newer than the polls that show it down.
@@ -128,10 +137,23 @@ extension FabricReport {
         var unpaired = affected[1 - fewer], cables: [LinkStatus] = []
         for port in affected[fewer] {
             let other = unpaired.remove(at: unpaired.firstIndex { $0.isFlapping == port.isFlapping } ?? 0)
-            cables.append(fewer == 0 ? cable(port, [other]) : cable(other, [port]))
+            var pair = fewer == 0 ? cable(port, [other]) : cable(other, [port])
+            pair.isPairingOpen = isPairingOpen(pair, among: sides)
+            cables.append(pair)
         }
         let others = sides[fewer].filter { !$0.isDown && !$0.isFlapping }
         return cables + unpaired.map { cable($0, others) }
+    }
+
+    /// Members that fail at about the same time can be told apart only when both switches have reported all of them.
+    private func isPairingOpen(_ pair: LinkStatus, among sides: [[LinkStatus.Port]]) -> Bool {
+        guard let since = pair.since else { return false }
+        let round = pair.pollingInterval + LinkStatus.staleness
+        let failures = sides.map { $0.filter { $0.isDown && abs($0.poll.statusSince - since) <= 2 * round }.map(\.poll.statusSince) }
+        let oldestUp = sides.joined().filter { $0.poll.status == .up }.map(\.poll.polled).min() ?? .max
+        // A lost poll of a healthy member must not delay the page for a single cut.
+        return failures[0].count == failures[1].count
+            ? oldestUp < since && time - since < round : oldestUp < failures.joined().max() ?? .min
     }
 
     private func ports(of sides: [[Endpoint]], _ agents: [IPAddress]) -> [[LinkStatus.Port]] {

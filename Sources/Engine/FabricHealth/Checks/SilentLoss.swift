@@ -61,6 +61,42 @@ extension [LossWindow] {
         let share = self[index].lost / self[index].sent
         return self[..<index].contains { $0.lost + $0.detectable / 4 < share / 2 * $0.sent } ? nil : self[index]
     }
+
+    /// Whether a loss of this share has ended. A small loss takes a long window to show.
+    func showsRecovery(from share: Double) -> Bool {
+        let proof = first { $0.lost + $0.detectable < share * $0.sent } ?? (count == LossWindow.count ? last : nil)
+        return proof.map { $0.lost <= Swift.max(share / 2, 0.0005) * $0.sent } ?? false
+    }
+}
+
+/// What earlier surveys have found in one direction of a link.
+struct LossHistory: Sendable {
+    /// The last window that showed loss.
+    private var shown: LossWindow?
+    /// Longer windows contain a loss after it has ended, so then only those count that begin after `shown`.
+    private var hasRecovered = false
+
+    /// How long a loss that was shown stays a problem while the counters suggest but do not prove it.
+    private static let hold = 600 * second
+    private static let longestWindow = 2 * Int64(LossWindow.lengths[1]) * PacketSeries.slotLength(level: PacketSeries.levelCount - 1)
+
+    func isRelevant(at now: Int64) -> Bool { shown.map { abs(now - $0.end) < LossHistory.longestWindow } ?? false }
+
+    /// - Parameter windows: at least one.
+    /// - Returns: the window to report.
+    mutating func update(_ windows: [LossWindow], at now: Int64) -> LossWindow? {
+        let current = hasRecovered ? windows.filter { $0.start >= shown?.end ?? .min } : windows
+        if let loss = current.loss {
+            shown = loss
+            hasRecovered = false
+            return loss
+        }
+        guard let shown, !hasRecovered else { return nil }
+        let share = shown.lost / shown.sent
+        if now - shown.end < LossHistory.hold, windows[0].lost > share / 2 * windows[0].sent { return shown }
+        hasRecovered = windows.showsRecovery(from: share)
+        return nil
+    }
 }
 
 extension Inventory {

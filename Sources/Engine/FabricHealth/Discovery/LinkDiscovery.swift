@@ -27,7 +27,7 @@ struct LinkDiscovery {
     func links(reported: [PolledDevice]) -> [FabricLink] {
         var links: [FabricLink?] = [], linkAt: [Endpoint: Int] = [:]
         let frames = FrameEvidence(self)
-        for proposals in lldpLinks(reported) + [lacpLinks, lagLinks, frames.mirroredLinks, frames.adapterLinks] {
+        for proposals in (lldpLinks(reported) + [lacpLinks, lagLinks, frames.mirroredLinks, frames.adapterLinks]).map(withoutReplaced) {
             var peers = UniqueIndex<Endpoint, Endpoint>()
             for link in proposals {
                 peers.add(link.ends[0], link.ends[1])
@@ -51,6 +51,26 @@ struct LinkDiscovery {
         return links.compactMap { $0 }.ordered { $0.ends[0] < $1.ends[0] }.map { link in
             FabricLink(name: FabricLink.name(link.ends.map(inventory.location)), ends: link.ends, evidence: link.evidence)
         }
+    }
+
+    /// Whether the cable may have been moved since: a port has come up again, or its switch is no longer heard.
+    private func mayHaveMoved(_ end: Endpoint, since seen: Int64) -> Bool {
+        if inventory.devices[end.device].isSilent(at: now), seen <= inventory.devices[end.device].lastArrival { return true }
+        return inventory.counters(end).map { $0.hasChanged && $0.status == .up && $0.statusSince > seen } ?? false
+    }
+
+    /// Such evidence yields to newer evidence, instead of making it ambiguous.
+    private func withoutReplaced(_ proposals: [FabricLink]) -> [FabricLink] {
+        let isOld = proposals.map { link in link.ends.contains { mayHaveMoved($0, since: link.evidence[0].seen) } }
+        guard isOld.contains(true) else { return proposals }
+        var peers: [Endpoint: Endpoint] = [:]
+        for (link, isOld) in zip(proposals, isOld) where !isOld {
+            peers[link.ends[0]] = link.ends[1]
+            peers[link.ends[1]] = link.ends[0]
+        }
+        return zip(proposals, isOld).filter { link, isOld in
+            !isOld || zip(link.ends, link.ends.reversed()).allSatisfy { peers[$0] ?? $1 == $1 }
+        }.map(\.0)
     }
 
     /// nil unless it connects two switches. A server's port must remain an edge port.

@@ -103,11 +103,7 @@ extension FabricReport {
         let inventory = survey.inventory
         switch kind {
         case .silentLoss:
-            // A small loss takes a long window to show.
-            let share = (value ?? 0) / 100, windows = survey.lossWindows[end] ?? []
-            let proof =
-                windows.first { $0.lost + $0.detectable < share * $0.sent } ?? (windows.count == LossWindow.count ? windows.last : nil)
-            return proof.map { $0.lost <= max(share / 2, 0.0005) * $0.sent } ?? false
+            return (survey.lossWindows[end] ?? []).showsRecovery(from: (value ?? 0) / 100)
         case .miscabling:
             let names = survey.confirmedLink(at: end)?.ends.map(inventory.configuredLinkNames)
             return survey.topology.links.isEmpty || names.map { $0[0].contains(where: $0[1].contains) } ?? false

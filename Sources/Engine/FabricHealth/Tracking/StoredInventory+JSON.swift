@@ -19,6 +19,7 @@ extension StoredInventory.Switch {
             "lagOfMember": .object(
                 lagOfMember.ordered { $0.key < $1.key }.reduce(into: .init()) { $0.set("\($1.key)", .count(Int($1.value))) }),
             "retiredPorts": .array(retiredPorts.ordered().map { .count(Int($0)) }),
+            "usedPorts": .array(usedPorts.ordered().map { .count(Int($0)) }),
         ])
     }
 
@@ -42,6 +43,7 @@ extension StoredInventory.Switch {
             if let ifIndex = UInt32(member.name) { lagOfMember[ifIndex] = member.value.ifIndex }
         }
         retiredPorts = Set((stored["retiredPorts"]?.elements ?? []).compactMap(\.ifIndex))
+        usedPorts = Set((stored["usedPorts"]?.elements ?? []).compactMap(\.ifIndex))
     }
 }
 

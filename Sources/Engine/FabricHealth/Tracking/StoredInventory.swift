@@ -19,6 +19,8 @@ package struct StoredInventory: Sendable {
         var lagOfMember: [UInt32: UInt32] = [:]
         /// Ports that are expected to be down, because their link was retired. They are checked again once they come up.
         var retiredPorts: Set<UInt32> = []
+        /// Ports that are in use. A shard that starts afresh cannot tell one that has failed meanwhile from an unused one.
+        var usedPorts: Set<UInt32> = []
     }
 
     struct Link: Equatable, Sendable {
@@ -194,6 +196,22 @@ extension StoredInventory.Switch {
             if !retiredPorts.isEmpty { retiredPorts.remove(ifIndex) }
             guard lag != ifIndex, lag != nil || !lagOfMember.isEmpty, lag != lagOfMember[ifIndex] else { continue }
             if lag == nil || lagOfMember.count < StoredInventory.portsMax { lagOfMember[ifIndex] = lag }
+        }
+        if !device.isHost { noteUsedPorts(of: device) }
+    }
+
+    private mutating func noteUsedPorts(of device: DeviceState) {
+        if usedPorts.count > device.ports.count, device.hasPolledAllPorts {
+            usedPorts = usedPorts.filter { device.index(ofPort: $0) != nil }
+        }
+        for index in device.ports.indices {
+            let ifIndex = device.ports[index].ifIndex, poll = device.ports[index].counters
+            // Only real changes touch the set, which is shared with the stored record.
+            if !usedPorts.contains(ifIndex) {
+                if poll.status == .up, usedPorts.count < StoredInventory.portsMax { usedPorts.insert(ifIndex) }
+            } else if poll.status == .disabled || poll.status == .down && poll.polled - poll.statusSince > LinkProblems.edgeLifetime {
+                usedPorts.remove(ifIndex)
+            }
         }
     }
 }
