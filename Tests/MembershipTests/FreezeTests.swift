@@ -79,19 +79,34 @@ import Testing
     }
 
     /// One worker has failed with the former leader, and another is slow to find the new one.
-    @Test func aNewLeaderWaitsForTheLastCopyOfAShard() throws {
+    @Test(arguments: [false, true]) func aNewLeaderWaitsForTheLastCopyOfAShard(isFailedOneRestarted: Bool) throws {
         let map = try Self.cluster(7).map, second = 1_000 * Self.millisecond
         #expect(map.owners.contains { Set([$0.primary, $0.replica]) == [5, 6] })
         var members = Membership(.init(shardCount: 64, replicas: 2, minWorkers: 7), map: map, now: 0)
-        func join(_ number: Int, at now: Int64) throws {
-            let join = Join(role: .worker, name: "w\(number)", incarnation: 1, port: 1, epoch: map.epoch, version: "")
+        func join(_ number: Int, incarnation: UInt64 = 1, at now: Int64) throws {
+            let join = Join(role: .worker, name: "w\(number)", incarnation: incarnation, port: 1, epoch: map.epoch, version: "")
             try members.join(join, host: "h", connection: 1, now: now)
         }
         for number in 0..<5 { try join(number, at: 0) }
-        #expect(Self.pass(&members, from: 0, seconds: 12) == 0)
-        try join(5, at: 12 * second)
-        #expect(Self.pass(&members, from: 12 * second, seconds: 5) > 0)
-        #expect(members.map.workers.count == 6 && members.map.owners.map(\.lostIn) == map.owners.map(\.lostIn))
+        if isFailedOneRestarted { try join(5, incarnation: 2, at: 0) }
+        _ = Self.pass(&members, from: 0, seconds: 12)
+        try join(isFailedOneRestarted ? 6 : 5, at: 12 * second)
+        _ = Self.pass(&members, from: 12 * second, seconds: 5)
+        #expect(!members.isFrozen && members.map.workers.count == (isFailedOneRestarted ? 7 : 6))
+        #expect(members.map.owners.map(\.lostIn) == map.owners.map(\.lostIn))
+    }
+
+    /// The leader is cut off with one of two workers, but still reaches the store. Or only the other worker has failed.
+    @Test(arguments: [true, false]) func aLeaderThatLosesAllIngestNodesWithAWorkerFreezes(isCutOff: Bool) throws {
+        var members = try Self.cluster(2)
+        let second = 1_000 * Self.millisecond
+        try members.join(Join(role: .ingest, name: "i", incarnation: 1, port: 0, epoch: 0, version: ""), host: "h", connection: 1, now: 0)
+        var maps = 0
+        for time: Int64 in 0..<15 {
+            if time < 3 || !isCutOff { _ = members.heard("i", connection: 1, Heartbeat(), now: time * second) }
+            maps += Self.pass(&members, from: time * second, seconds: 1, silent: time < 3 ? [] : [0])
+        }
+        #expect(members.isFrozen == isCutOff && maps == (isCutOff ? 0 : 1))
     }
 
     @Test(arguments: [(2, 0), (3, 1), (8, 5)]) func oneThatFallsSilentDoesNot(count: Int, silent: Int) throws {

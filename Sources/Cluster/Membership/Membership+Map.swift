@@ -24,7 +24,10 @@ extension Membership {
         // workers may simply fail.) Their heartbeats run out one after the other, so late workers count as well. A worker that
         // was restarted does not count: the new process proves that the old one is dead.
         let vanished = map.workers.filter { alive.contains($0) ? isLate($0, now) : !isReplaced($0, now) }
-        if !gone.isEmpty, vanished.count > 1, vanished.count * 3 > map.workers.count || mayStillJoinWithLastCopy(vanished) {
+        let areTooMany = vanished.count > 1 && vanished.count * 3 > map.workers.count || haveIngestNodesVanished(with: vanished, now)
+        // Without replication, every single failure concerns a last copy, and must not delay the failover.
+        let protectsLastCopies = map.replicas > 1 || vanished.count > 1
+        if !gone.isEmpty, areTooMany || protectsLastCopies && mayStillJoinWithLastCopy(gone + vanished) {
             suspicionEnd = now + configuration.silenceMaximum
         }
         // They also come back one after the other, so stay frozen a little longer.
@@ -89,6 +92,12 @@ extension Membership {
 
     private func isReplaced(_ worker: ShardMap.Worker, _ now: Int64) -> Bool {
         members[worker.name].map { $0.join.incarnation != worker.incarnation && isAlive($0, now) } ?? false
+    }
+
+    /// Whether all ingest nodes fell silent together with one of these workers. They may still reach it, and not the others.
+    private func haveIngestNodesVanished(with workers: [ShardMap.Worker], _ now: Int64) -> Bool {
+        guard let last = lastIngestHeartbeat, now - last >= configuration.silenceMaximum / 2 else { return false }
+        return workers.contains { members[$0.name].map { abs($0.lastSeen - last) < configuration.silenceMaximum / 2 } ?? false }
     }
 
     /// Whether these workers have all copies of a shard, and one of its owners has never joined this leader. That one may be alive and

@@ -80,6 +80,8 @@ package struct Membership: Sendable {
     package var isFrozen: Bool { freeze != nil }
     /// The time until which the suspicion lasts, renewed while too many workers are missing. Unit: nanoseconds.
     var suspicionEnd: Int64 = .min
+    /// The last heartbeat of any ingest node; nil after one that announced its stop. Unit: nanoseconds.
+    private(set) var lastIngestHeartbeat: Int64?
     /// The newest epoch that any member knew when it joined; higher than the map's if the store has lost an earlier leader's
     /// map.
     private(set) var epochKnown: UInt64 = 0
@@ -133,6 +135,7 @@ package struct Membership: Sendable {
         guard members[name]?.connection == connection else { return false }
         members[name]?.lastSeen = now
         members[name]?.heartbeat = heartbeat
+        if members[name]?.join.role == .ingest { lastIngestHeartbeat = heartbeat.isDraining ? nil : now }
         balance.note(heartbeat.shardLoads)
         return true
     }
