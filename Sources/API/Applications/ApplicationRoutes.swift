@@ -253,7 +253,8 @@ package enum ApplicationRoutes {
         }
         let target = request.parameter("path") + (request.http.query.map { "?" + $0 } ?? "")
         // Some applications act on a GET, and a script may not have used BGP yet: it must not lend its role to the caller.
-        let isRestricted = service.configuration.hasUsers && !request.caller.has(.protect)
+        let isLimited = Caller.roleLimit(request.http.headers.values(Caller.roleLimitHeader)) < .protect
+        let isRestricted = isLimited || service.configuration.hasUsers && !request.caller.has(.protect)
         let answer = try await host.send(request.http.method, target, Array(buffer: request.http.body), isRestricted: isRestricted)
         guard answer.status < 400 else { throw HTTPProblem(answer.status, String(decoding: answer.body, as: UTF8.self)) }
         var headers: HTTPHeaderFields = ["cache-control": "no-cache, no-store"]

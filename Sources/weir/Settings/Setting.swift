@@ -38,7 +38,7 @@ package struct SettingKey<Value: Sendable>: Sendable {
             name: name, help: help, defaultText: kind.format(defaultValue), commands: commands, scope: scope,
             aliases: aliases, shape: kind.shape, expected: kind.expected, placeholder: kind.placeholder,
             canonical: { kind.parse($0).flatMap(kind.format) },
-            isSecret: { isSecret($0) || $0.utf8.contains("://".utf8) && hasCredentials($0) })
+            isSecret: { isSecret($0) || $0.utf8.contains("://".utf8) && (hasCredentials($0) || $0.utf8.contains(UInt8(ascii: "?"))) })
     }
 }
 

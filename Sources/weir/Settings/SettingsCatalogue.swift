@@ -153,7 +153,10 @@ package final class SettingKeys: Sendable {
 
     package let notify = SettingKey<[String]>(
         "notify", .list(of: .text), default: [], for: [.serve, .coordinator], aliases: [.synonym("protect.tell")],
-        isSecret: { $0.lowercased().contains("http") },
+        // Also a webhook whose scheme is mistyped.
+        isSecret: {
+            $0.lowercased().contains("http") || $0.split(separator: ",").contains { $0.utf8.count { $0 == UInt8(ascii: "/") } > 2 }
+        },
         help: "Send attack notifications to syslog servers (udp://HOST:PORT, tcp://HOST:PORT or tls://HOST:PORT) or webhooks (https://…)")
     package let notifyTemplate = SettingKey<String?>(
         "notify.template", .optional(.file), default: nil, for: [.serve, .coordinator], aliases: [.synonym("protect.template")],

@@ -52,6 +52,14 @@ def test_webhooks_lack_the_role_protect(directory):
                 check(f"the webhook is refused {name}", defined[0] == 204 and f"HTTP status {status}" in tested[1], (defined, tested))
 
 
+def test_a_script_does_not_lend_its_role_to_a_webhook(directory):
+    with serving(*LOOPBACK, *install(directory, relay=RELAY)) as server:
+        wait_for_script(server, "relay")
+        announcement = ["PUT", "/bgp/route/a/json", ROUTE]
+        equal("with the header of a notification", relayed(server, announcement, headers={"Weir-Role-Limit": "write"})[0][0], 403)
+        equal("without it", relayed(server, announcement)[0][0], 204)
+
+
 def test_scripts_cannot_shed_their_role_limit(directory):
     with serving(*LOOPBACK, "--apps-bgp", "no", *install(directory, relay=RELAY)) as server:
         wait_for_script(server, "relay")
