@@ -36,6 +36,8 @@ package actor ClusterDefinitions: DefinitionKeeper {
 
         var mayExist: Bool { count > 0 || .now < expectedUntil }
 
+        func waitUntilCounted() async { if count == 0 { try? await Task.sleep(until: expectedUntil) } }
+
         mutating func expect() { expectedUntil = .now + OldFollowers.reconnectTime }
 
         mutating func add(_ difference: Int, protocolVersion: Int) {
@@ -183,8 +185,10 @@ package actor ClusterDefinitions: DefinitionKeeper {
     }
 
     package func keep(_ set: DefinitionSet, kinds: [DefinitionKind]) async throws(StoreError) {
+        let addsMutes = kinds.contains(.mute) && !set.mutes.isEmpty
+        if addsMutes { await withoutEncryption.waitUntilCounted() }
         guard let term else { throw StoreError(.system, "this coordinator is not the leader") }
-        if kinds.contains(.mute), !set.mutes.isEmpty, withoutEncryption.count > 0 {
+        if addsMutes, withoutEncryption.count > 0 {
             throw StoreError(.unusable, "a coordinator runs an earlier release, which cannot read mutes; upgrade it first")
         }
         let sections = DefinitionSections(set.kept, changed: kinds, previous: term.stored)

@@ -114,7 +114,11 @@ final class PublicServer: Sendable {
     }
 
     /// - Parameter prepare: stops the services that use the API, and ends long polls.
-    func stop(after prepare: () async -> Void) async { await server.shutdown(drainSeconds: PublicServer.drainSeconds, after: prepare) }
+    func stop(after prepare: () async -> Void) async {
+        await server.shutdown(drainSeconds: PublicServer.drainSeconds, after: prepare)
+        // For the requests that were served after the job had stopped.
+        await auditJob.onStop()
+    }
 
     /// Serves a request that a following coordinator has forwarded.
     @Sendable func respondToForwarded(_ request: HTTPRequest, on stream: MessageStream) async -> HTTPResponse {
