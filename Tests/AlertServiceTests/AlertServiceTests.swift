@@ -27,6 +27,22 @@ import Testing
         #expect(environment.with { $0.writes } <= 2 * expected.count)
     }
 
+    @Test func aDurationDoesNotRunOutWhilePollsAreMissing() async throws {
+        environment.with { $0.duration = 60 }
+        try await SimulatedServer.run(in: environment) { server in
+            try await server.pass(seconds: 100, step: 5)
+            load(60)
+            try await server.pass(seconds: 20, step: 5)
+            load(10)
+            try await server.pass(seconds: 80, step: 5, isAgentUp: false)
+            try await server.pass(seconds: 100, step: 5)
+            #expect(!environment.received.contains("firing busy"))
+            load(60)
+            try await server.pass(seconds: 100, step: 5)
+            #expect(environment.received.contains("firing busy"))
+        }
+    }
+
     @Test func aRestartNeitherRepeatsNorResolvesAnAlert() async throws {
         load(60)
         try await SimulatedServer.run(in: environment) { try await $0.pass(seconds: 60) }
@@ -106,6 +122,17 @@ import Testing
             try await server.pass(seconds: 60, step: 5)
         }
         #expect(environment.received.dropFirst(2) == ["resolved switch_silent", "resolved busy"])
+    }
+
+    @Test func aStartWithTheClockAYearAheadResolvesNothing() async throws {
+        load(60)
+        try await SimulatedServer.run(in: environment) { server in
+            try await server.pass(seconds: 100, step: 5)
+            try await server.pass(seconds: 200, step: 5, isAgentUp: false)
+        }
+        environment.time.advance(seconds: 365 * 86_400)
+        try await SimulatedServer.run(in: environment) { try await $0.pass(seconds: 600, step: 5, isAgentUp: false) }
+        #expect(environment.received == ["firing busy", "firing switch_silent"])
     }
 
     @Test func anAttackIsNotResolvedWhileItsAgentIsSilent() async throws {

@@ -39,6 +39,8 @@ final class Environment: Sendable {
         var attacks: AlertSources.Attacks = ([], true)
         /// Of the only port, in percent.
         var utilization: UInt64 = 10
+        /// Of the threshold, in seconds.
+        var duration = 0
         var octets: UInt64 = 0, polls: UInt32 = 0
     }
 
@@ -110,9 +112,10 @@ struct SimulatedServer {
         let definitions = DefinitionService(
             targets: .init(setThresholds: { await pool.setThresholds(thresholds.update(to: $0)) }), reservedMetricNames: []
         ) { _ in }
+        let duration = environment.with { $0.duration }
         for (kind, name, text) in [
             (DefinitionKind.notification, "noc", #"{"url":"http://127.0.0.1/","problems":true,"attacks":true}"#),
-            (.threshold, "busy", #"{"metric":"ifinutilization","value":50,"notify":["noc"]}"#),
+            (.threshold, "busy", #"{"metric":"ifinutilization","value":50,"notify":["noc"],"duration":\#(duration)}"#),
         ] {
             try await definitions.apply(.put(name: name, Definition(kind, json: RelaxedJSON.parse(Array(text.utf8), sizeMax: 1 << 10))))
         }

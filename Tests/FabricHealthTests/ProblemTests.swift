@@ -60,6 +60,14 @@ private func report(seconds: UInt64, _ counters: (_ device: String, _ time: UInt
         #expect(network.report(restartingAt: 110).problems.map(\.summary) == ["a swp1 is down"])
     }
 
+    @Test(arguments: [(3_000.0, [1, 0]), (7_000, [0, 1]), (90_000, [0, 0])])
+    func anEdgePortIsListedForAnHourAndFailsForADay(seconds: Double, counts: [Int]) {
+        var network = Network()
+        for time in stride(from: 0, through: seconds, by: 100) { network.poll(time, "a", 1, .init(status: time < 300 ? .up : .down)) }
+        let report = network.report(evaluatingEvery: 1_000)
+        #expect([report.problems.count, report.formerProblems.count] == counts)
+    }
+
     @Test func errorsAreReportedAtTheReceiverUntilTheyEnd() throws {
         func problems(seconds: UInt64) throws -> [FabricProblem] {
             try report(seconds: seconds) { device, time in
@@ -107,6 +115,28 @@ private func report(seconds: UInt64, _ counters: (_ device: String, _ time: UInt
         #expect(silent(&tracker, [device(1, to: 100)], at: 151) == ["leaf"])
         #expect(silent(&tracker, [], at: 30 * 86_400 + 100) == ["leaf"])
         #expect(silent(&tracker, [], at: 30 * 86_400 + 101) == [])
+    }
+
+    /// A failover: the shard still has the dead switch, and has received everything meanwhile.
+    @Test func theNextLeaderKnowsWhatWasRetiredAndWhenNobodyChecked() {
+        func poll(_ tracker: inout FabricTracker, at seconds: Int64) {
+            let now = epoch + seconds * second
+            let devices = [epoch + 20 * second, now].enumerated().map {
+                DeviceState(
+                    agent: IPAddress(v4: UInt32($0 + 1)), firstArrival: epoch, lastArrival: min($1, now), pollingInterval: 20 * second)
+            }
+            tracker.survey(devices, isComplete: true, topology: .empty, at: now)
+            tracker.update(devices, at: now)
+        }
+        var former = FabricTracker(), next = FabricTracker()
+        for seconds in stride(from: Int64(0), through: 100, by: 10) { poll(&former, at: seconds) }
+        #expect(former.report.problems.map(\.kind) == [.switchSilent])
+        _ = former.retire(switch: IPAddress(v4: 1))
+        next.restore(former.report.liveness.inventory.switches, collector: former.collectorRecord, at: epoch + 200 * second)
+        for seconds in stride(from: Int64(200), through: 300, by: 10) { poll(&next, at: seconds) }
+        #expect(next.report.problems == [])
+        #expect(
+            next.report.pastOutages.map(\.problem.start) == [epoch + 100 * second] && next.report.pastOutages.map(\.hasLostData) == [false])
     }
 
     @Test func aMissingShardIsNotSilence() {

@@ -67,6 +67,11 @@ private enum Pattern: CaseIterable {
         }
     }
 
+    @Test(arguments: [(0.05, false), (0, true)]) func aLossThatShrinksHasNotEnded(share: Double, hasEnded: Bool) {
+        let slots = Array(repeating: (sent: 1e6, received: (1 - share) * 1e6), count: 6)
+        #expect([LossWindow(slots[...], end: epoch, slotLength: 20 * second, pollingSeconds: 20)].showsRecovery(from: 0.5) == hasEnded)
+    }
+
     @Test func oneBurstBetweenTwoPollsIsNoLoss() {
         func window(_ lost: [Double]) -> LossWindow {
             LossWindow(lost.map { (1e6, 1e6 - $0) }[...], end: epoch, slotLength: 100 * second, pollingSeconds: 20)

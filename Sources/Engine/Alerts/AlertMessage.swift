@@ -15,9 +15,10 @@ package struct AlertMessage: Equatable, Sendable {
     /// For webhooks: a bearer token, and the path to use if the URL has none.
     package private(set) var token: String?, defaultPath: String?
 
-    /// Alertmanager resolves an alert by itself at its `endsAt`, so firing alerts are repeated well before. Unit: nanoseconds.
+    /// Firing alerts are repeated, because Alertmanager forgets them when it restarts. Unit: nanoseconds.
     package static let refreshInterval: Int64 = 60_000_000_000
-    fileprivate static let validity = 5 * refreshInterval
+    /// Alertmanager resolves an alert by itself at its `endsAt`, which an outage of Weir must not cause.
+    fileprivate static let validity = 24 * 60 * refreshInterval
 
     package init(text: String, severity: Int = 5, identifier: String = "alert") {
         self.text = text

@@ -31,16 +31,20 @@ package struct AlertCondition: Equatable, Sendable {
     package var location: AlertLocation
     /// The other end of the link. Muting either end mutes the condition.
     package var peer: AlertLocation?
+    /// The LAGs of which its ports are members. Muting one mutes the condition.
+    package var lags: [AlertLocation] = []
     package var summary = ""
     package var value: Double?
     /// What its source needs to know to recognize a recovery.
     package var magnitude: Double?
     /// When it began, if the source knows. Unit: nanoseconds since the Unix epoch, as of all times in this module.
     package var since: Int64?
-    /// Whether it is over, and only a threshold's timeout delays the resolution. It then opens no incident.
+    /// Whether it only keeps its incident open, and opens none: a threshold's timeout is running, or it is outdated.
     package var isExpiring = false
     /// Whether it is only the last known state, because its agent is no longer heard.
     package var isStale = false
+    /// Whether polls of its agent are missing, so that it may have ended unnoticed. A rule's duration then does not run out.
+    package var isUnconfirmed = false
     /// Conditions that have a subject in common have one cause.
     package var subjects: [String] = []
     /// Whether it is only an effect of another condition. It then neither opens an incident nor keeps one open.
@@ -97,7 +101,7 @@ struct Mutes {
 
     func contains(_ condition: AlertCondition, of rule: AlertRule.Key) -> Bool {
         guard !definitions.isEmpty else { return false }
-        let locations = [condition.location, condition.peer, AlertLocation(condition.labels)].compactMap(\.self).map {
+        let locations = ([condition.location, condition.peer, AlertLocation(condition.labels)].compactMap(\.self) + condition.lags).map {
             MuteDefinition.Location(agent: $0.agent, node: $0.node, ifIndex: $0.ifIndex, port: $0.port)
         }
         return definitions.contains { $0.matches(kind: rule.kind, locations: locations, at: now) }

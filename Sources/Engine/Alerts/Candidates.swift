@@ -57,7 +57,7 @@ struct Candidates: Sendable {
             }
             let since = min(now, condition.since ?? waiting[condition.hash] ?? now)
             waiting[condition.hash] = since
-            guard now - since >= rule.duration else { continue }
+            guard now - since >= rule.duration, rule.duration == 0 || !condition.isUnconfirmed else { continue }
             if ready.isEmpty { firstReady = now }
             condition.since = since
             waiting[condition.hash] = nil

@@ -154,7 +154,12 @@ extension IncidentTracker {
 
 extension Incident {
     static let outageKind = "collector_down"
+    /// Marks an outage in which all datagrams were received, so that it is no gap in the history.
+    package static let dataLabel = "data"
 
     fileprivate var isFinished: Bool { end != nil && recipients.isEmpty }
-    fileprivate var outage: Range<Int64>? { rule.kind == Incident.outageKind ? start..<max(start, end ?? .max) : nil }
+    fileprivate var outage: Range<Int64>? {
+        rule.kind == Incident.outageKind && symptoms.first?.condition.labels[Incident.dataLabel] == nil
+            ? start..<max(start, end ?? .max) : nil
+    }
 }

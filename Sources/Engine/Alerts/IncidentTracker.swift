@@ -87,11 +87,17 @@ package struct IncidentTracker: Sendable {
             }
             if !active[position].symptoms.contains(where: \.isActiveCause) {
                 resolve(position, active[position].recovery ?? Recovery(at: now), at: now)
-            } else if active[position].state == .unknown, now - IncidentTracker.unknownMax > active[position].lastConfirmed {
+            } else if active[position].state == .unknown, hasExpired(active[position], at: now) {
                 resolve(position, Recovery(at: now, because: "its state was unknown for 30 days"), at: now)
             }
         }
         archiveFinished()
+    }
+
+    /// Not in the first hour after it was restored, because a machine may boot with a wrong clock.
+    private func hasExpired(_ incident: Incident, at now: Int64) -> Bool {
+        now - IncidentTracker.unknownMax > incident.lastConfirmed
+            && incident.symptoms.allSatisfy { now - IncidentTracker.hour > $0.lastFailing }
     }
 
     private mutating func resolve(_ position: Int, _ recovery: Recovery, at now: Int64) {
@@ -259,6 +265,7 @@ extension AlertCondition {
         if current.isSecondary == isSecondary, !current.subjects.allSatisfy(subjects.contains) { subjects = current.subjects }
         if current.location.node != nil || location.node == nil && current.location.agent != nil { location = current.location }
         peer = current.peer ?? peer
+        lags = current.lags
         if labels.count < current.labels.count { labels = current.labels }
         guard !current.summary.isEmpty else { return }
         summary = current.summary

@@ -38,7 +38,7 @@ package struct FabricProblem: Hashable, Sendable {
     }
 
     /// A problem that is over, with its end.
-    package typealias Past = (problem: FabricProblem, end: Int64)
+    package typealias Past = (problem: FabricProblem, end: Int64, hasLostData: Bool)
 
     /// The same for as long as the problem lasts, and on every coordinator.
     package let id: String

@@ -91,7 +91,11 @@ package actor AlertService {
     }
 
     package func close(_ id: String, by user: String) async throws -> IncidentTracker.Outcome {
-        try await change { $0.close(id, by: user, at: $1) }
+        let incident = tracker.active.first { $0.id == id && $0.end == nil }
+        if let incident { try await sources.retireEdgePorts(of: incident) }
+        let outcome = try await change { $0.close(id, by: user, at: $1) }
+        // Retiring its ports may have resolved it meanwhile.
+        return incident != nil && outcome == .alreadyResolved ? .done : outcome
     }
 
     private func change(_ body: (inout IncidentTracker, Int64) -> IncidentTracker.Outcome) async throws -> IncidentTracker.Outcome {

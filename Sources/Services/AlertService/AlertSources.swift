@@ -20,7 +20,13 @@ package struct AlertSources: Sendable {
         /// The `firstEvent` of the next observation.
         let nextEvent: Int64
 
-        var pastOutages: [(condition: AlertCondition, end: Int64)] { report.pastOutages.map { ($0.problem.condition, $0.end) } }
+        var pastOutages: [(condition: AlertCondition, end: Int64)] {
+            report.pastOutages.map { outage in
+                var condition = outage.problem.condition
+                if !outage.hasLostData { condition.labels[Incident.dataLabel] = "complete" }
+                return (condition, outage.end)
+            }
+        }
     }
 
     let queries: QueryCoordinator
@@ -47,6 +53,15 @@ package struct AlertSources: Sendable {
         let problems = report.rules(for: set.notifications.dictionary.compactMapValues(\.problems))
         return Observation(
             set: set, instant: instant, report: report, rules: found.rules + problems + [attackRule(set)], nextEvent: found.nextEvent)
+    }
+
+    /// Marks the unplugged edge ports of an incident as unused. They would otherwise open another incident when it is closed.
+    func retireEdgePorts(of incident: Incident) async throws {
+        let key = AlertRule(.problem, name: FabricProblem.Kind.linkDown.rawValue, destinations: [:]).key
+        let ports = incident.symptoms.filter { $0.rule == key }.map(\.condition.location).compactMap { location in
+            location.agent.flatMap { IPAddress($0) }.flatMap { agent in location.ifIndex.flatMap { UInt32($0) }.map { (agent, $0) } }
+        }
+        if !ports.isEmpty { try await fabricMonitor.retire(edgePorts: ports) }
     }
 
     private func attackRule(_ set: DefinitionSet) -> AlertRule {

@@ -11,13 +11,16 @@ extension FabricReport {
 
     /// - Parameter destinations: the lowest severity that each receives.
     func rules(for destinations: [String: AlertSeverity]) -> [AlertRule] {
-        let byKind = Dictionary(grouping: problems + symptoms, by: \.kind)
+        let byKind = Dictionary(grouping: problems + symptoms + formerProblems, by: \.kind)
+        let former = Set(formerProblems.map(\.id))
         return FabricProblem.Kind.allCases.map { kind in
             var rule = AlertRule(.problem, name: kind.rawValue, destinations: destinations)
             rule.conditions = (byKind[kind] ?? []).map { problem in
                 var condition = problem.condition
                 let agents = [problem.location.agent, problem.peer?.agent].compactMap(\.self)
                 condition.isStale = kind == .switchSilent ? listeningSince == nil : !agents.isEmpty && agents.allSatisfy(isOverdue)
+                condition.isExpiring = former.contains(problem.id) || condition.isStale && kind != .switchSilent
+                condition.lags = [problem.location, problem.peer].compactMap { $0.flatMap(lag(of:)) }.map(AlertLocation.init)
                 return condition
             }
             rule.observed = time
@@ -30,6 +33,13 @@ extension FabricReport {
 
     /// Whether an agent has missed its polls, for whatever reason.
     func isOverdue(_ agent: IPAddress) -> Bool { liveness.pollingInterval(agent) > 0 && !liveness.isReporting(agent, at: time) }
+
+    /// Whether an agent is heard, and has been for long enough to poll all its ports. True for one that sends no counters.
+    func hasLatestPolls(of agent: IPAddress) -> Bool {
+        let interval = liveness.pollingInterval(agent), slack: Int64 = 5_000_000_000
+        guard interval > 0 else { return true }
+        return liveness.heard(agent).map { time - $0.upperBound <= interval + slack && $0.upperBound - $0.lowerBound >= interval } ?? false
+    }
 
     func recovery(of symptom: Symptom) -> Recovery? {
         guard let kind = FabricProblem.Kind(rawValue: symptom.rule.name) else { return nil }

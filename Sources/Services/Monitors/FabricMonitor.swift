@@ -218,6 +218,11 @@ package actor FabricMonitor {
     /// - Returns: false if there is no such link.
     package func retire(link name: String) async throws -> Bool { try await retire { $0.retire(link: name) } }
 
+    /// Ignores those of these ports that are down and have no link, until they come up.
+    package func retire(edgePorts ports: [(agent: IPAddress, ifIndex: UInt32)]) async throws {
+        _ = try await retire { $0.retire(edgePorts: ports) }
+    }
+
     private func retire(_ change: (inout FabricTracker) -> Bool) async throws -> Bool {
         guard isLoaded else { throw JobError("the inventory is not loaded yet") }
         guard change(&tracker) else { return false }

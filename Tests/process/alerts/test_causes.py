@@ -58,6 +58,16 @@ def test_cut_lag_member(directory):
         check("for the member", cause(messages[0]) in [f"link_down {fault['node']} {fault['port']}", f"link_down {fault['peer']} {fault['peerPort']}"], (fault, messages))
 
 
+def test_a_mute_of_a_lag_covers_its_members(directory):
+    simulate_faults(
+        directory / "fabric.pcap", "--duration", 120, "--polling", 5, "--rate", 20_000, "--lag", 2, "--leaves", 2, "--fault", "link-down:start=60:duration=40")
+    with notifying(directory / "fabric.pcap", directory, {}) as (server, _):
+        lags = [f"{end['agent']}:{end['ifindex']}" for link in server.json("/inventory/json")["links"] for end in link["ends"] if int(end["ifindex"]) > 1000]
+    with notifying(directory / "fabric.pcap", directory, {"mutes": {"lags": {"ports": lags}}}) as (server, messages):
+        equal("no page", messages, [])
+        equal("the cut is recorded", [one["muted"] for one in incidents(server, kind="link_down")], [True])
+
+
 def test_errors_get_worse(directory):
     with notifying(shared("devices/worse.pcap"), directory, {}, format="pagerduty", key=SECRET) as (server, events):
         [incident] = incidents(server)

@@ -47,6 +47,19 @@ def test_acknowledge_mute_and_close():
         equal("an invalid time", server.ask("/incidents/json?from=soon").status, 400)
 
 
+def test_closing_an_unplugged_port():
+    with hooks() as hook, serving(*LOOPBACK, **QUIET) as server, Fabric(server.sflow) as fabric:
+        put(server, "/notification/noc/json", url=hook.url("noc"), problems="warning")
+        wait_equal("the switches are known", lambda: len(server.json("/inventory/json")["switches"]), 5, 30)
+        fabric.cut = {("leaf2", 3)}
+        equal("close", post(server, wait_page(hook, "firing", "link_down")["id"], "close"), 204)
+        # A second page for the port would precede this one.
+        fabric.wait_polls(3)
+        fabric.errors["leaf1", 3] = 100
+        wait_page(hook, "firing", "errors")
+        equal("the port counts as unused", pages(hook), [("firing", "link_down"), ("resolved", "link_down"), ("firing", "errors")])
+
+
 def test_heartbeat_and_retire(directory):
     port = free_port()
     with hooks() as hook, alertmanager(directory, hook, port) as url, serving(*LOOPBACK, **QUIET) as server, Fabric(server.sflow) as fabric:

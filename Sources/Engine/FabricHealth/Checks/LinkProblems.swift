@@ -14,13 +14,15 @@ struct LinkProblems {
     }
 
     private let report: FabricReport
-    private(set) var problems: [FabricProblem] = [], symptoms: [FabricProblem] = []
+    private(set) var problems: [FabricProblem] = [], symptoms: [FabricProblem] = [], former: [FabricProblem] = []
     /// Number of links to each silent switch that are down.
     private(set) var linksDown: [IPAddress: Int] = [:]
     private var failureAtPort: [Endpoint: Failure] = [:], failuresAtSwitch: [IPAddress: [Failure]] = [:]
 
     /// How long a port without a known link is reported after going down.
     static let edgeLifetime = hour
+    /// How long its incident counts as failing. After that, unplugged ports must make room for new incidents.
+    private static let edgeIncidentLifetime = 24 * hour
     /// A switch with at most so many links lacks so much capacity without one of them that this also explains later congestion.
     private static let fewLinks = 8
 
@@ -82,8 +84,12 @@ struct LinkProblems {
             earliest = nil
             if !isEdge { problems.append(problem(.linkDown, .info, start: since, "is administratively down")) }
         case .down:
-            guard !isEdge || report.time - since <= LinkProblems.edgeLifetime else { break }
-            problems.append(problem(.linkDown, isEdge ? .warning : .critical, start: since, "is down"))
+            let down = problem(.linkDown, isEdge ? .warning : .critical, start: since, "is down")
+            if !isEdge || report.time - since <= LinkProblems.edgeLifetime {
+                problems.append(down)
+            } else if report.time - since <= LinkProblems.edgeIncidentLifetime {
+                former.append(down)
+            }
         case .flapping(let flaps):
             earliest = flaps[0]
             latest = report.time

@@ -168,7 +168,7 @@ extension FabricReport {
                 let agent = survey.inventory.devices[end.device].agent, state = liveness.isSilent(agent) ? nil : port(end)
                 let transitions = state?.faults?.transitions ?? [], poll = state?.counters ?? PortPoll.unknown
                 // A whole shutdown may have passed before the first poll after a gap.
-                let heard = liveness.heard(agent)?.lowerBound ?? .min, first = survey.inventory.devices[end.device].firstArrival
+                let heard = liveness.contacts[agent]?.gapEnd ?? .min, first = survey.inventory.devices[end.device].firstArrival
                 let followsGap = heard > first + interval && poll.statusSince >= heard && poll.statusSince - heard < interval - second / 2
                 return LinkStatus.Port(
                     end: end, agent: agent, poll: poll, transitions: transitions.filter { $0 >= oldest },

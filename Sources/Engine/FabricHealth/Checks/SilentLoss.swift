@@ -65,7 +65,8 @@ extension [LossWindow] {
     /// Whether a loss of this share has ended. A small loss takes a long window to show.
     func showsRecovery(from share: Double) -> Bool {
         let proof = first { $0.lost + $0.detectable < share * $0.sent } ?? (count == LossWindow.count ? last : nil)
-        return proof.map { $0.lost <= Swift.max(share / 2, 0.0005) * $0.sent } ?? false
+        // What remains of a large loss may be too small for this window to prove, and still be a fault.
+        return proof.map { $0.lost <= Swift.max(Swift.min(share / 2, 0.01), 0.0005) * $0.sent } ?? false
     }
 }
 

@@ -63,13 +63,13 @@ struct LinkDiscovery {
     private func withoutReplaced(_ proposals: [FabricLink]) -> [FabricLink] {
         let isOld = proposals.map { link in link.ends.contains { mayHaveMoved($0, since: link.evidence[0].seen) } }
         guard isOld.contains(true) else { return proposals }
-        var peers: [Endpoint: Endpoint] = [:]
-        for (link, isOld) in zip(proposals, isOld) where !isOld {
-            peers[link.ends[0]] = link.ends[1]
-            peers[link.ends[1]] = link.ends[0]
+        var newest: [Endpoint: (seen: Int64, ends: [Endpoint])] = [:]
+        for link in proposals {
+            let seen = link.evidence[0].seen
+            for end in link.ends where seen > newest[end]?.seen ?? .min { newest[end] = (seen, link.ends) }
         }
         return zip(proposals, isOld).filter { link, isOld in
-            !isOld || zip(link.ends, link.ends.reversed()).allSatisfy { peers[$0] ?? $1 == $1 }
+            !isOld || link.ends.compactMap { newest[$0] }.allSatisfy { $0.ends == link.ends || $0.seen == link.evidence[0].seen }
         }.map(\.0)
     }
 

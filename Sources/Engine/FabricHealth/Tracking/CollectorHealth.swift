@@ -63,6 +63,8 @@ struct CollectorHealth: Sendable {
 
     /// Restarts and failovers take less time than this, and should not page anybody.
     private static let delay = 15 * second
+    /// A failover, and the age of what the former leader has stored.
+    private static let failoverMax = 30 * second
     /// Interruptions that are closer than this are one outage.
     static let hold = 10 * second
 
@@ -81,7 +83,11 @@ struct CollectorHealth: Sendable {
         defer { last = status }
         if status.pause > 0 { lastPause = now - status.pause..<now }
         if let former = formerListening, status.isComplete {
-            if oldestArrival ?? .max > former, former < now { recordPast(former..<now, "Weir was not running") }
+            if oldestArrival ?? .max > former, former < now {
+                recordPast(former..<now, "Weir was not running")
+            } else if now - former > CollectorHealth.failoverMax + (liveness.expectedIntervals.first ?? 0) {
+                recordPast(former..<now, "No coordinator was the leader, so the network was not checked", hasLostData: false)
+            }
             formerListening = nil
         }
         follow(status.ingestNodes, liveness, at: now)
@@ -132,11 +138,11 @@ struct CollectorHealth: Sendable {
         outage = current
     }
 
-    private mutating func recordPast(_ period: Range<Int64>, _ cause: String) {
+    private mutating func recordPast(_ period: Range<Int64>, _ cause: String, hasLostData: Bool = true) {
         let seconds = (Double(period.count) / 1e9).rounded(.up).brief,
             severity: FabricProblem.Severity = period.count < 60 * second ? .info : .warning
         let problem = FabricProblem(.collectorDown, severity, at: .collector, start: period.lowerBound, "\(cause) (\(seconds) s)")
-        pastOutages = pastOutages.suffix(7) + [(problem, period.upperBound)]
+        pastOutages = pastOutages.suffix(7) + [(problem, period.upperBound, hasLostData)]
     }
 
     // MARK: Causes

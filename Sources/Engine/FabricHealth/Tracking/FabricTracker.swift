@@ -12,6 +12,8 @@ package struct FabricReport: Sendable {
     package fileprivate(set) var problems: [FabricProblem] = []
     /// Links that are down because a switch is. They are not problems of their own.
     package fileprivate(set) var symptoms: [FabricProblem] = []
+    /// Edge ports that have been down for too long to be listed. Their incidents are still failing.
+    package fileprivate(set) var formerProblems: [FabricProblem] = []
     /// Whether all shards responded and all datagrams are received. Otherwise problems may be missing.
     package fileprivate(set) var isComplete = false
     package fileprivate(set) var survey: FabricSurvey
@@ -24,6 +26,14 @@ package struct FabricReport: Sendable {
 
     package func location(agent: IPAddress, ifIndex: UInt32?) -> FabricProblem.Location {
         survey.inventory.location(agent: agent, ifIndex: ifIndex)
+    }
+
+    /// The LAG of a member port.
+    package func lag(of port: FabricProblem.Location) -> FabricProblem.Location? {
+        guard let agent = port.agent, let lag = port.ifIndex.flatMap({ liveness.inventory.switches[agent]?.lagOfMember[$0] }) else {
+            return nil
+        }
+        return location(agent: agent, ifIndex: lag)
     }
 
     package var pastOutages: [FabricProblem.Past] { collector.pastOutages }
@@ -107,6 +117,7 @@ package struct FabricTracker: Sendable {
         let problems = [collector.problem].compactMap(\.self) + silentSwitches(links) + links.problems + faults.map(links.attributed)
         report.problems = problems.ranked
         report.symptoms = links.symptoms
+        report.formerProblems = links.former
     }
 
     /// Those with at least two links to neighbors that are heard, all of which are down. One alone may be a cut.
@@ -177,12 +188,24 @@ package struct FabricTracker: Sendable {
         return !links.isEmpty
     }
 
+    /// Ignores those of these ports that are down and have no link, until they come up. Call `survey` next.
+    /// - Returns: false if there is none.
+    package mutating func retire(edgePorts ports: [(agent: IPAddress, ifIndex: UInt32)]) -> Bool {
+        let survey = report.survey
+        let unplugged = ports.compactMap(survey.inventory.endpoint).filter {
+            survey.linkAt[$0] == nil && survey.inventory.counters($0)?.status == .down
+        }
+        report.liveness.inventory.retirePorts(unplugged, in: survey.inventory)
+        return !unplugged.isEmpty
+    }
+
     // MARK: Storing
 
     /// - Parameter collector: an earlier `collectorRecord`.
     package mutating func restore(_ switches: [IPAddress: StoredInventory.Switch], collector: JSONValue?, at now: Int64) {
         let stored = collector?.object, former = stored?["lastListening"]?.nanoseconds
-        report.liveness.inventory.restore(switches, lastListening: former.map { min($0, now) })
+        report.liveness.inventory.restore(switches, lastListening: former.map { min($0, now) }, at: now)
+        report.liveness.inventory.restore(retirements: stored?["retired"])
         report.collector.restore(ingestNodes: stored?["ingestNodes"], lastListening: former, at: now)
         lastListening = lastListening ?? former
     }
@@ -191,9 +214,14 @@ package struct FabricTracker: Sendable {
         report.liveness.inventory.takeChanges()
     }
 
-    /// What the next process needs to recognize an outage; nil while there is no switch to miss.
+    /// What the next process needs to recognize an outage, and the retired switches that shards may still have; nil if there are none.
     package var collectorRecord: JSONValue? {
-        guard !report.liveness.inventory.switches.isEmpty else { return nil }
-        return .members(["lastListening": lastListening.map(JSONValue.time), "ingestNodes": report.collector.record])
+        let inventory = report.liveness.inventory
+        guard !inventory.switches.isEmpty || !inventory.retired.isEmpty else { return nil }
+        return .members([
+            "lastListening": inventory.switches.isEmpty ? nil : lastListening.map(JSONValue.time),
+            "ingestNodes": inventory.switches.isEmpty ? nil : report.collector.record,
+            "retired": inventory.retired.isEmpty ? nil : inventory.retirementsRecord,
+        ])
     }
 }

@@ -14,6 +14,8 @@ package struct Liveness: Sendable {
         var lastArrival: Int64
         /// The first datagram after the last interruption, whether the agent's or Weir's.
         var heardSince: Int64
+        /// The same, but only for interruptions in which a poll of this agent may have been missed.
+        var gapEnd = Int64.min
         /// The last time at which its shard was missing, or nobody at all was heard.
         var excusedUntil = Int64.min
         /// When it came back from silence or a reboot.
@@ -71,6 +73,8 @@ package struct Liveness: Sendable {
         if usual > 0 && arrival - contact.lastArrival > silenceLimit(usual) { contact.heardSince = arrival }
         if contact.lastArrival <= listeningSince { contact.heardSince = arrival }
         contact.heardSince = min(arrival, max(contact.heardSince, device.firstArrival))
+        if known == nil || arrival - contact.lastArrival > usual + usual / 4 { contact.gapEnd = contact.heardSince }
+        contact.gapEnd = min(contact.gapEnd, arrival)
         contact.excusedUntil = min(contact.excusedUntil, now)
         contact.returned = min(max(contact.returned, record?.returned ?? .min), now)
         contact.lastArrival = arrival

@@ -40,7 +40,10 @@ extension FabricReport {
         }
         guard let ifIndex, let end = survey.inventory.endpoint(agent, ifIndex) else { return .unknown }
         let ends = [end] + (survey.peers[end].map { [$0] } ?? [])
-        if ends.contains(where: { liveness.inventory.isRetired(survey.inventory.devices[$0.device].agent, $0.ifIndex) }) {
+        // The configured far end of a miscabled port is not its far end.
+        if ends.prefix(kind == .miscabling ? 1 : 2).contains(where: {
+            liveness.inventory.isRetired(survey.inventory.devices[$0.device].agent, $0.ifIndex)
+        }) {
             return .ok(since: time, reason: "the link was retired or replaced")
         }
         let polls = survey.inventory.physicalPorts(end).compactMap(survey.inventory.counters)
@@ -89,11 +92,14 @@ extension FabricReport {
             let watched = max(poll.statusSince, liveness.heard(agent)?.lowerBound ?? .max)
             return poll.status == .up && poll.polled > lastFailing && poll.polled - watched > hold
         }
-        // Which member of a LAG is at the other end is unknown, so none may have changed lately.
-        let farMembers = ends.count == 1 ? survey.link(at: ends[0])?.peer.map(survey.inventory.physicalPorts) ?? [] : []
-        let isFarStable = farMembers.compactMap { port($0)?.counters }.allSatisfy {
-            !$0.hasChanged || $0.polled - $0.statusSince > interval / 2 * 3
+        // Which member of a LAG is at the other end is unknown, so only as many may have changed lately there as here.
+        func unstableMembers(of lag: Endpoint?) -> Int {
+            (lag.map(survey.inventory.physicalPorts) ?? []).compactMap { port($0)?.counters }.count {
+                $0.hasChanged && $0.polled - $0.statusSince <= interval / 2 * 3
+            }
         }
+        let farLAG = ends.count == 1 ? survey.link(at: ends[0])?.peer : nil
+        let isFarStable = unstableMembers(of: farLAG) <= unstableMembers(of: farLAG.flatMap { survey.peers[$0] })
         guard isUp, isFarStable, hold > 0, let since = current.map(\.statusSince).max() else { return .unknown }
         return .ok(since: since)
     }

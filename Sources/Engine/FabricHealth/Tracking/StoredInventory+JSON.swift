@@ -47,6 +47,25 @@ extension StoredInventory.Switch {
     }
 }
 
+extension StoredInventory {
+    /// The latest ones, which bounds the record.
+    var retirementsRecord: JSONValue {
+        let latest = retired.ordered { ($1.value.time, $0.key) < ($0.value.time, $1.key) }.prefix(1_000)
+        return .array(
+            latest.map { .members(["agent": .string("\($0.key)"), "time": .time($0.value.time), "reason": .string($0.value.reason)]) })
+    }
+
+    mutating func restore(retirements record: JSONValue?) {
+        for case .object(let entry) in record?.elements ?? [] {
+            guard let agent = entry["agent"]?.text.flatMap({ IPAddress($0) }), switches[agent] == nil,
+                let time = entry["time"]?.nanoseconds,
+                let reason = entry["reason"]?.text
+            else { continue }
+            retired[agent] = (time, reason)
+        }
+    }
+}
+
 extension FabricReport {
     package var inventoryJSON: JSONValue {
         let inventory = survey.inventory, all = liveness.inventory.switches.ordered { $0.key < $1.key }

@@ -17,7 +17,7 @@ package struct StoredInventory: Sendable {
         var links: [UInt32: Link] = [:]
         /// The LAG of each member. Some agents omit it while the member is down.
         var lagOfMember: [UInt32: UInt32] = [:]
-        /// Ports that are expected to be down, because their link was retired. They are checked again once they come up.
+        /// Ports that are expected to be down, because their link was retired or their incident closed. They are checked again once they come up.
         var retiredPorts: Set<UInt32> = []
         /// Ports that are in use. A shard that starts afresh cannot tell one that has failed meanwhile from an unused one.
         var usedPorts: Set<UInt32> = []
@@ -31,11 +31,12 @@ package struct StoredInventory: Sendable {
 
     package private(set) var switches: [IPAddress: Switch] = [:]
     /// Why switches have left the inventory. It is only needed until their incidents have ended and their shards have forgotten them.
-    private(set) var retired: [IPAddress: (time: Int64, reason: String)] = [:]
+    var retired: [IPAddress: (time: Int64, reason: String)] = [:]
     /// The switches whose stored records are outdated, and when each was last written.
     private var changed: Set<IPAddress> = [], written: [IPAddress: Int64] = [:]
+    private var restored: Int64?
 
-    static let retention = 30 * 24 * hour
+    private static let retention = 30 * 24 * hour
     /// These bound the memory that forged datagrams can occupy.
     package static let switchesMax = 20_000, linksMax = 200_000, portsMax = 2_000
     /// Host names that identify no switch.
@@ -47,7 +48,8 @@ package struct StoredInventory: Sendable {
 
     /// Adds stored switches. What is already known about them is newer, but may lack what has not been heard since the start.
     /// - Parameter lastListening: when Weir last confirmed that the switches that were not silent were reporting.
-    mutating func restore(_ stored: [IPAddress: Switch], lastListening: Int64?) {
+    mutating func restore(_ stored: [IPAddress: Switch], lastListening: Int64?, at now: Int64) {
+        restored = now
         for (agent, var record) in stored {
             written[agent] = record.lastSeen
             if !record.isSilent { record.lastSeen = max(record.lastSeen, lastListening ?? 0) }
@@ -58,6 +60,11 @@ package struct StoredInventory: Sendable {
             }
             switches[agent] = record
         }
+    }
+
+    /// Nothing expires in the first hour after a start, because a machine may boot with a wrong clock.
+    private func hasExpired(_ lastSeen: Int64, at now: Int64) -> Bool {
+        now - lastSeen > StoredInventory.retention && restored.map { abs(now - $0) > hour } ?? true
     }
 
     /// The switches to store; nil for those to delete.
@@ -111,7 +118,7 @@ package struct StoredInventory: Sendable {
         for (agent, record) in switches where now - record.lastSeen > silenceLimit(record.pollingInterval) {
             if let name = record.hostName, namesakes[name] ?? 0 <= 2, appeared[name] ?? .min > record.lastSeen {
                 retire(agent, because: "the switch reports under a new address", at: now)
-            } else if record.isSilent, now - record.lastSeen > StoredInventory.retention {
+            } else if record.isSilent, hasExpired(record.lastSeen, at: now) {
                 retire(agent, because: "the switch was not heard for 30 days", at: now)
             }
         }
@@ -135,7 +142,7 @@ package struct StoredInventory: Sendable {
                     retirePorts(unused.filter { inventory.counters($0)?.status ?? .unknown != .unknown }, in: inventory)
                 } else if ends.count == 2, let polled = inventory.lastUp(ends) {
                     switches[agent]?.links[ifIndex]?.lastSeen = polled
-                } else if survey.time - link.lastSeen > StoredInventory.retention {
+                } else if hasExpired(link.lastSeen, at: survey.time) {
                     change(agent) { $0.links[ifIndex] = nil }
                     retirePorts(ends, in: inventory)
                 }
@@ -176,7 +183,7 @@ package struct StoredInventory: Sendable {
         retirePorts(link.ends, in: inventory)
     }
 
-    private mutating func retirePorts(_ ends: [Endpoint], in inventory: Inventory) {
+    mutating func retirePorts(_ ends: [Endpoint], in inventory: Inventory) {
         for port in ends.flatMap(inventory.physicalPorts) where inventory.counters(port)?.status != .up {
             change(inventory.devices[port.device].agent) { record in
                 if record.retiredPorts.count < StoredInventory.portsMax { record.retiredPorts.insert(port.ifIndex) }
