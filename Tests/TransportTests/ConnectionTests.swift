@@ -206,6 +206,8 @@ private let get = "GET /hello HTTP/1.1\r\nHost: x\r\n\r\n"
                 _ = try await client.receiveText(until: "hello world\n")
                 try await client.send("GET /wait HTTP/1.1\r\nHost: x\r\n\r\n")
                 clients.append(client)
+                // Until the server has read the request, the connection is idle and may be evicted.
+                await eventually { server.counters.requestsInFlight == clients.count }
             }
             let refused = try await RawClient.connect(port: server.port)
             let answer = try await refused.receiveAllText()

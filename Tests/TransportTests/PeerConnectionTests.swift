@@ -35,7 +35,7 @@ private func echo(_ text: String, on stream: MessageStream) async throws {
     ])
     func notHTTP2(greeting: String) async throws {
         try await withRawServer(sending: Array(greeting.utf8)) { port in
-            let client = PeerClient(.init(host: "127.0.0.1", port: port), group: peerTestGroup, logger: silent)
+            let client = PeerClient(.patient(port: port), group: peerTestGroup, logger: silent)
             #expect(await open("/test/echo", by: client)?.reason == .protocolError)
             await client.close()
         }
@@ -45,7 +45,7 @@ private func echo(_ text: String, on stream: MessageStream) async throws {
     @Test(arguments: [[], H2.settings(), H2.settings() + [0, 0, 99, 0]] as [[UInt8]])
     func silentPeer(bytes: [UInt8]) async throws {
         try await withRawServer(sending: bytes) { port in
-            var configuration = PeerClient.Configuration(host: "127.0.0.1", port: port)
+            var configuration = PeerClient.Configuration.patient(port: port)
             configuration.pingIntervalSeconds = 0.02
             configuration.pingTimeoutSeconds = 0.1
             let client = PeerClient(configuration, group: peerTestGroup, logger: silent)
@@ -115,7 +115,7 @@ private func echo(_ text: String, on stream: MessageStream) async throws {
         } client: {
             $0.pingIntervalSeconds = 0.02
         } _: { peers in
-            let stream = try await peers.client.open("/test/echo")
+            let stream = try await openEchoBeforeIdle(peers)
             let before = peers.server.counters.bytesReceived
             await eventually { peers.server.counters.bytesReceived >= before + 150 * 17 }  // PING frames: for 3 s
             try await echo("after", on: stream)

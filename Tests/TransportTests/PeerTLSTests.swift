@@ -73,7 +73,7 @@ private func open(by client: PeerClient) async -> PeerError? {
             // Its certificate was signed by another authority, but it trusts the server.
             let stranger = try await theirs.sign("stranger", trusting: ours)
             for count in 1...3 {
-                var settings = PeerClient.Configuration(host: "127.0.0.1", port: port)
+                var settings = PeerClient.Configuration.patient(port: port)
                 settings.tls = stranger
                 let client = PeerClient(settings, group: peerTestGroup, logger: silent)
                 #expect(await open(by: client)?.reason == .tls)
@@ -82,7 +82,7 @@ private func open(by client: PeerClient) async -> PeerError? {
                 await eventually { server.counters.refused[.tls] == count }
             }
             // A client without TLS.
-            let plain = PeerClient(.init(host: "127.0.0.1", port: port), group: peerTestGroup, logger: silent)
+            let plain = PeerClient(.patient(port: port), group: peerTestGroup, logger: silent)
             #expect([.protocolError, .closed].contains(await open(by: plain)?.reason))
             await eventually { server.counters.refused[.tls] == 4 }
             await plain.close()

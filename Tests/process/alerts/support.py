@@ -17,16 +17,22 @@ class Switch(threading.Thread):
     def __init__(self, port, ports=2):
         super().__init__(daemon=True)
         self.port, self.ports, self.fast, self.end = port, ports, set(), threading.Event()
+        # Values of `fast` for the next rounds, where their timing must not depend on the test's thread.
+        self.script = []
 
     def run(self):
         sequence = 0
         while not self.end.wait(0.2):
+            if self.script:
+                self.fast = self.script.pop(0)
+            fast, datagrams = set(self.fast), []
             for first in range(1, self.ports + 1, 10):
                 sequence += 1
                 samples = [counters_sample(sequence, 2, 1, host_description("leaf7"))] if first == 1 else []
-                samples += [counters_sample(sequence, 0, index, generic_interface(index, 9 * 10**9 if index in self.fast else 10**9), port_name(f"swp{index}"))
+                samples += [counters_sample(sequence, 0, index, generic_interface(index, 9 * 10**9 if index in fast else 10**9), port_name(f"swp{index}"))
                             for index in range(first, min(first + 10, self.ports + 1))]
-                send_udp(self.port, [datagram("10.9.0.7", sequence, *samples, uptime=int(1000 * time.monotonic()))])
+                datagrams.append(datagram("10.9.0.7", sequence, *samples, uptime=int(1000 * time.monotonic())))
+            send_udp(self.port, datagrams)
 
     def __enter__(self):
         self.start()

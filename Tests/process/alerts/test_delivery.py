@@ -44,9 +44,8 @@ def test_a_timeout_does_not_count_as_duration():
     with hooks() as hook, serving(*LOOPBACK, **QUIET) as server, Switch(server.sflow) as switch:
         put(server, "/notification/noc/json", url=hook.url("noc"))
         threshold(server, "noc", duration=4, timeout=600)
-        switch.fast = {1, 2}
+        switch.script = [{1, 2}, {2}]
         wait_equal("both ports have events", lambda: len(server.json("/events/json")), 2)
-        switch.fast = {2}
         alert = hook.wait("noc", 1)[0]
         equal("only the port that stayed above alerts", (alert["count"], alert["labels"].get("port")), (1, "swp2"))
         check("not before its duration", time.time() * 1000 - alert["start"] >= 4000, alert)

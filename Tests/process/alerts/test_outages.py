@@ -141,8 +141,8 @@ def test_restart_with_a_dead_switch_and_a_cut_link(directory):
             equal("and links", len(inventory["links"]), 6)
             equal("each cause has paged once", sorted(pages(hook)), [("firing", "link_down"), ("firing", "switch_silent")])
 
-            fabric.dead = set()
             returned = milliseconds()
+            fabric.dead = set()
             equal("the link is retired", server.ask(f"/inventory/link/{urllib.parse.quote(link['labels']['link'], safe='')}/json", "DELETE").status, 204)
             check("which ends its incident", "retired" in wait_page(hook, "resolved", "link_down")["reason"], hook.received["noc"])
             wait_page(hook, "resolved", "switch_silent")
