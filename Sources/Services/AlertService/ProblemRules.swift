@@ -34,13 +34,6 @@ extension FabricReport {
     /// Whether an agent has missed its polls, for whatever reason.
     func isOverdue(_ agent: IPAddress) -> Bool { liveness.pollingInterval(agent) > 0 && !liveness.isReporting(agent, at: time) }
 
-    /// Whether an agent is heard, and has been for long enough to poll all its ports. True for one that sends no counters.
-    func hasLatestPolls(of agent: IPAddress) -> Bool {
-        let interval = liveness.pollingInterval(agent), slack: Int64 = 5_000_000_000
-        guard interval > 0 else { return true }
-        return liveness.heard(agent).map { time - $0.upperBound <= interval + slack && $0.upperBound - $0.lowerBound >= interval } ?? false
-    }
-
     func recovery(of symptom: Symptom) -> Recovery? {
         guard let kind = FabricProblem.Kind(rawValue: symptom.rule.name) else { return nil }
         let location = symptom.condition.location, agent = location.agent.flatMap { IPAddress($0) }

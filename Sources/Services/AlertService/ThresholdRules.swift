@@ -75,9 +75,9 @@ struct ThresholdRules: Sendable {
         let named = report.location(agent: agent, ifIndex: location.ifIndex.flatMap { UInt32($0) })
         condition.location = AlertLocation(agent: location.agent, node: named.node, ifIndex: location.ifIndex, port: named.port)
         condition.lags = report.lag(of: named).map { [AlertLocation($0)] } ?? []
-        if report.liveness.retirement(of: agent) != nil { condition.isExpiring = true }
         condition.isStale = report.isOverdue(agent)
-        condition.isUnconfirmed = !report.hasLatestPolls(of: agent)
+        condition.isUnconfirmed = !report.liveness.hasLatestPolls(of: agent, at: report.time)
+        if condition.isStale, report.liveness.retirement(of: agent) != nil { condition.isExpiring = true }
     }
 
     private func id(_ place: Place, _ flowKey: String?) -> String { "\(place.agent) \(place.source) \(flowKey ?? "")" }

@@ -73,7 +73,10 @@ final class CollectorConnection: Sendable {
                     (lastError, isRetry) = (-result, true)
                 } else {
                     statistics.failed += UInt64(counts[message])
-                    (message, vector, lastError, isRetry) = (message + 1, vector + counts[message], -result, false)
+                    vector += counts[message]
+                    message += 1
+                    lastError = -result
+                    isRetry = false
                 }
             }
         }

@@ -220,6 +220,8 @@ package actor FabricMonitor {
 
     /// Ignores those of these ports that are down and have no link, until they come up.
     package func retire(edgePorts ports: [(agent: IPAddress, ifIndex: UInt32)]) async throws {
+        // The last survey may be older than the incident.
+        try? await evaluate(Evaluation(surveys: true))
         _ = try await retire { $0.retire(edgePorts: ports) }
     }
 

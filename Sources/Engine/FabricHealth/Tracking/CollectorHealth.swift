@@ -85,7 +85,7 @@ struct CollectorHealth: Sendable {
         if let former = formerListening, status.isComplete {
             if oldestArrival ?? .max > former, former < now {
                 recordPast(former..<now, "Weir was not running")
-            } else if now - former > CollectorHealth.failoverMax + (liveness.expectedIntervals.first ?? 0) {
+            } else if let interval = liveness.expectedIntervals.first, now - former > CollectorHealth.failoverMax + interval {
                 recordPast(former..<now, "No coordinator was the leader, so the network was not checked", hasLostData: false)
             }
             formerListening = nil

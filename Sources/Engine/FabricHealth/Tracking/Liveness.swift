@@ -147,6 +147,14 @@ package struct Liveness: Sendable {
         heard(agent).map { now - $0.upperBound <= silenceLimit(pollingInterval(agent)) } ?? false
     }
 
+    /// Whether an agent is heard, and has been for long enough to poll all its ports. True for one that sends no counters.
+    package func hasLatestPolls(of agent: IPAddress, at now: Int64) -> Bool {
+        let interval = pollingInterval(agent)
+        guard interval > 0 else { return true }
+        guard let contact = contacts[agent], contact.isPresent else { return false }
+        return now - contact.lastArrival <= interval + 5 * second && contact.lastArrival - interval >= contact.gapEnd
+    }
+
     /// 0 if it is unknown.
     package func pollingInterval(_ agent: IPAddress) -> Int64 {
         inventory.switches[agent]?.pollingInterval ?? contacts[agent]?.interval.length ?? 0
