@@ -172,7 +172,9 @@ struct Expectations {
         }
         for other in scenario.events where other.kind.isOfSwitch && !event.kind.isOfSwitch && nodes.contains(other.target) {
             // An agent that returns from silence has a new uptime, as after a reboot.
-            gaps.append((other.start, other.end + (other.kind == .agentRestart ? 0 : Expectations.boot)))
+            // If it returns during an outage, Weir cannot tell for how long it has been booting.
+            let heard = outages(affecting: [other.target]).filter { $0.start <= other.end }.map(\.end).reduce(other.end, max)
+            gaps.append((other.start, heard + (other.kind == .agentRestart ? 0 : Expectations.boot)))
         }
         // A change of the traffic hides loss for a window.
         if event.kind == .silentLoss {

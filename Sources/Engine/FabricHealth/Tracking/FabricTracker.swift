@@ -21,7 +21,7 @@ package struct FabricReport: Sendable {
     fileprivate(set) var collector = CollectorHealth()
     /// The agents with faults, with only those ports. They are newer than the survey's.
     fileprivate(set) var faulty = Inventory([])
-    /// When ports were last seen shut down.
+    /// When ports, or the other ends of their links, were last seen shut down.
     fileprivate(set) var shutdowns: [FabricProblem.Location: Int64] = [:]
 
     package func location(agent: IPAddress, ifIndex: UInt32?) -> FabricProblem.Location {
@@ -146,11 +146,20 @@ package struct FabricTracker: Sendable {
             device.series = []
             if !device.ports.isEmpty, !report.liveness.isSilent(device.agent) { faulty.append(device) }
             for port in device.ports where port.counters.status == .disabled {
-                report.shutdowns[FabricProblem.Location(agent: device.agent, node: "", ifIndex: port.ifIndex)] = port.counters.polled
+                noteShutdown(of: device.agent, port.ifIndex, at: port.counters.polled)
             }
         }
         report.faulty = Inventory(faulty)
         report.shutdowns = report.shutdowns.filter { abs(now - $0.value) < 2 * PortFaults.transitionLifetime }
+    }
+
+    /// Also at the other end, which loses its link if the cable is moved.
+    private mutating func noteShutdown(of agent: IPAddress, _ ifIndex: UInt32, at time: Int64) {
+        let inventory = report.survey.inventory, peer = inventory.endpoint(agent, ifIndex).flatMap { report.survey.peers[$0] }
+        for (agent, ifIndex) in [(agent, ifIndex)] + (peer.map { [(inventory.devices[$0.device].agent, $0.ifIndex)] } ?? []) {
+            let port = FabricProblem.Location(agent: agent, node: "", ifIndex: ifIndex)
+            report.shutdowns[port] = max(time, min(report.shutdowns[port] ?? .min, report.time))
+        }
     }
 
     private func silentSwitches(_ links: LinkProblems) -> [FabricProblem] {
