@@ -263,7 +263,7 @@ let package = Package(
         module("weir/Diagnosis", ["JSON"], pure + requests),
         module("weir/Settings", ["Bytes", "DataFiles"], pure + requests),
         program(
-            "weir/Commands",
+            "weir/Program",
             [
                 "Access", "ActiveDefinitions", "AlertService", "Applications", "BGP", "BGPSpeaker", "Bytes", "Capture", "Clocks",
                 "ClusterLeadership", "ClusterRPC", "ClusterStore", "CSocket", "DataFiles", "DatagramForwarding", "Datagrams", "Definitions",

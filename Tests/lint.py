@@ -328,11 +328,11 @@ def bad_repositories():
     yield "clocks", 3, source("Sources/Engine/ShardEngine/A.swift", "/* Date( */\nlet now = ContinuousClock.now\n")
     yield "clocks", 2, source("Sources/Support/Bytes/A.swift", 'print("\\(f("x"))", Date())\n')
     yield "top level", 1, Repository({"Makefile": ""})
-    yield "opening", 1, Repository({"Sources/weir/Commands/A.swift": "import Bytes\n// Late.\n"})
-    yield "names", 1, source("Sources/weir/Commands/Gone+Wire.swift", "")
+    yield "opening", 1, Repository({"Sources/weir/Program/A.swift": "import Bytes\n// Late.\n"})
+    yield "names", 1, source("Sources/weir/Program/Gone+Wire.swift", "")
     yield "size", 401, Repository({"Tests/XTests/A.swift": "//\n" * 401})
     yield "words", 2, Repository({"deploy/a.sh": "#!/bin/sh\ncd /wo" "rk/main\n"})
-    yield "words", 2, source("Sources/weir/Commands/A.swift", "// TO" "DO: later\n")
+    yield "words", 2, source("Sources/weir/Program/A.swift", "// TO" "DO: later\n")
     yield "words", 2, source("Tests/run.py", "<" * 7 + " HEAD\n")
     yield "words", 2, source("Tests/XTests/A.swift", 'let a = "//"; let b = try' '! f()\n')
     yield "words", 4, source("Tests/XTests/A.swift", 'let a = #"""\n"\\(" "\n"""#; let b = c as' '! Int\n')
@@ -354,13 +354,13 @@ GOOD = Repository(
         "Tests/run.sh": "mktemp -t x.XX" "XXXX\ncd /home/network/work/\n",
         "Sources/ARCHITECTURE.md": "[up](../README.md) and Sources/weir.\n## X\n## X\n",
         "Sources/Protocols/SFlow/A.swift": "/// What.\npackage import Bytes\n// import Foundation, Date( and try" "!\n",
-        "Sources/weir/Commands/A+Wire.swift": "// What.\n",
-        "Sources/weir/Commands/Array+A.swift": "// What.\n",
-        "Sources/weir/Commands/B.swift": "/* What /* nested */ */\nimport SFlow\nimport Foundation\nlet a = ContinuousClock.now\n"
+        "Sources/weir/Program/A+Wire.swift": "// What.\n",
+        "Sources/weir/Program/Array+A.swift": "// What.\n",
+        "Sources/weir/Program/B.swift": "/* What /* nested */ */\nimport SFlow\nimport Foundation\nlet a = ContinuousClock.now\n"
         'let b = "as' '! \\(c("try' '! )"))"\n',
         ".gitignore": "",
     },
-    {"SFlow": {"Bytes"}, "Commands": {"SFlow", "Logging"}, "Bytes": set()})
+    {"SFlow": {"Bytes"}, "Program": {"SFlow", "Logging"}, "Bytes": set()})
 
 
 def self_test():

@@ -9,7 +9,7 @@
 # Image tags are MAJOR.MINOR. Every release needs a new one, or Kubernetes rolls out nothing.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
-source_file=Sources/weir/Commands/Weir.swift
+source_file=Sources/weir/Program/Weir.swift
 
 # Upgrade instructions name older versions on purpose.
 files() { grep -rlIE 'weir(-apps)?[:_][0-9]|newTag' README.md cluster deploy k8s --exclude '*upgrad*'; }

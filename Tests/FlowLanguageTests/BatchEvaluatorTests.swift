@@ -141,7 +141,7 @@ struct BatchEvaluatorTests {
         }
         let bytes = [5, 1, 0x0A00_0001, 0, 1, 1000, 1, 1, body.count].flatMap(be32) + body
         rows.beginDatagram(of: sample.agent, weight: 1, byteCount: bytes.count)
-        if isCompact, let plain = PlainFlowSample(bytes.span.bytes, at: 28),
+        if isCompact, let plain = FastPathSample(bytes.span.bytes, at: 28),
             (plain.flowSample.input, plain.flowSample.output) == (flow.input, flow.output),
             !rows.prepare(plain, at: 28, in: bytes.span.bytes).isEmpty
         {

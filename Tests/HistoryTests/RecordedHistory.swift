@@ -25,7 +25,7 @@ struct RecordedHistory {
     let store: HistoryStore
     let shard: Shard
 
-    init(bytesMax: Int = 64 << 20, holding: Holdings.Start = .original) {
+    init(bytesMax: Int = 64 << 20, holding: RecordedIntervals.Start = .original) {
         store = HistoryStore(bytesMax: bytesMax, writers: 1)
         store.beginHolding([0], holding)
         shard = Shard(memory: IngestMemory(recorder: Recorder(store)))

@@ -29,7 +29,7 @@ import Testing
             let time = RecordArrival(
                 arrival: Int64(poll) * 20_000_000_000, uptimeMilliseconds: UInt32(poll) * 20_000, elementOffset: 0)
             // An unexplained leap in the data source, here of a column that does not exist, has all counters looked at.
-            followed.leaps[0, default: [:]][.max] = CounterReading.Leap(before: 0)
+            followed.leaps[0, default: [:]][.max] = CounterReading.Discontinuity(before: 0)
             table.update(row: 0, structure: structure, body: body.span.bytes, offsets: [], at: time)
             followed.update(row: 0, structure: structure, body: body.span.bytes, offsets: [], at: time)
             #expect(table.numbers.map(\.bitPattern) == followed.numbers.map(\.bitPattern), "seed \(seed), poll \(poll)")

@@ -17,10 +17,10 @@ package final class ExportSet: Sendable {
     let refused: [Announcement.NLRI: String]
     /// NLRIs of several announcements.
     private let contested: Set<Announcement.NLRI>
-    private let room: Room
+    private let room: Headroom
 
     /// How many more routes and rules the limits allow; negative if some are refused.
-    private struct Room {
+    private struct Headroom {
         let limits: Limits?
         private(set) var routes: Int, rules: Int
 
@@ -41,11 +41,11 @@ package final class ExportSet: Sendable {
         }
     }
 
-    static let nothing = ExportSet([:], refused: [:], contested: [], Room(nil))
+    static let nothing = ExportSet([:], refused: [:], contested: [], Headroom(nil))
 
     private init(
         _ attributes: PersistentDictionary<Announcement.NLRI, RouteAttributes>, refused: [Announcement.NLRI: String],
-        contested: Set<Announcement.NLRI>, _ room: Room
+        contested: Set<Announcement.NLRI>, _ room: Headroom
     ) {
         self.attributes = attributes
         self.refused = refused
@@ -56,7 +56,7 @@ package final class ExportSet: Sendable {
     /// - Parameter announcements: the most important first.
     package convenience init(_ announcements: [Announcement], _ limits: Limits) {
         var attributes: [Announcement.NLRI: RouteAttributes] = [:], refused: [Announcement.NLRI: String] = [:]
-        var contested: Set<Announcement.NLRI> = [], room = Room(limits)
+        var contested: Set<Announcement.NLRI> = [], room = Headroom(limits)
         for announcement in announcements {
             let nlri = announcement.nlri
             guard attributes[nlri] == nil else {

@@ -26,7 +26,10 @@ package struct OutboundRequest: Sendable {
     private static let reservedHeaders: Set = [roleLimitHeader, "content-length", "transfer-encoding", "connection", "upgrade"]
 
     package init(_ url: String, method: String, timeout: Double, responseBytesMax: Int?) {
-        (self.url, self.method, self.timeout, self.responseBytesMax) = (url, method, timeout, responseBytesMax)
+        self.url = url
+        self.method = method
+        self.timeout = timeout
+        self.responseBytesMax = responseBytesMax
     }
 
     /// Scheme, host and port of a URL, for messages. The rest may be a secret.

@@ -47,7 +47,7 @@ extension LayerStack {
     ///   - headerProtocol: type of the first header: sFlow version 5, enum header_protocol. Unknown types yield no layers.
     ///   - frameLength: length of the original packet, 0 when unknown. Helps to recognise the payload of MPLS labels.
     package func dissect(_ header: RawSpan, headerProtocol: UInt32, frameLength: UInt32 = 0) {
-        if headerProtocol == 1, let packet = PlainPacket(header) { return set(packet) }
+        if headerProtocol == 1, let packet = FastPathPacket(header) { return set(packet) }
         dissectInSteps(header, headerProtocol: headerProtocol, frameLength: frameLength)
     }
 

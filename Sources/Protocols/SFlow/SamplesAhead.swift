@@ -24,7 +24,7 @@ public struct SampleAhead: Sendable, BitwiseCopyable {
 public struct SamplesAhead: ~Copyable {
     @usableFromInline var samples: Slab<SampleAhead>
     /// Valid where the sample is plain.
-    @usableFromInline var plain: Slab<PlainFlowSample>
+    @usableFromInline var plain: Slab<FastPathSample>
     private var count = 0
 
     /// Length of the longest UDP datagram. Unit: bytes.
@@ -33,7 +33,7 @@ public struct SamplesAhead: ~Copyable {
     /// - Parameter count: number of samples to make room for.
     public init(count: Int) {
         samples = Slab(repeating: SampleAhead(), count: count)
-        plain = Slab(repeating: PlainFlowSample(), count: count)
+        plain = Slab(repeating: FastPathSample(), count: count)
     }
 
     public mutating func removeAll() { count = 0 }
@@ -68,7 +68,7 @@ public struct SamplesAhead: ~Copyable {
 
     @inline(__always)
     private mutating func read(_ datagram: RawSpan, at body: Range<Int>, isExpanded: Bool, _ index: Int) {
-        if let sample = PlainFlowSample(datagram, at: body, isExpanded: isExpanded) {
+        if let sample = FastPathSample(datagram, at: body, isExpanded: isExpanded) {
             plain[index] = sample
             samples[index].kind = .plainFlow
             samples[index].dataSource = sample.dataSource
@@ -93,5 +93,5 @@ public struct SamplesAhead: ~Copyable {
     /// A plain flow sample.
     @inlinable
     @inline(__always)
-    public func flow(_ index: Int) -> PlainFlowSample { plain[index] }
+    public func flow(_ index: Int) -> FastPathSample { plain[index] }
 }

@@ -10,7 +10,7 @@ package struct MessageSendError: Error, CustomStringConvertible {
 }
 
 package final class MessageSender: Sendable {
-    package enum Way: String, Sendable { case udp, tcp, tls }
+    package enum Scheme: String, Sendable { case udp, tcp, tls }
 
     private static let connectTime = TimeAmount.seconds(5)
     /// Limit for the TLS handshake and the message together.
@@ -45,7 +45,7 @@ package final class MessageSender: Sendable {
     }
 
     /// Returns when the message has left this machine; with TLS, when the server has read it, as far as that can be known.
-    package func send(_ message: ByteBuffer, to host: String, port: Int, over way: Way) async throws {
+    package func send(_ message: ByteBuffer, to host: String, port: Int, over way: Scheme) async throws {
         switch way {
         case .udp: try await closing(datagramChannel(host, port)) { try await $0.writeAndFlush(message).get() }
         case .tcp: try await closing(connection(host, port) { _ in }) { try await $0.writeAndFlush(message).get() }

@@ -35,7 +35,7 @@ extension AlertService {
             hasWarnedOfLoss = true
             logger.warning("Without --data-dir, nothing survives a restart: destinations, incidents and known switches are lost")
         }
-        for (name, definition) in destinations where outlets[name] == nil { outlets[name] = Outlet(name, definition) }
+        for (name, definition) in destinations where outlets[name] == nil { outlets[name] = DestinationState(name, definition) }
     }
 
     func dispatch() {
@@ -53,7 +53,7 @@ extension AlertService {
         }
     }
 
-    private func nextWork(for name: String) -> Outlet.Work? {
+    private func nextWork(for name: String) -> DestinationState.Work? {
         let incidents = tracker.active, held = incomplete.union(unstored)
         return outlets[name]?.next(among: incidents, except: held, at: clock.elapsed())
     }
@@ -93,7 +93,7 @@ extension AlertService {
     }
 
     /// - Returns: also the severity that they state; nil if the work is no longer due.
-    private func messages(for work: Outlet.Work, to outlet: Outlet) -> ([AlertMessage], AlertSeverity)? {
+    private func messages(for work: DestinationState.Work, to outlet: DestinationState) -> ([AlertMessage], AlertSeverity)? {
         let now = clock.now(), name = outlet.name, definition = outlet.definition
         switch work {
         case .incident(let id, let status):

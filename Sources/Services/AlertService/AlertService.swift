@@ -27,7 +27,7 @@ package actor AlertService {
     let logger: Logger
     private(set) var console = ""
     var tracker = IncidentTracker()
-    var outlets: [String: Outlet] = [:]
+    var outlets: [String: DestinationState] = [:]
     var hasWarnedOfLoss = false
     /// New incidents wait for their details and for the store.
     private(set) var incomplete: Set<String> = [], unstored: Set<String> = []

@@ -23,7 +23,7 @@ struct Listening {
             .childChannelOption(.autoRead, value: false)
             .childChannelInitializer { channel in
                 // The connection has its addresses when it is active.
-                channel.eventLoop.makeCompletedFuture { try channel.pipeline.syncOperations.addHandler(Greeter(accepted)) }
+                channel.eventLoop.makeCompletedFuture { try channel.pipeline.syncOperations.addHandler(AcceptHandler(accepted)) }
             }
         do {
             let channel = try await bind(bootstrap)
@@ -55,7 +55,7 @@ package struct SpeakerError: Error, CustomStringConvertible {
     package let description: String
 }
 
-private final class Greeter: ChannelInboundHandler, RemovableChannelHandler {
+private final class AcceptHandler: ChannelInboundHandler, RemovableChannelHandler {
     typealias InboundIn = ByteBuffer
 
     private let accepted: (any Channel) -> Void

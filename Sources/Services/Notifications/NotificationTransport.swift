@@ -54,7 +54,7 @@ package final class NotificationTransport: Sendable {
             }
         case .syslog(let scheme, let host, let port):
             // RFC 5424 section 6, with the facility local0.
-            let time = Timestamp.text(StateClock(.machine).now), way = MessageSender.Way(rawValue: scheme) ?? .udp
+            let time = Timestamp.text(StateClock(.machine).now), way = MessageSender.Scheme(rawValue: scheme) ?? .udp
             let text = "<\(16 * 8 + message.severity)>1 \(time) \(hostName) weir - \(message.identifier) - \(message.text)"
             // Over TCP each message begins with its length (RFC 6587 section 3.4.1, RFC 5425 section 4.3).
             let frame = ByteBuffer(string: way == .udp ? text : "\(text.utf8.count) \(text)")

@@ -8,7 +8,7 @@ import subprocess
 import pytest
 from weirtest import ROOT, weir
 
-SOURCE = "Sources/weir/Commands/Weir.swift"
+SOURCE = "Sources/weir/Program/Weir.swift"
 
 
 def run(*command):

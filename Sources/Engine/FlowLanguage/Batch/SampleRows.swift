@@ -1,6 +1,6 @@
 // A batch of samples, from any datagrams and agents, as input for `BatchEvaluator`.
 //
-// A common sample (`PlainFlowSample` with a `PlainPacket`) is stored as one row with the offsets of its headers. Its facts are read
+// A common sample (`FastPathSample` with a `FastPathPacket`) is stored as one row with the offsets of its headers. Its facts are read
 // only if an expression needs the interpreter. All other samples are stored with their facts.
 
 package import BGP
@@ -43,7 +43,7 @@ package final class SampleRows {
         var frameBytes: UInt64 = 0
         var records = FlowLayoutSet()
         var agent = IPAddress(v4: 0)
-        /// The number of its `PlainShape`.
+        /// The number of its `FastPathShape`.
         var shape: UInt8 = 0
         var direction = Direction.unknown
     }
@@ -107,9 +107,11 @@ package final class SampleRows {
     /// Reads a sample into the next row.
     /// - Parameter offset: where the sample begins in the datagram.
     /// - Returns: the sample's contents; empty if its packet is not a common one, so that it must be added with its facts.
-    package func prepare(_ sample: PlainFlowSample, at offset: Int32, in datagram: RawSpan) -> SampleContents {
+    package func prepare(_ sample: FastPathSample, at offset: Int32, in datagram: RawSpan) -> SampleContents {
         let range = sample.packetRange
-        guard range.upperBound <= datagram.byteCount, let packet = PlainPacket(datagram.extracting(range)) else { return SampleContents() }
+        guard range.upperBound <= datagram.byteCount, let packet = FastPathPacket(datagram.extracting(range)) else {
+            return SampleContents()
+        }
         let shape = packet.shape, start = copy?.lowerBound ?? bytes.count, ethernet = start &+ range.lowerBound
         rows[count] = Row(
             datagramStart: Int32(truncatingIfNeeded: start), datagramEnd: Int32(truncatingIfNeeded: start &+ datagram.byteCount),
@@ -128,7 +130,7 @@ package final class SampleRows {
     package func preparedFacts(in datagram: RawSpan) -> Uncounted<SampleFacts> { facts(of: count, in: datagram) }
 
     package func appendPrepared(in datagram: RawSpan) {
-        let row = RowSet(row: count), shape = PlainShape(number: rows[count].shape)
+        let row = RowSet(row: count), shape = FastPathShape(number: rows[count].shape)
         common |= row
         tagged |= shape.isTagged ? row : 0
         ipv6 |= shape.isIPv6 ? row : 0
@@ -188,7 +190,7 @@ package final class SampleRows {
     @inline(never)
     private func readFacts(of row: Int, in datagram: RawSpan) {
         withFacts |= RowSet(row: row)
-        guard let sample = PlainFlowSample(datagram, at: Int(rows[row].sample)) else { return }
+        guard let sample = FastPathSample(datagram, at: Int(rows[row].sample)) else { return }
         facts[row].with { facts in
             facts.beginDatagram(of: rows[row].agent, weight: rows[row].weight)
             facts.beginPacketSample(sample, in: datagram)

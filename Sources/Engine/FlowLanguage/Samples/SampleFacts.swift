@@ -138,7 +138,7 @@ extension SampleFacts {
     }
 
     /// The same for a sample that the decoder has read in one step.
-    package func beginPacketSample(_ sample: PlainFlowSample, in datagram: RawSpan) {
+    package func beginPacketSample(_ sample: FastPathSample, in datagram: RawSpan) {
         beginPacketSample(sample.flowSample)
         sample.forEachRecord(in: datagram) { record($0, at: $1) }
     }

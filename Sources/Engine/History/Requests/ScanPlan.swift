@@ -75,7 +75,7 @@ struct ScanPlan: Sendable {
 
     /// The primary comes first, because a replica may lag. Otherwise the holding that began last does: a worker knows exactly from
     /// which datagram on it has a shard, but datagrams were still on their way when the previous one gave it up.
-    private static func byPreference(_ holdings: [[Holding]]) -> [(host: Int, holding: Holding)] {
+    private static func byPreference(_ holdings: [[RecordedInterval]]) -> [(host: Int, holding: RecordedInterval)] {
         var all = holdings.enumerated().flatMap { host, holdings in holdings.map { (host: host, holding: $0) } }
         let starts = all.reduce(into: Intervals()) { if $1.holding.isOriginal { $0.insert($1.holding.interval) } }
         for index in all.indices where all[index].holding.isOriginal {

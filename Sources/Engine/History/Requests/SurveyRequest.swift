@@ -28,7 +28,7 @@ struct SurveyRequest: HistoryRequest {
         survey.holdings = snapshot.metadata.holdings.all(seen: start..<historyTimeMax).flatMap { holding in
             Intervals(holding.interval).subtracting(deleted).ranges.map { range in
                 let isOriginal = holding.isOriginal && range.lowerBound == holding.interval.lowerBound
-                return Holding(shard: holding.shard, interval: range, isOriginal: isOriginal, isPrimary: holding.isPrimary)
+                return RecordedInterval(shard: holding.shard, interval: range, isOriginal: isOriginal, isPrimary: holding.isPrimary)
             }
         }
         switch reading {
@@ -52,7 +52,7 @@ struct Survey: Sendable {
     let shardCount: Int
     /// The addresses of listed agents, including those that only the host knows by name.
     let agents: [IPAddress]
-    var holdings: [Holding] = []
+    var holdings: [RecordedInterval] = []
     /// By level; levels that are left out cost no more than the last one.
     var costs: [Int] = []
     var status: HistoryStatus?
@@ -82,7 +82,7 @@ extension Survey: WireCodable {
 
     init(from reader: inout WireReader) throws(WireError) {
         self.init(
-            shardCount: try reader.integer(in: 1...Holdings.shardsMax), agents: try reader.value(), holdings: try reader.value(),
+            shardCount: try reader.integer(in: 1...RecordedIntervals.shardsMax), agents: try reader.value(), holdings: try reader.value(),
             costs: try reader.value(), status: try reader.value())
     }
 }

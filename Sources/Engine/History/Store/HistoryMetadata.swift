@@ -4,7 +4,7 @@ internal import Bytes
 package import Wire
 
 package struct HistoryMetadata: Sendable {
-    var holdings = Holdings()
+    var holdings = RecordedIntervals()
     /// The times whose datagrams have been copied to the pinned layer.
     var pins: [IPAddress: Intervals] = [:]
     /// For each layer of port counters, the time up to which it has been computed from the one before.

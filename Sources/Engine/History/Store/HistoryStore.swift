@@ -141,7 +141,7 @@ package final class HistoryStore: Sendable {
     package func setShardCount(_ count: Int) { state.withLock { $0.metadata.holdings.setShardCount(count) } }
 
     /// Does nothing for shards that are being recorded already.
-    package func beginHolding(_ shards: [Int], _ start: Holdings.Start) {
+    package func beginHolding(_ shards: [Int], _ start: RecordedIntervals.Start) {
         state.withLock { state in
             for shard in shards { state.metadata.holdings.begin(shard, start) }
             if start == .next { awaitsTime.store(true, ordering: .relaxed) }

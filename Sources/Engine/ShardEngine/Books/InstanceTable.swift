@@ -168,7 +168,7 @@ extension InstanceTable {
     /// - Returns: the index of its data source in the agent's `sources`; nil if there is no such series yet.
     @inline(__always)
     mutating func observe(
-        _ sample: PlainFlowSample, subAgent: UInt32, _ hint: SeriesHint, subAgentRun: UInt32, datagramIsLate: Bool
+        _ sample: FastPathSample, subAgent: UInt32, _ hint: SeriesHint, subAgentRun: UInt32, datagramIsLate: Bool
     ) -> Int? {
         let key = SampleInstance.Key(subAgent: subAgent, kind: .flow, dataSource: sample.dataSource)
         guard let place = place(of: key, hint) else { return nil }

@@ -50,7 +50,7 @@ struct SampleSeries: Sendable, BitwiseCopyable {
     /// Records a flow sample that directly follows the last one, at the same rate and without new drops, as nearly all do.
     /// Otherwise returns false and changes nothing; the full checks follow.
     @inline(__always)
-    mutating func continues(with sample: PlainFlowSample, subAgentRun: UInt32) -> Bool {
+    mutating func continues(with sample: FastPathSample, subAgentRun: UInt32) -> Bool {
         guard sequence.isNext(sample.sequenceNumber), subAgentRun == run, sample.drops == lastDrops,
             sampling.continues(pool: sample.samplePool, rate: sample.samplingRate)
         else { return false }

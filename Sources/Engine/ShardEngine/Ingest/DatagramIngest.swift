@@ -116,7 +116,7 @@ struct DatagramIngest: DatagramVisitor, ~Copyable {
     /// Counts a plain flow sample for its data source.
     /// - Returns: the index of the data source; nil for a new one beyond the limit.
     @inline(__always)
-    private mutating func countPlain(_ sample: PlainFlowSample, _ hint: SeriesHint) -> Int? {
+    private mutating func countPlain(_ sample: FastPathSample, _ hint: SeriesHint) -> Int? {
         if let source = agent.instanceTable.observe(sample, subAgent: subAgent, hint, subAgentRun: run, datagramIsLate: isLate) {
             return source
         }

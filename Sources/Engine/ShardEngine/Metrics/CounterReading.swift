@@ -27,11 +27,11 @@ struct CounterReading {
     struct Past {
         /// Growth per second × scale. NaN when there is none; `missing` if the agent reports the counter.
         var rate: Double
-        var leap: Leap?
+        var leap: Discontinuity?
     }
 
     /// A leap that is not explained yet.
-    struct Leap: Hashable, Sendable {
+    struct Discontinuity: Hashable, Sendable {
         /// The last value before the leap.
         var before: UInt64
         /// Number of readings since the first one after the leap. Up to `repetitionsMax` they repeated its value; above, the
@@ -81,7 +81,7 @@ struct CounterReading {
     ) -> CounterStep {
         guard let seconds else {
             // Just after a start, an agent may report 0 because it has not read its counters yet.
-            past.leap = value == 0 && last != 0 && last != unknown ? Leap(before: last) : nil
+            past.leap = value == 0 && last != 0 && last != unknown ? Discontinuity(before: last) : nil
             if !isKnown { past.rate = .nan } else if past.rate.isNaN { past.rate = .missing }
             return .unsaid
         }
@@ -92,21 +92,21 @@ struct CounterReading {
             return .unsaid
         }
         guard isKnown else {
-            past.leap = past.leap ?? Leap(before: last)
+            past.leap = past.leap ?? Discontinuity(before: last)
             return .unsaid
         }
         var usualGrowth = past.rate * seconds / scale
         if let leap = past.leap, repeats(leap, from: last) {
             (usualGrowth, past.leap) = (Double(last - leap.before), nil)
         } else if let leap = past.leap {
-            if value == last, leap.readings < Leap.repetitionsMax {
+            if value == last, leap.readings < Discontinuity.repetitionsMax {
                 past.leap?.readings += 1
                 return .unsaid
             }
             past.leap = nil
             if value != last, isBack(from: last, leap, usualGrowth: usualGrowth) { return .unsaid }
-            if value >= last, value < leap.before, leap.readings < Leap.readingsMax {
-                past.leap = Leap(before: leap.before, readings: max(leap.readings, Leap.repetitionsMax) + 1)
+            if value >= last, value < leap.before, leap.readings < Discontinuity.readingsMax {
+                past.leap = Discontinuity(before: leap.before, readings: max(leap.readings, Discontinuity.repetitionsMax) + 1)
             }
         }
         let step = step(since: last)
@@ -116,13 +116,13 @@ struct CounterReading {
             past.rate = Double(growth) / seconds * scale
             return step
         }
-        if last != unknown { past.leap = Leap(before: last) }
+        if last != unknown { past.leap = Discontinuity(before: last) }
         return value < last ? .fall : .leap
     }
 
     /// Whether this step is about as large as the leap before it. Then neither reading was wrong: that is the counter's pace.
-    private func repeats(_ leap: Leap, from last: UInt64) -> Bool {
-        guard leap.readings <= Leap.repetitionsMax, leap.before < last, last < value else { return false }
+    private func repeats(_ leap: Discontinuity, from last: UInt64) -> Bool {
+        guard leap.readings <= Discontinuity.repetitionsMax, leap.before < last, last < value else { return false }
         return CounterReading.areClose(Double(value - last), Double(last - leap.before), factor: CounterReading.steadyFactor)
     }
 
@@ -144,12 +144,12 @@ struct CounterReading {
     /// Whether the counter continues from its value before a leap. A 32-bit counter may have wrapped while it was reported as
     /// 0.
     /// - Parameter usualGrowth: growth in the same time at the last rate; NaN if there is none.
-    private func isBack(from last: UInt64, _ leap: Leap, usualGrowth: Double) -> Bool {
+    private func isBack(from last: UInt64, _ leap: Discontinuity, usualGrowth: Double) -> Bool {
         // After a reading of all ones nobody knows the growth.
-        guard last != unknown, leap.readings > Leap.repetitionsMax else {
+        guard last != unknown, leap.readings > Discontinuity.repetitionsMax else {
             return value >= leap.before || is32Bit && last == 0 && value + (1 << 32) &- leap.before <= CounterReading.growthMax32
         }
-        return value >= leap.before && !(Double(value) - Double(last) <= Leap.returnFactor * usualGrowth)
+        return value >= leap.before && !(Double(value) - Double(last) <= Discontinuity.returnFactor * usualGrowth)
     }
 
     /// Largest growth accepted of a 32-bit counter, half its range: a larger one may be a step back.

@@ -14,7 +14,7 @@ extension CustomMetrics {
             entries.values.allSatisfy({ $0.arrival <= bounds.newest && $0.interval <= bounds.newest })
         else { throw reader.fault(.badValue) }
         guard form != .first else { return }
-        for (name, leap) in try reader.value([String: CounterReading.Leap].self) {
+        for (name, leap) in try reader.value([String: CounterReading.Discontinuity].self) {
             guard entries[name] != nil else { throw reader.fault(.badValue) }
             entries[name]?.leap = leap
         }

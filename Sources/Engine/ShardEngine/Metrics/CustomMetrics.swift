@@ -8,7 +8,7 @@ struct CustomMetrics: Sendable {
     struct Entry: Sendable {
         var value: MetricValue?
         var counter: UInt64 = 0
-        var leap: CounterReading.Leap?
+        var leap: CounterReading.Discontinuity?
         var uptimeMilliseconds: UInt32 = 0
         var arrival: Int64 = 0
         var interval: Int64 = 0

@@ -138,7 +138,7 @@ extension StructureTable {
             guard counterWords[words].contains(where: { $0 != 0 }) else { throw reader.fault(.badValue) }
         }
         if parts & 4 != 0 {
-            let leaps = try reader.value([UInt32: CounterReading.Leap].self)
+            let leaps = try reader.value([UInt32: CounterReading.Discontinuity].self)
             guard !leaps.isEmpty, leaps.keys.allSatisfy({ $0 < numberCount }) else { throw reader.fault(.badValue) }
             // Exact: a row has at most 2^16 numbers.
             self.leaps[rows[row].source] = Dictionary(
@@ -147,7 +147,7 @@ extension StructureTable {
     }
 }
 
-extension CounterReading.Leap: WireCodable {
+extension CounterReading.Discontinuity: WireCodable {
     package func encode(into writer: inout WireWriter) {
         writer.write(before)
         writer.write(byte: readings)
@@ -156,6 +156,6 @@ extension CounterReading.Leap: WireCodable {
     package init(from reader: inout WireReader) throws(WireError) {
         before = try reader.unsigned()
         readings = try reader.byte()
-        guard readings <= CounterReading.Leap.readingsMax else { throw reader.fault(.badValue) }
+        guard readings <= CounterReading.Discontinuity.readingsMax else { throw reader.fault(.badValue) }
     }
 }

@@ -44,7 +44,7 @@ package struct StructureTable: Sendable {
     /// `textCount` texts per row; an empty one means absent.
     var texts: [String] = []
     /// Counters with an unexplained leap, by data source and number column. Usually empty.
-    var leaps: [Int32: [UInt16: CounterReading.Leap]] = [:]
+    var leaps: [Int32: [UInt16: CounterReading.Discontinuity]] = [:]
 
     init(key: Key, structure: CompiledStructure) {
         self.key = key

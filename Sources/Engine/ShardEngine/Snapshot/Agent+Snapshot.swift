@@ -121,7 +121,9 @@ private struct SampledPlaceFields: WireCodable {
     let isEdge: [UInt32: Bool]
 
     init(_ place: SampledPlace) {
-        (found, node, isEdge) = (place.found, place.naming.node, place.isEdge)
+        found = place.found
+        node = place.naming.node
+        isEdge = place.isEdge
     }
 
     func encode(into writer: inout WireWriter) {

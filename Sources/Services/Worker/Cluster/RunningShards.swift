@@ -259,7 +259,7 @@ final class RunningShards: Sendable {
 
 /// Recent reports of the shards for which this worker is the replica. Their primary sends the same ones, unless it dies.
 private struct ReplicaReports {
-    private struct Kept {
+    private struct RetainedReport {
         let shard: Int
         let at: ContinuousClock.Instant
         let bytes: [UInt8]
@@ -274,10 +274,10 @@ private struct ReplicaReports {
     private static let keptSeconds = 20
     private static let countMax = 4_096
 
-    private var kept: [Kept] = []
+    private var kept: [RetainedReport] = []
 
     mutating func add(_ bytes: [UInt8], of shard: Int, for primary: UInt64) {
-        kept.append(Kept(shard: shard, at: .now, bytes: bytes, primary: primary))
+        kept.append(RetainedReport(shard: shard, at: .now, bytes: bytes, primary: primary))
         forgetOld()
         kept.removeFirst(max(0, kept.count - ReplicaReports.countMax))
     }
@@ -287,7 +287,7 @@ private struct ReplicaReports {
     mutating func take(by map: ShardMap, _ change: OwnershipChange) -> [[UInt8]] {
         forgetOld()
         let workers = Set(map.workers.map(\.incarnation))
-        let isDue = { (one: Kept) in one.isFed && change.primary.contains(one.shard) || !workers.contains(one.primary) }
+        let isDue = { (one: RetainedReport) in one.isFed && change.primary.contains(one.shard) || !workers.contains(one.primary) }
         defer {
             kept.removeAll(where: isDue)
             for place in kept.indices where !change.fed.contains(kept[place].shard) { kept[place].isFed = false }

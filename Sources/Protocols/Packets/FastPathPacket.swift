@@ -5,7 +5,7 @@
 public import Bytes
 
 /// The headers of a plain packet. There are eight shapes.
-public struct PlainShape: Hashable, Sendable, BitwiseCopyable {
+public struct FastPathShape: Hashable, Sendable, BitwiseCopyable {
     /// The sum of 1 for UDP instead of TCP, 2 for IPv6 instead of IPv4, and 4 for a VLAN tag.
     public let number: UInt8
 
@@ -27,8 +27,8 @@ public struct PlainShape: Hashable, Sendable, BitwiseCopyable {
     }
 }
 
-public struct PlainPacket: Sendable, BitwiseCopyable {
-    public let shape: PlainShape
+public struct FastPathPacket: Sendable, BitwiseCopyable {
+    public let shape: FastPathShape
     /// Length of the IP packet according to its header, and of the TCP or UDP header. Unit: bytes.
     @usableFromInline let ipBytes: Int, transportBytes: Int
 
@@ -41,7 +41,7 @@ public struct PlainPacket: Sendable, BitwiseCopyable {
     @inline(__always)
     public init?(_ header: RawSpan) {
         // Checked once, so that the compiler knows it at each read below.
-        guard header.byteCount >= PlainPacket.headerBytesMin else { return nil }
+        guard header.byteCount >= FastPathPacket.headerBytesMin else { return nil }
         do throws(OutOfBounds) {
             var type = try header.uint16(at: 12)
             let isTagged = type == 0x8100, network = isTagged ? 18 : 14
@@ -61,12 +61,12 @@ public struct PlainPacket: Sendable, BitwiseCopyable {
                 number = try header.uint8(at: network + 9)
             }
             let transport = network + headerBytes
-            guard let length = try PlainPacket.transportBytes(number, header, at: transport),
+            guard let length = try FastPathPacket.transportBytes(number, header, at: transport),
                 // Lengths of 0, from segmentation offload, are left to the general steps.
                 ipBytes >= headerBytes + length, transport + length <= header.byteCount
             else { return nil }
             transportBytes = length
-            shape = PlainShape(number: (isTagged ? 4 : 0) | (isIPv6 ? 2 : 0) | (number == 17 ? 1 : 0))
+            shape = FastPathShape(number: (isTagged ? 4 : 0) | (isIPv6 ? 2 : 0) | (number == 17 ? 1 : 0))
         } catch {
             return nil
         }
@@ -114,7 +114,7 @@ public struct PlainPacket: Sendable, BitwiseCopyable {
 
 extension LayerStack {
     /// Replaces the stack by that of a plain packet.
-    func set(_ packet: PlainPacket) {
+    func set(_ packet: FastPathPacket) {
         let shape = packet.shape
         reset()
         record(.ethernet, 0, 14)

@@ -5,7 +5,7 @@
 internal import Bytes
 
 /// 64 bytes, one cache line of a slab.
-public struct PlainFlowSample: Sendable, BitwiseCopyable {
+public struct FastPathSample: Sendable, BitwiseCopyable {
     public let sequenceNumber: UInt32
     public let dataSource: DataSource
     public let samplingRate: UInt32, samplePool: UInt32, drops: UInt32
@@ -70,7 +70,7 @@ public struct PlainFlowSample: Sendable, BitwiseCopyable {
             (count, first) = (records, body.lowerBound &+ 44)
         }
         // The sampled packet: tag, length; protocol, frame length, stripped bytes, length of the header. Protocol 1 is Ethernet.
-        guard count &- 1 < PlainFlowSample.recordsMax, let head = try? bytes.uint64(at: first),
+        guard count &- 1 < FastPathSample.recordsMax, let head = try? bytes.uint64(at: first),
             let packet = try? bytes.uint64(at: first &+ 8), let claimed = try? bytes.uint32(at: first &+ 20), head >> 32 == 1,
             packet >> 32 == 1
         else { return nil }
@@ -80,7 +80,7 @@ public struct PlainFlowSample: Sendable, BitwiseCopyable {
         (packetOffset, packetByteCount) = (UInt32(truncatingIfNeeded: first &+ 24), claimed)
         recordCount = count
         let next = first &+ Frame.headBytes &+ length
-        guard let layouts = PlainFlowSample.layouts(bytes, count &- 1, from: next, to: body.upperBound) else { return nil }
+        guard let layouts = FastPathSample.layouts(bytes, count &- 1, from: next, to: body.upperBound) else { return nil }
         self.layouts = layouts
     }
 

@@ -6,7 +6,7 @@ import SeededRandom
 import SFlow
 import Testing
 
-@Suite struct PlainFlowSampleTests {
+@Suite struct FastPathSampleTests {
     /// Two samples, compact or expanded, with a packet and two other records.
     private func datagram(isExpanded: Bool) -> [UInt8] {
         WireBuilder.build { w in
@@ -42,7 +42,7 @@ import Testing
             }
             plainCount += 1
             record(ahead.flow(index), datagram, into: &recorder)
-            let again = PlainFlowSample(datagram, at: Int(sample.offset))
+            let again = FastPathSample(datagram, at: Int(sample.offset))
             #expect(again?.flowSample == ahead.flow(index).flowSample && again?.packetRange == ahead.flow(index).packetRange)
         }
         let expected = try? SFlowTests.record(bytes)
@@ -50,7 +50,7 @@ import Testing
         return plainCount
     }
 
-    private func record(_ sample: PlainFlowSample, _ datagram: RawSpan, into recorder: inout Recorder) {
+    private func record(_ sample: FastPathSample, _ datagram: RawSpan, into recorder: inout Recorder) {
         #expect(sample.direction == sample.flowSample.direction)
         #expect(sample.omitsDataSource == sample.flowSample.omitsDataSource)
         _ = recorder.beginFlowSample(sample.flowSample)

@@ -40,7 +40,7 @@ struct DoctorCommand {
             let agents = AgentJudgement(before: before, now: now)
             findings += settings.agent.map { agents.findings(of: $0) } ?? agents.findings()
             let chosen = settings.agent.map { name in Set(now.agents.filter { $0.address == name || $0.hostName == name }.map(\.address)) }
-            findings += NameJudgement(snmp: snmp, agents: chosen).findings() + NameJudgement.findings(unmatched: unmatched, agents: chosen)
+            findings += NameDiagnosis(snmp: snmp, agents: chosen).findings() + NameDiagnosis.findings(unmatched: unmatched, agents: chosen)
         }
         let judgement = MachineJudgement(
             machine, sflowPort: settings.sflowPort, nodePort: settings.nodePort, receiving: receiving(looks), senders: senders(looks?.now))

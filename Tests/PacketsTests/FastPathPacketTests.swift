@@ -7,7 +7,7 @@ import Testing
 
 @testable import Packets
 
-@Suite struct PlainPacketTests {
+@Suite struct FastPathPacketTests {
     private static let plain: [Octets] = [
         ethernet(0x0800, ipv4(6, tcp(1, 2) + payload)), ethernet(0x0800, ipv4(17, udp(1, 2, payload))),
         ethernet(0x86DD, ipv6(6, tcp(1, 2) + payload)), ethernet(0x86DD, ipv6(17, udp(1, 2, payload))),
@@ -18,7 +18,7 @@ import Testing
 
     @Test("plain packets are taken", arguments: plain)
     func taken(_ packet: Octets) {
-        let isTaken = PlainPacket(packet.span.bytes) != nil
+        let isTaken = FastPathPacket(packet.span.bytes) != nil
         #expect(isTaken)
         #expect(findsTheSame(packet))
     }
@@ -43,7 +43,7 @@ import Testing
                     // Half of the changes stay near the original value, where lengths and types have the most effect.
                     if Bool.random(using: &random) { changed[place] = packet[place] &+ UInt8.random(in: 0...3, using: &random) &- 1 }
                     #expect(findsTheSame(changed))
-                    if PlainPacket(changed.span.bytes) != nil { takenCount += 1 }
+                    if FastPathPacket(changed.span.bytes) != nil { takenCount += 1 }
                 }
             }
         }
@@ -52,7 +52,7 @@ import Testing
 
     @Test("the frame's length follows from the same rules", arguments: plain)
     func frameLength(_ packet: Octets) throws {
-        let found = PlainPacket(packet.span.bytes), plain = try #require(found), stack = LayerStack()
+        let found = FastPathPacket(packet.span.bytes), plain = try #require(found), stack = LayerStack()
         stack.dissectInSteps(packet.span.bytes, headerProtocol: 1, frameLength: 0)
         for reported in (0..<400).map(UInt32.init) + [1_518, 9_000, .max] {
             let expected = frameBytes(

@@ -6,7 +6,7 @@ internal import Bytes
 internal import Definitions
 internal import Notifications
 
-struct Outlet {
+struct DestinationState {
     enum Work: Hashable {
         case incident(id: String, AlertStatus)
         /// Alertmanager resolves what is not repeated.
@@ -94,9 +94,9 @@ struct Outlet {
             return
         }
         failures += 1
-        guard !error.isRejection else { return rejected[work] = now + Outlet.rejectionDelay }
-        let backoff = min(1 << min(failures - 1, 5), Outlet.backoffSecondsMax)
-        retryTime = now + .seconds(max(backoff, min(error.retryAfterSeconds, Outlet.retryAfterSecondsMax)))
+        guard !error.isRejection else { return rejected[work] = now + DestinationState.rejectionDelay }
+        let backoff = min(1 << min(failures - 1, 5), DestinationState.backoffSecondsMax)
+        retryTime = now + .seconds(max(backoff, min(error.retryAfterSeconds, DestinationState.retryAfterSecondsMax)))
         failed.insert(work)
         plan = []
     }

@@ -2,7 +2,7 @@
 
 package import JSON
 
-package struct NameJudgement: Sendable {
+package struct NameDiagnosis: Sendable {
     private let agents: [(address: String, status: JSONValue)]
 
     /// - Parameter agents: the agents to judge; nil for all.

@@ -3,7 +3,7 @@
 
 package import Wire
 
-package struct Holding: Hashable, Sendable {
+package struct RecordedInterval: Hashable, Sendable {
     let shard: Int
     /// Ends at `historyTimeMax` while the process is recording the shard.
     var interval: Range<Int64>
@@ -14,7 +14,7 @@ package struct Holding: Hashable, Sendable {
     var isPrimary = false
 }
 
-package struct Holdings: Sendable {
+package struct RecordedIntervals: Sendable {
     package enum Start: Hashable, Sendable {
         /// No other process has received datagrams of the shard.
         case original
@@ -24,7 +24,7 @@ package struct Holdings: Sendable {
     }
 
     package private(set) var shardCount = 1
-    private var closed: [Holding] = []
+    private var closed: [RecordedInterval] = []
     private var open: [Int: Start] = [:]
     var primaries: Set<Int> = []
 
@@ -37,7 +37,8 @@ package struct Holdings: Sendable {
     mutating func setShardCount(_ count: Int) {
         guard count != shardCount else { return }
         let complete = byShard().reduce(Intervals(0..<historyTimeMax)) { $0.intersection($1) }
-        closed = complete.ranges.flatMap { range in (0..<count).map { Holding(shard: $0, interval: range) } }.suffix(Holdings.closedMax)
+        closed = complete.ranges.flatMap { range in (0..<count).map { RecordedInterval(shard: $0, interval: range) } }.suffix(
+            RecordedIntervals.closedMax)
         (shardCount, open) = (count, [:])
     }
 
@@ -54,7 +55,7 @@ package struct Holdings: Sendable {
     mutating func end(_ shard: Int, seen: Range<Int64>?) {
         guard let start = open.removeValue(forKey: shard), let seen, let holding = holding(shard, start, seen) else { return }
         closed.append(holding)
-        if closed.count > Holdings.closedMax { closed.removeFirst(Holdings.closedMax / 4) }
+        if closed.count > RecordedIntervals.closedMax { closed.removeFirst(RecordedIntervals.closedMax / 4) }
     }
 
     /// Forgets all times from `time` on; shards that are being recorded continue with the next datagram.
@@ -65,12 +66,12 @@ package struct Holdings: Sendable {
     }
 
     /// - Parameter seen: the times that open holdings cover.
-    func all(seen: Range<Int64>?) -> [Holding] {
+    func all(seen: Range<Int64>?) -> [RecordedInterval] {
         closed + open.compactMap { shard, start in seen.flatMap { holding(shard, start, $0) } }
     }
 
     /// All holdings as ended, for the disk.
-    func ended(seen: Range<Int64>?) -> Holdings {
+    func ended(seen: Range<Int64>?) -> RecordedIntervals {
         var result = self
         result.closed = all(seen: seen)
         result.open = [:]
@@ -78,7 +79,7 @@ package struct Holdings: Sendable {
         return result
     }
 
-    private func holding(_ shard: Int, _ start: Start, _ seen: Range<Int64>) -> Holding? {
+    private func holding(_ shard: Int, _ start: Start, _ seen: Range<Int64>) -> RecordedInterval? {
         let from: Int64
         switch start {
         case .original: from = seen.lowerBound
@@ -87,11 +88,11 @@ package struct Holdings: Sendable {
         }
         guard from < seen.upperBound else { return nil }
         let isPrimary = seen.upperBound == historyTimeMax && primaries.contains(shard)
-        return Holding(shard: shard, interval: from..<seen.upperBound, isOriginal: start == .original, isPrimary: isPrimary)
+        return RecordedInterval(shard: shard, interval: from..<seen.upperBound, isOriginal: start == .original, isPrimary: isPrimary)
     }
 }
 
-extension Holding: WireCodable {
+extension RecordedInterval: WireCodable {
     package func encode(into writer: inout WireWriter) {
         writer.write(shard)
         writer.write(interval: interval)
@@ -101,13 +102,13 @@ extension Holding: WireCodable {
 
     package init(from reader: inout WireReader) throws(WireError) {
         self.init(
-            shard: try reader.integer(in: 0...Holdings.shardsMax), interval: try reader.interval(), isOriginal: try reader.value(),
+            shard: try reader.integer(in: 0...RecordedIntervals.shardsMax), interval: try reader.interval(), isOriginal: try reader.value(),
             isPrimary: try reader.value())
     }
 }
 
 /// Only ended holdings are encoded.
-extension Holdings: WireCodable {
+extension RecordedIntervals: WireCodable {
     static let shardsMax = 16_384
 
     package func encode(into writer: inout WireWriter) {
@@ -116,7 +117,7 @@ extension Holdings: WireCodable {
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
-        let count = try reader.integer(in: 1...Holdings.shardsMax)
+        let count = try reader.integer(in: 1...RecordedIntervals.shardsMax)
         shardCount = count
         closed = try reader.value()
         guard closed.allSatisfy({ $0.shard < count }) else { throw reader.fault(.badValue) }
