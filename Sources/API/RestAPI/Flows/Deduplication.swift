@@ -14,6 +14,9 @@ extension APIContext {
     /// The query with the roles that its mode needs.
     package func withRoles(_ query: ActiveFlowsQuery) async throws -> ActiveFlowsQuery {
         guard query.mode == .dedup, let definition = definitions().flows[query.flow] else { return query }
+        if ["avg:", "count:", "last:", "max:", "min:"].contains(where: definition.value.hasPrefix) {
+            throw HTTPProblem.badRequest("aggMode: dedup adds up rates, so a live flow's value must not have a function; query the history")
+        }
         var result = query
         result.roles = try await roles(for: definition, agents: query.agents)
         return result

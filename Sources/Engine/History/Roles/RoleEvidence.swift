@@ -39,9 +39,11 @@ struct Sighting: Hashable, Sendable, BitwiseCopyable {
     /// Whether the packet has passed no router, if its source uses one of the usual initial TTLs.
     var hasInitialTTL: Bool { !isTunneled && [0, 64, 128, 255].contains(position / Sighting.hop) }
 
-    // One call of the hasher for all fields.
+    // Fewer calls than the synthesized one. Fields must not cancel each other, or a sender could make all sightings collide.
     func hash(into hasher: inout Hasher) {
-        hasher.combine((UInt64(flow) << 32 | UInt64(point)) ^ UInt64(mac ^ input ^ slot) << 16 ^ UInt64(position) << 40)
+        hasher.combine(UInt64(flow) << 32 | UInt64(point))
+        hasher.combine(UInt64(mac) << 32 | UInt64(input))
+        hasher.combine(UInt64(slot) << 32 | UInt64(position))
     }
 }
 

@@ -167,7 +167,7 @@ struct RoleInference {
         guard cast > 0 else {
             return ties == 0 && votes.hasOnlyInitialTTLs && votes.rare < 2 * RoleInference.sourceSamplesMin ? .edge : nil
         }
-        if 10 * edge >= 9 * cast { return 8 * cast >= ties ? .edge : nil }
+        if 10 * edge >= 9 * cast { return 8 * cast >= ties + votes.rare ? .edge : nil }
         if 10 * votes.transit >= 9 * cast { return 32 * cast >= ties + 4 * votes.rare ? .transit : nil }
         return .unknown
     }
