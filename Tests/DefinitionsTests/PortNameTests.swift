@@ -34,6 +34,10 @@ private func match(_ ports: [String], _ interfaces: [[String]]) throws -> (ports
         #expect(try match([a], [[b]]).unmatched == [a] && match([b], [[a]]).unmatched == [b])
     }
 
+    @Test func aContainersInterfaceIsNotALaneOfSONiC() throws {
+        #expect(try match(["eth4"], [["Ethernet0"], ["Ethernet4"]]).unmatched == ["eth4"])
+    }
+
     @Test func theMostReliableNameWins() throws {
         #expect(try match(["eth4"], [["Ethernet4"], ["eth4"]]).ports == [nil, "eth4"])
         #expect(try match(["Eth4"], [["Ethernet4"], ["Ethernet12", "Eth4"]]).ports == [nil, "Eth4"])

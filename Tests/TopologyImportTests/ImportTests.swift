@@ -90,6 +90,16 @@ private let malformed: [(text: String, error: String)] = [
         #expect(warnings.count == 1 && warnings[0].contains("and 2 more: skipped"))
     }
 
+    @Test func aLaterImportReplacesAPortThatWasKnownOnlyByNumber() throws {
+        let file = try TopologyFile(lldpctl(Files.neighbor("spine1", "local", "513")), format: nil, node: "leaf1")
+        let known = [NamedInterface(ifIndex: 513, name: "et-0/0/0", otherNames: [])]
+        var warnings: [DefinitionWarning] = []
+        let first = try Topology(json: file.document(addingTo: .empty, excluding: { _ in false }), &warnings)
+        let second = try Topology(
+            json: file.document(addingTo: first, interfaces: { $0 == "spine1" ? known : [] }, excluding: { _ in false }), &warnings)
+        #expect(second.cables == ["leaf1:swp1 spine1:et-0/0/0"] && second.node(named: "spine1")?.ports.isEmpty == true)
+    }
+
     @Test func neighborsGetTheNamesThatTheirAgentsReport() throws {
         let file = lldpctl(Files.neighbor("spine1", "local", "513"), Files.neighbor("spine1", "local", "etp1"))
         let known = [

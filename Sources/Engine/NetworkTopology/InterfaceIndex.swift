@@ -60,6 +60,8 @@ package struct InterfaceIndex {
         case .otherName: return byOtherName[name] ?? []
         case .spelling:
             let spelling = PortSpelling(name), candidates = byNumber[spelling.number] ?? []
+            // SONiC counts lanes from 0, so its Ethernet4 is not the eth4 of its container.
+            if name.hasPrefix("eth"), !name.hasPrefix("ether"), byName["Ethernet0"] != nil { return [] }
             return candidates.count > InterfaceIndex.candidatesMax ? [] : candidates.filter { $0.spelling.matches(spelling) }.map(\.offset)
         }
     }

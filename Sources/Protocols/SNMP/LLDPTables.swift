@@ -137,6 +137,8 @@ package struct LLDPTables: Sendable {
             }
             if let number, number != port, names[number] != nil { return number }
             basePorts = basePorts ?? reader.rows(Column.basePortIfIndex)
+            // The port number is the last resort, and wrong on some devices. A column that failed might have shown that.
+            guard ![Column.portId, Column.portDesc, Column.basePortIfIndex].contains(where: reader.hasFailed) else { return nil }
             let bridged = number == port && names[port] != nil ? nil : basePorts?[port].flatMap { UInt32(exactly: $0.integer) }
             return [bridged, port].compactMap(\.self).first { names[$0] != nil }
         }

@@ -8,9 +8,11 @@ extension TopologyFile {
     /// - Parameters:
     ///   - base: its links stay, unless the file connects one of their ports differently.
     ///   - interfaces: those that a node's agent reports.
+    ///   - skipsConflicts: whether a second cable at a port is left out. Until the names are resolved, it may be the same cable.
     ///   - isExcluded: whether the cables of a node are left out.
     package func document(
-        addingTo base: Topology, interfaces: (_ node: String) -> [NamedInterface] = { _ in [] }, excluding isExcluded: (String) -> Bool
+        addingTo base: Topology, interfaces: (_ node: String) -> [NamedInterface] = { _ in [] }, skipsConflicts: Bool = false,
+        excluding isExcluded: (String) -> Bool
     ) throws -> JSONValue {
         var names = NodeNames(base.nodes.map(\.name)), byEnd: [Topology.LinkEnd: Cable] = [:], accepted: [Cable] = []
         var ports = PortNames()
@@ -23,6 +25,7 @@ extension TopologyFile {
             guard a != b else { throw ImportError(cable.origin, "\(a.text) is connected to itself") }
             // Many files list each cable from both sides.
             if let known = byEnd[a]?.ends, known == (a, b) || known == (b, a) { continue }
+            if skipsConflicts, byEnd[a] != nil || byEnd[b] != nil { continue }
             for end in [a, b] {
                 guard let other = byEnd.updateValue(cable, forKey: end) else { continue }
                 throw ImportError(
@@ -56,8 +59,20 @@ extension TopologyFile {
         }
         var document = base.document
         if accepted.contains(where: { $0.ifIndex != nil }) { document.set("nodes", nodes(of: base, adding: accepted)) }
+        let replaced = base.links.flatMap { [$0.end1, $0.end2] }.filter { !unchanged.contains($0) && byEnd[$0] == nil }
+        for end in replaced { removeNumberedPort(end, from: &document) }
         document.set("links", .object(links))
         return .object(document)
+    }
+
+    /// An earlier import may have known a port only by its ifIndex. That entry would hide the link that names it now.
+    private func removeNumberedPort(_ end: Topology.LinkEnd, from document: inout JSONObject) {
+        guard UInt32(end.port) != nil, var nodes = document["nodes"]?.object, var node = nodes[end.node]?.object,
+            let ports = node["ports"]?.object, let port = ports[end.port]?.object, port.count == 1, port["ifindex"] == .string(end.port)
+        else { return }
+        node.set("ports", .object(ports.without(end.port)))
+        nodes.set(end.node, .object(node))
+        document.set("nodes", .object(nodes))
     }
 
     /// Adds the ports that are known by their ifIndex.

@@ -63,8 +63,8 @@ package enum TopologyImportRoutes {
         }
         let excluded = request.values("exclude").flatMap { $0.split(separator: ",") }.map { ShardEngine.Pattern(String($0)) }
         guard excluded.count <= 100 else { throw HTTPProblem.badRequest("exclude: at most 100 patterns are allowed") }
-        @Sendable func topology(of file: TopologyFile, _ known: NodeInterfaces) throws -> Topology {
-            let document = try file.document(addingTo: base, interfaces: known.interfaces) { name in
+        @Sendable func topology(of file: TopologyFile, _ known: NodeInterfaces, skipsConflicts: Bool = false) throws -> Topology {
+            let document = try file.document(addingTo: base, interfaces: known.interfaces, skipsConflicts: skipsConflicts) { name in
                 excluded.contains { $0.matches(.text(name)) }
             }
             var warnings: [DefinitionWarning] = []
@@ -74,10 +74,11 @@ package enum TopologyImportRoutes {
             let file = try await onFileThread {
                 try TopologyFile(Array(body.readableBytesView), format: format, node: request.text("node"))
             }
-            var result = try await onFileThread { try topology(of: file, NodeInterfaces()) }
+            var result = try await onFileThread { try topology(of: file, NodeInterfaces(), skipsConflicts: file.hasReportedNames) }
             // An import does not depend on the workers, and its response is not partial without them.
             let known = await Completeness.$current.withValue(Completeness()) { try? await NodeInterfaces(result, context.queries) }
-            if let known, file.hasReportedNames { result = try await onFileThread { try topology(of: file, known) } }
+            if file.hasReportedNames { result = try await onFileThread { try topology(of: file, known ?? NodeInterfaces()) } }
+            if known == nil { request.warnings.add("the port names were not checked, because the agents' interfaces are unavailable") }
             for warning in file.warnings + warnings(about: known?.unmatchedPorts(of: result) ?? []) { request.warnings.add(warning) }
             return result
         } catch let error where error is ImportError || error is DefinitionError {
