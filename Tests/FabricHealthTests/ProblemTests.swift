@@ -60,7 +60,7 @@ private func report(seconds: UInt64, _ counters: (_ device: String, _ time: UInt
         #expect(network.report(restartingAt: 110).problems.map(\.summary) == ["a swp1 is down"])
     }
 
-    @Test(arguments: [(3_000.0, [1, 0]), (7_000, [0, 1]), (90_000, [0, 0])])
+    @Test(arguments: [(3_000.0, [1, 0]), (7_000, [0, 1]), (90_000, [0, 0])] as [(Double, [Int])])
     func anEdgePortIsListedForAnHourAndFailsForADay(seconds: Double, counts: [Int]) {
         var network = Network()
         for time in stride(from: 0, through: seconds, by: 100) { network.poll(time, "a", 1, .init(status: time < 300 ? .up : .down)) }

@@ -17,7 +17,8 @@ package enum TopologyRoutes {
         let routes = TopologyQuestions(context: context, definitions: definitions)
         return [
             routes.nodes, routes.node, routes.links, routes.link, routes.linkMetrics, routes.ports, routes.port,
-            routes.status, routes.unknown, routes.unmatched, routes.locate, routes.located, routes.paths, routes.diameter, routes.spanningTree,
+            routes.status, routes.unknown, routes.unmatched, routes.locate, routes.located, routes.paths, routes.diameter,
+            routes.spanningTree,
         ]
     }
 }
