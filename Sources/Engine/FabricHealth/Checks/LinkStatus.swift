@@ -145,7 +145,7 @@ extension FabricReport {
         return cables + unpaired.map { cable($0, others) }
     }
 
-    /// Members that fail at about the same time can be told apart only when both switches have reported all of them.
+    /// Members that fail at about the same time can be distinguished only when both switches have reported all of them.
     private func isPairingOpen(_ pair: LinkStatus, among sides: [[LinkStatus.Port]]) -> Bool {
         guard let since = pair.since else { return false }
         let round = pair.pollingInterval + LinkStatus.staleness

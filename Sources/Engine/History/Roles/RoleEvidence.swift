@@ -18,7 +18,7 @@ package struct ObservationPoint: Hashable, Comparable, Sendable {
 }
 
 /// A flow at an observation point. Addresses are those of the innermost IP header, which tunnels do not change, or else MAC addresses.
-struct Sighting: Hashable, Sendable, BitwiseCopyable {
+struct FlowObservation: Hashable, Sendable, BitwiseCopyable {
     /// Index into the evidence's `points`.
     var point: UInt32 = 0
     /// Hashes; 0 without a packet header. `flow` covers the 5-tuple, and `mac` the outermost source address.
@@ -34,12 +34,12 @@ struct Sighting: Hashable, Sendable, BitwiseCopyable {
     static let hop: UInt32 = 512
     private static let untunneled: UInt32 = 256
 
-    var isTunneled: Bool { position % Sighting.hop != Sighting.untunneled }
+    var isTunneled: Bool { position % FlowObservation.hop != FlowObservation.untunneled }
 
     /// Whether the packet has passed no router, if its source uses one of the usual initial TTLs.
-    var hasInitialTTL: Bool { !isTunneled && [0, 64, 128, 255].contains(position / Sighting.hop) }
+    var hasInitialTTL: Bool { !isTunneled && [0, 64, 128, 255].contains(position / FlowObservation.hop) }
 
-    // Fewer calls than the synthesized one. Fields must not cancel each other, or a sender could make all sightings collide.
+    // Fewer calls than the synthesized one. Fields must not cancel each other, or a sender could make all observations collide.
     func hash(into hasher: inout Hasher) {
         hasher.combine(UInt64(flow) << 32 | UInt64(point))
         hasher.combine(UInt64(mac) << 32 | UInt64(input))
@@ -47,7 +47,7 @@ struct Sighting: Hashable, Sendable, BitwiseCopyable {
     }
 }
 
-extension Sighting {
+extension FlowObservation {
     mutating func identify(_ header: RawSpan, _ stack: LayerStack) throws(OutOfBounds) {
         var inner: Packets.Layer?, ports: UInt32 = 0, tunnelTTL: UInt8?
         func ttl(_ layer: Packets.Layer) throws(OutOfBounds) -> UInt8 {
@@ -66,23 +66,23 @@ extension Sighting {
             }
         }
         let isEthernet = stack.count > 0 && stack[0].kind == .ethernet
-        if isEthernet { mac = Sighting.digest(try header.mac(at: 6).bits) }
+        if isEthernet { mac = FlowObservation.digest(try header.mac(at: 6).bits) }
         if let inner {
             let offset = Int(inner.offset), hopLimit = UInt32(try ttl(inner))
             let from = try inner.kind == .ipv4 ? header.ipv4(at: offset + 12) : header.ipv6(at: offset + 8)
             let to = try inner.kind == .ipv4 ? header.ipv4(at: offset + 16) : header.ipv6(at: offset + 24)
             // A host may use several initial TTLs, such as 64 for TCP and 255 for ICMP. Only those of one kind are comparable.
-            source = Sighting.digest(from.stableHash &+ UInt64((max(hopLimit, 1) - 1) / 64))
-            destination = Sighting.digest(to.stableHash)
-            position = hopLimit * Sighting.hop + (tunnelTTL.map(UInt32.init) ?? Sighting.untunneled)
+            source = FlowObservation.digest(from.stableHash &+ UInt64((max(hopLimit, 1) - 1) / 64))
+            destination = FlowObservation.digest(to.stableHash)
+            position = hopLimit * FlowObservation.hop + (tunnelTTL.map(UInt32.init) ?? FlowObservation.untunneled)
         } else if isEthernet {
             source = mac
-            destination = Sighting.digest(try header.mac(at: 0).bits)
-            position = tunnelTTL.map(UInt32.init) ?? Sighting.untunneled
+            destination = FlowObservation.digest(try header.mac(at: 0).bits)
+            position = tunnelTTL.map(UInt32.init) ?? FlowObservation.untunneled
         } else {
             return
         }
-        flow = Sighting.digest(UInt64(source) << 32 | UInt64(destination), UInt64(ports))
+        flow = FlowObservation.digest(UInt64(source) << 32 | UInt64(destination), UInt64(ports))
     }
 
     /// The same in every process, and never 0.
@@ -103,13 +103,13 @@ struct RoleEvidence: Sendable {
     private(set) var points: [Point] = []
     private(set) var indexOfPoint: [ObservationPoint: Int] = [:]
     /// The number of samples of each.
-    private(set) var sightings: [Sighting: UInt32] = [:]
+    private(set) var observations: [FlowObservation: UInt32] = [:]
 
     /// These take about 40 MB.
-    static let sightingsMax = 1 << 19, pointsMax = 1 << 16
+    static let observationsMax = 1 << 19, pointsMax = 1 << 16
 
     /// Evidence that is over the limits is incomplete, and must not be used.
-    var isOverLimit: Bool { sightings.count > RoleEvidence.sightingsMax || points.count > RoleEvidence.pointsMax }
+    var isOverLimit: Bool { observations.count > RoleEvidence.observationsMax || points.count > RoleEvidence.pointsMax }
 
     /// - Parameter new: evaluated for the first sample of the point.
     mutating func index(of id: ObservationPoint, scale: Int, _ new: @autoclosure () -> Point) -> UInt32 {
@@ -122,7 +122,7 @@ struct RoleEvidence: Sendable {
         return UInt32(index)
     }
 
-    mutating func add(_ sighting: Sighting, count: UInt32 = 1) { sightings[sighting, default: 0] &+= count }
+    mutating func add(_ observation: FlowObservation, count: UInt32 = 1) { observations[observation, default: 0] &+= count }
 
     mutating func merge(_ other: RoleEvidence) {
         guard !isOverLimit else { return }
@@ -133,9 +133,9 @@ struct RoleEvidence: Sendable {
             points[Int(index)].node = point.node
             points[Int(index)].peer = point.peer
         }
-        for (var sighting, count) in other.sightings {
-            sighting.point = indices[Int(sighting.point)]
-            add(sighting, count: count)
+        for (var observation, count) in other.observations {
+            observation.point = indices[Int(observation.point)]
+            add(observation, count: count)
         }
     }
 }
@@ -151,8 +151,8 @@ extension RoleEvidence: WireCodable {
             writer.write(point.peer)
             writer.write(point.scale)
         }
-        writer.write(unsigned: UInt64(sightings.count))
-        for (one, count) in sightings {
+        writer.write(unsigned: UInt64(observations.count))
+        for (one, count) in observations {
             writer.write(word: UInt64(one.source) << 32 | UInt64(one.destination))
             writer.write(word: UInt64(one.flow) << 32 | UInt64(one.mac))
             for number in [one.point, one.position, one.input, one.slot, count] { writer.write(number) }
@@ -167,12 +167,12 @@ extension RoleEvidence: WireCodable {
         }
         for _ in 0..<(try reader.count(minimumBytes: 20)) {
             let addresses = try reader.word(), others = try reader.word()
-            let sighting = Sighting(
+            let observation = FlowObservation(
                 point: try reader.value(), source: UInt32(addresses >> 32), destination: UInt32(truncatingIfNeeded: addresses),
                 flow: UInt32(others >> 32), mac: UInt32(truncatingIfNeeded: others), position: try reader.value(),
                 input: try reader.value(), slot: try reader.value())
-            guard sighting.point < points.count, sighting.position < 256 * Sighting.hop else { throw reader.fault(.badValue) }
-            add(sighting, count: try reader.value())
+            guard observation.point < points.count, observation.position < 256 * FlowObservation.hop else { throw reader.fault(.badValue) }
+            add(observation, count: try reader.value())
         }
     }
 }

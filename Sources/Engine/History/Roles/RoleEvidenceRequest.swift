@@ -12,7 +12,7 @@ struct RoleEvidenceRequest: HistoryRequest {
     let selection: Selection
     /// nil for all data sources of the selected agents.
     let source: SourceName?
-    /// See ``Sighting/slot``. Unit: nanoseconds.
+    /// See ``FlowObservation/slot``. Unit: nanoseconds.
     let slotLength: Int
 
     static let number: UInt8 = 6
@@ -46,9 +46,9 @@ private struct EvidenceCollector: DatagramVisitor {
     private var agent: ScannedAgent?
     private var weight = 1, slot: UInt32 = 0
     private var inferred = InferredSamples()
-    private var counted: [Sighting] = []
+    private var counted: [FlowObservation] = []
     // Of the current sample.
-    private var sighting = Sighting()
+    private var observation = FlowObservation()
 
     init(_ request: RoleEvidenceRequest, _ topology: Topology) {
         self.request = request
@@ -80,26 +80,26 @@ private struct EvidenceCollector: DatagramVisitor {
             // Both ends have the agent's address if they are bridges of one Open vSwitch host.
             return RoleEvidence.Point(id: id, node: node, peer: link.map { $0.end(oppositeTo: node)?.node ?? node })
         }
-        sighting = Sighting(point: evidence.index(of: id, scale: scale.overflow ? .max : scale.partialValue, point()), slot: slot)
-        if !id.isIngress { sighting.input = sample.input.ifIndex ?? 0 }
+        observation = FlowObservation(point: evidence.index(of: id, scale: scale.overflow ? .max : scale.partialValue, point()), slot: slot)
+        if !id.isIngress { observation.input = sample.input.ifIndex ?? 0 }
         return true
     }
 
     mutating func flowRecord(_ layout: FlowLayoutID, at body: Range<Int>, in datagram: RawSpan) {
         let record = datagram.extracting(body)
-        guard layout == .sampledHeader, sighting.flow == 0, let header = try? SampledHeader.read(record) else { return }
+        guard layout == .sampledHeader, observation.flow == 0, let header = try? SampledHeader.read(record) else { return }
         let packet = record.extracting(header.headerRange)
         stack.dissect(packet, headerProtocol: header.protocolNumber, frameLength: header.frameLength)
-        try? sighting.identify(packet, stack)
+        try? observation.identify(packet, stack)
     }
 
     mutating func endFlowSample(in datagram: RawSpan) {
         // Downsampling selects whole datagrams, so a flow's samples in one of them are not independent evidence.
         if weight > 1 {
-            guard !counted.suffix(16).contains(sighting) else { return }
-            counted.append(sighting)
+            guard !counted.suffix(16).contains(observation) else { return }
+            counted.append(observation)
         }
-        evidence.add(sighting)
+        evidence.add(observation)
     }
 
     mutating func beginDiscardedPacket(_ sample: DiscardedPacket) -> Bool { false }

@@ -52,9 +52,9 @@ struct RoleInference {
         var samples = Array(repeating: 0, count: points.count), macs: Set<UInt64> = []
         macCounts = samples
         ranks = samples
-        for (sighting, count) in evidence.sightings {
-            samples[Int(sighting.point)] += Int(count)
-            if macs.insert(pair(sighting.mac, sighting.point)).inserted { macCounts[Int(sighting.point)] += 1 }
+        for (observation, count) in evidence.observations {
+            samples[Int(observation.point)] += Int(count)
+            if macs.insert(pair(observation.mac, observation.point)).inserted { macCounts[Int(observation.point)] += 1 }
         }
         packets = zip(samples, points).map { Double($0) * Double($1.scale) }
         for (rank, point) in points.indices.ordered(by: ranksBefore).enumerated() { ranks[point] = rank }
@@ -73,29 +73,31 @@ struct RoleInference {
     private func precedes(_ a: Stop, _ b: Stop) -> Bool { (b.position, ranks[a.point], a.mac) < (a.position, ranks[b.point], b.mac) }
 
     /// Whether the agent sampled the packet on egress, and also samples the port at which it arrived.
-    private func repeatsIngress(_ sighting: Sighting) -> Bool {
-        guard sighting.input != 0 else { return false }
-        let agent = evidence.points[Int(sighting.point)].id.agent, source = DataSource(classNumber: 0, index: sighting.input)
+    private func repeatsIngress(_ observation: FlowObservation) -> Bool {
+        guard observation.input != 0 else { return false }
+        let agent = evidence.points[Int(observation.point)].id.agent, source = DataSource(classNumber: 0, index: observation.input)
         return evidence.indexOfPoint[ObservationPoint(agent: agent, source: source, isIngress: true)] != nil
     }
 
     private mutating func findFirstPoints() {
-        let comparable = evidence.sightings.lazy.filter { $0.key.flow != 0 }
-        for (sighting, count) in comparable where !repeatsIngress(sighting) {
-            let stop = Stop(position: sighting.position, point: Int(sighting.point), mac: sighting.mac)
-            let flow = pair(sighting.source, sighting.flow), key = pair(sighting.source, sighting.point), known = sources[key] ?? (0, 0)
-            if firstInSlot[sighting.flowInSlot].map({ precedes(stop, $0) }) ?? true { firstInSlot[sighting.flowInSlot] = stop }
+        let comparable = evidence.observations.lazy.filter { $0.key.flow != 0 }
+        for (observation, count) in comparable where !repeatsIngress(observation) {
+            let stop = Stop(position: observation.position, point: Int(observation.point), mac: observation.mac)
+            let flow = pair(observation.source, observation.flow), key = pair(observation.source, observation.point),
+                known = sources[key] ?? (0, 0)
+            if firstInSlot[observation.flowInSlot].map({ precedes(stop, $0) }) ?? true { firstInSlot[observation.flowInSlot] = stop }
             if firstOfFlow[flow].map({ precedes(stop, $0.stop) }) ?? true { firstOfFlow[flow] = (stop, 0) }
-            if firstOfSource[sighting.source].map({ precedes(stop, $0) }) ?? true { firstOfSource[sighting.source] = stop }
-            sources[key] = (max(known.position, sighting.position), known.count + Int(count))
+            if firstOfSource[observation.source].map({ precedes(stop, $0) }) ?? true { firstOfSource[observation.source] = stop }
+            sources[key] = (max(known.position, observation.position), known.count + Int(count))
         }
-        for (sighting, count) in comparable where !repeatsIngress(sighting) {
-            let flow = pair(sighting.source, sighting.flow)
-            if firstOfFlow[flow]?.stop.point == Int(sighting.point) { firstOfFlow[flow]?.count += Int(count) }
-            guard !sighting.isTunneled, sources[pair(sighting.source, sighting.point)]?.count ?? 0 < RoleInference.sourceSamplesMin else {
+        for (observation, count) in comparable where !repeatsIngress(observation) {
+            let flow = pair(observation.source, observation.flow)
+            if firstOfFlow[flow]?.stop.point == Int(observation.point) { firstOfFlow[flow]?.count += Int(count) }
+            guard !observation.isTunneled, sources[pair(observation.source, observation.point)]?.count ?? 0 < RoleInference.sourceSamplesMin
+            else {
                 continue
             }
-            let key = pair(sighting.destination, sighting.position), point = Int(sighting.point)
+            let key = pair(observation.destination, observation.position), point = Int(observation.point)
             let known = firstOfDestination[key] ?? (point, 0)
             if ranks[point] <= ranks[known.point] {
                 firstOfDestination[key] = (point, Int(count) + (known.point == point ? known.count : 0))
@@ -103,39 +105,41 @@ struct RoleInference {
         }
     }
 
-    private func vote(_ sighting: Sighting, count: Int) -> Vote {
-        if repeatsIngress(sighting) { return .transit }
-        let point = Int(sighting.point)
-        guard let flow = firstInSlot[sighting.flowInSlot], let first = firstOfSource[sighting.source],
-            let own = sources[pair(sighting.source, sighting.point)]
+    private func vote(_ observation: FlowObservation, count: Int) -> Vote {
+        if repeatsIngress(observation) { return .transit }
+        let point = Int(observation.point)
+        guard let flow = firstInSlot[observation.flowInSlot], let first = firstOfSource[observation.source],
+            let own = sources[pair(observation.source, observation.point)]
         else { return .rare }
         // A bridge changes neither the TTL nor the addresses. If only these differ, the flow may be spread over parallel links.
-        if flow.point != point { return flow.position > sighting.position || flow.mac == sighting.mac ? .transit : .tie }
-        if first.point == point { return own.count >= RoleInference.sourceSamplesMin || entersWithOthers(sighting) ? .edge : .rare }
+        if flow.point != point { return flow.position > observation.position || flow.mac == observation.mac ? .transit : .tie }
+        if first.point == point { return own.count >= RoleInference.sourceSamplesMin || entersWithOthers(observation) ? .edge : .rare }
         // A source may enter at several points: a multihomed host, an anycast address, or the same address of two tenants.
         let earlier = evidence.points[first.point], here = evidence.points[point]
-        let unmatched = firstOfFlow[pair(sighting.source, sighting.flow)].flatMap { $0.stop.point == point ? $0.count : nil } ?? count
+        let unmatched = firstOfFlow[pair(observation.source, observation.flow)].flatMap { $0.stop.point == point ? $0.count : nil } ?? count
         if Double(unmatched) * Double(here.scale) >= RoleInference.flowSamplesMin * Double(max(here.scale, earlier.scale)) { return .edge }
         if first.position > own.position || macCounts[point] >= 3 * macCounts[first.point] { return .transit }
         // A server sends what its switch receives.
-        if !here.id.isIngress, earlier.id.isIngress, first.mac == sighting.mac { return .transit }
+        if !here.id.isIngress, earlier.id.isIngress, first.mac == observation.mac { return .transit }
         return earlier.id.agent == here.id.agent && earlier.id.isIngress == here.id.isIngress ? .localTie : .tie
     }
 
     /// Each source of a spoofed flood is sampled once. Upstream, packets to their destination would have had a slightly higher TTL.
-    private func entersWithOthers(_ sighting: Sighting) -> Bool {
-        guard let first = firstOfDestination[pair(sighting.destination, sighting.position)], first.point == Int(sighting.point),
+    private func entersWithOthers(_ observation: FlowObservation) -> Bool {
+        guard let first = firstOfDestination[pair(observation.destination, observation.position)], first.point == Int(observation.point),
             first.count >= 2 * RoleInference.sourceSamplesMin
         else { return false }
-        return (1...3).allSatisfy { firstOfDestination[pair(sighting.destination, sighting.position + $0 * Sighting.hop)] == nil }
+        return (1...3).allSatisfy {
+            firstOfDestination[pair(observation.destination, observation.position + $0 * FlowObservation.hop)] == nil
+        }
     }
 
     /// By point.
     var roles: [PortRole] {
         let points = evidence.points
         var votes = Array(repeating: Votes(), count: points.count)
-        for (sighting, samples) in evidence.sightings {
-            let point = Int(sighting.point), count = Int(samples), vote = vote(sighting, count: count)
+        for (observation, samples) in evidence.observations {
+            let point = Int(observation.point), count = Int(samples), vote = vote(observation, count: count)
             // Only evidence overrides a configured link: its other end may not sample all of its ports.
             switch isLinked[point] && vote != .edge ? .transit : vote {
             case .edge: votes[point].edge += count
@@ -144,7 +148,7 @@ struct RoleInference {
             case .localTie: votes[point].localTies += count
             case .rare: votes[point].rare += count
             }
-            if !sighting.hasInitialTTL { votes[point].hasOnlyInitialTTLs = false }
+            if !observation.hasInitialTTL { votes[point].hasOnlyInitialTTLs = false }
         }
         let found = votes.map(role)
         // A port without a link is an edge port only in a topology that shows no sign of being partial.
@@ -173,7 +177,7 @@ struct RoleInference {
     }
 }
 
-extension Sighting {
+extension FlowObservation {
     fileprivate var flowInSlot: UInt64 { pair(source ^ slot, flow) }
 }
 
