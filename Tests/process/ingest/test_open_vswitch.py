@@ -42,9 +42,9 @@ def daemon(*command):
         process.wait()
 
 
-@pytest.fixture
-def switches(directory):
-    """Moves the test's process, and so everything that it starts, into a new namespace with the three bridges."""
+@contextlib.contextmanager
+def open_vswitch(directory, cables, bridges):
+    """Moves the test's process, and so everything that it starts, into a new namespace with veth pairs and bridges without ports."""
     vswitchd = shutil.which("ovs-vswitchd") or shutil.which("ovs-vswitchd", path=UNPACKED / "usr/lib/openvswitch-switch")
     schemas = [path for root in (pathlib.Path("/"), UNPACKED) if (path := root / "usr/share/openvswitch/vswitch.ovsschema").exists()]
     if not (vswitchd and schemas and all(map(shutil.which, ["ovsdb-server", "ovs-vsctl", "ip"]))):
@@ -53,7 +53,7 @@ def switches(directory):
         pytest.skip("no permission to create a network namespace with tap devices")
     os.environ.update({f"OVS_{name}DIR": str(directory) for name in ("RUN", "LOG", "DB", "SYSCONF")})
     run("ip link set lo up")
-    for ends in CABLES:
+    for ends in cables:
         run("ip link add {} type veth peer name {}".format(*ends))
         for end in ends:
             # Without link-local addresses the kernel sends nothing.
@@ -63,11 +63,17 @@ def switches(directory):
     with daemon("ovsdb-server", directory / "conf.db", f"--remote=punix:{directory}/db.sock"):
         run("ovs-vsctl --retry --no-wait init")
         with daemon(vswitchd, "--disable-system", "--pidfile"):
-            run("ovs-vsctl" + "".join(f" -- add-br {name} -- set bridge {name} datapath_type=netdev" for name in ("s1", "s2", "s3"))
-                + "".join(f" -- add-port {port[:2]} {port}" for port in ("s1-eth1", "s1-eth2", "s2-eth1", "s3-eth2"))
-                + " -- add-bond s2 s2-bond s2-eth2 s2-eth3 lacp=active -- add-bond s3 s3-bond s3-eth1 s3-eth3 lacp=active")
-            wait_equal("the bond is up", lambda: run("ovs-appctl bond/show").count(": enabled"), 4, 30)
+            run("ovs-vsctl" + "".join(f" -- add-br {name} -- set bridge {name} datapath_type=netdev" for name in bridges))
             yield
+
+
+@pytest.fixture
+def switches(directory):
+    with open_vswitch(directory, CABLES, ["s1", "s2", "s3"]):
+        run("ovs-vsctl" + "".join(f" -- add-port {port[:2]} {port}" for port in ("s1-eth1", "s1-eth2", "s2-eth1", "s3-eth2"))
+            + " -- add-bond s2 s2-bond s2-eth2 s2-eth3 lacp=active -- add-bond s3 s3-bond s3-eth1 s3-eth3 lacp=active")
+        wait_equal("the bond is up", lambda: run("ovs-appctl bond/show").count(": enabled"), 4, 30)
+        yield
 
 
 def send_traffic():
