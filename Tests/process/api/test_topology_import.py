@@ -48,6 +48,22 @@ def test_errors(server):
     equal("nothing was changed", server.json("/topology/json"), {})
 
 
+def test_one_cable_with_two_port_names(server):
+    """The leaf knows the spine's port by its ifIndex. Only the spine's agent shows that both describe the same cable."""
+    def neighbor(port, system, kind, remote):
+        return {"lldp": {"interface": {port: {"chassis": {system: {}}, "port": {"id": {"type": kind, "value": remote}}}}}}
+
+    def both_sides(ifindex):
+        return json.dumps({"leaf1": neighbor("swp1", "spine1", "local", ifindex), "spine1": neighbor("et-0/0/0", "leaf1", "ifname", "swp1")})
+
+    ports = [counters_sample(1, 0, 513 + number, generic_interface(513 + number), port_name(f"et-0/0/{number}")) for number in (0, 1)]
+    send_udp(server.sflow, [datagram("192.0.2.1", 1, counters_sample(1, 2, 1, host_description("spine1")), *ports)])
+    wait_until("the spine is known", lambda: server.json("/dump/ALL/ifname/json"))
+    response = send(server, both_sides("514"))
+    check("two cables at one port are an error", response.status == 400 and "already connected" in response.text, response.text)
+    equal("one cable is one link", links(send(server, both_sides("513")).json), {("leaf1", "swp1", "spine1", "et-0/0/0")})
+
+
 def test_port_ids_of_junos(server):
     file = SHARED / "data" / "devices" / "lldpctl.same.json"
     if not file.exists():

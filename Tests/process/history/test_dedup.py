@@ -183,6 +183,30 @@ def test_configured_topology(directory):
         equal("discovery does not", server.json("/topology/discovered/json")["coverage"], None)
 
 
+def test_a_flood_does_not_make_a_transit_port_an_edge_port(directory):
+    """Only the leaf's own packets are first sampled at the spine. The flood's sources, sampled once each, are no evidence there."""
+    net = Traffic()
+    for number in range(300):
+        for hop, switch in enumerate(["leaf", "spine"]):
+            net.send("net", 1, (switch, 1, 0, mac(1) + mac(2) + packet(f"100.{hop}.{number // 250}.{number % 250}", "10.2.0.1", 53, 57 - hop)),
+                     entry=0 if hop == 0 else None)
+    for _ in range(8):
+        net.send("net", 1, ("spine", 1, 0, mac(1) + mac(2) + packet("10.0.0.1", "10.0.0.2", 179, 64)))
+    with replayed(net.write(pathlib.Path(directory, "net.pcap"))) as server:
+        edge = server.json("/fabric/roles/json?role=edge")["ports"]
+        equal("the edge port", [port["agent"] for port in edge], [net.agent("net-leaf")])
+        near("the flood is counted once", total(server, query="value=frames")[0], net.truth["net"])
+
+
+def test_live_values_with_a_function(server):
+    for function in ("avg", "count", "last", "max", "min"):
+        server.ask(f"/flow/{function}/json", "PUT", body=json.dumps({"keys": "ipsource", "value": f"{function}:bytes"}))
+        response = server.ask(f"/activeflows/ALL/{function}/json?aggMode=dedup")
+        check(f"{function} is rejected", response.status == 400 and "must not have a function" in response.text, response.text)
+        equal("but not in other modes, or by the history", [server.ask(path).status for path in (
+            f"/activeflows/ALL/{function}/json", f"/history/flows/ALL/json?value={function}:bytes&aggMode=dedup")], [200, 200])
+
+
 def test_real_networks():
     if not HAS_CAPTURES:
         return skip("the shared captures", "they are not here")

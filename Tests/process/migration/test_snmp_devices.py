@@ -84,6 +84,23 @@ def test_one_quirk_costs_no_other_data():
         check("weir doctor reports a partial poll", "is partial" in doctor(server, "127.0.0.5"))
 
 
+def test_a_failed_lldp_column_gives_no_false_link():
+    """Only lldpLocPortId shows that the leaves' LLDP port 1 is their ifIndex 2, and the reverse."""
+    def leaf(name, spine_ports):
+        return switch(name, "spine1", spine_ports) | {f"{LLDP}.3.7.1.3.1": "Te0/2", f"{LLDP}.3.7.1.3.2": "Te0/1"}
+
+    spine = {f"{SYS_NAME}.0": "spine1"} | {f"{IF_NAME}.{port}": f"Te0/{port}" for port in range(1, 5)}
+    devices = {SPINE: Device(spine), LEAF: Device(leaf("leaf1", ("Te0/1", "Te0/2"))),
+               "127.0.0.4": Device(leaf("leaf2", ("Te0/3", "Te0/4")), fails=f"{LLDP}.3.7.1.3")}
+    with agents(PORT, devices), serving("--sflow-port", "0", *SNMP) as server:
+        samples = [counters_sample(1, 0, index, generic_interface(index)) for index in range(1, 5)]
+        send_udp(server.sflow, [datagram(agent, 1, *samples) for agent in devices])
+        wait_equal("all are polled", lambda: {agent: one["state"] for agent, one in server.json("/snmp/ALL/json").items()},
+                   dict(zip(devices, ["ok", "ok", "partial"])), 30)
+        equal("no neighbor at a guessed port", status(server, "127.0.0.4").get("neighbors", []), [])
+        wait_equal("only the links of the complete poll", lambda: links(server), ["leaf1:Te0/1 spine1:Te0/2", "leaf1:Te0/2 spine1:Te0/1"])
+
+
 def test_version_3_agents_are_independent(directory):
     """Silent agents beside clones, which share an engine ID but have restarted a different number of times."""
     clones, silent = {LEAF: 50, SPINE: 3}, [f"127.0.1.{number}" for number in range(1, 101)]
