@@ -151,6 +151,8 @@ def test_without_the_history(browser):
         for path, selector in [("index.html", "#talkers"), ("port.html?agent=10.0.1.1&ifindex=1", "#in-flows"), ("flows.html", "#flows")]:
             console.open(path)
             console.wait_text(selector, "10.1.1.1", "The history is disabled")
+            is_total = "port.html" not in path
+            equal(f"{path}: totals are lower bounds", [text in console.text(selector) for text in ("≥", "busiest port")], [is_total] * 2)
             equal(f"{path}: the browser reports only that", [line for line in console.page.console if "404" not in line], [])
         for path in ["host.html?address=10.1.1.1", "path.html?source=10.1.1.1", "drops.html", "metrics.html", "switch.html?agent=leaf1", "health.html"]:
             console.open(path)

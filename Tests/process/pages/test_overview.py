@@ -88,7 +88,7 @@ def explore_flows(server, browser, base):
 
     console.click("#pause", leads_to="")
     query = f"keys=ipsource,ipdestination,tcpdestinationport&from={console.parameter('from')}&to={console.parameter('to')}"
-    source, destination, _ = server.json(f"/history/flows/ALL/json?{query}")["flows"][0]["key"].split(",")
+    source, destination, _ = server.json(f"/history/flows/ALL/json?{query}&aggMode=dedup")["flows"][0]["key"].split(",")
     equal("the largest flow is the one that the API reports", [cell.split()[0] for cell in console.rows("#flows")[0][:2]], [source, destination])
     colours = page.value("""(() => { const c = document.querySelector('#chart canvas');
         const d = c.getContext('2d').getImageData(0, 0, c.width, c.height).data; const seen = new Set();

@@ -32,6 +32,14 @@ const colourCount = 8;
 const hysteresis = 1.25;
 /** Smaller sampling errors are not worth the reader's attention. */
 const errorShownMin = 0.05;
+/** With a larger share of traffic at ports of unknown role, the upper bound of the total is too high to be useful. */
+const boundedShareMax = 0.8;
+const fallbackReasons = {
+  keys: 'the keys, the filter or the value may differ along a packet’s path',
+  history: 'counting each packet once needs the history',
+  release: 'a worker runs an earlier release, which cannot count each packet once',
+  transit: 'no edge port sampled this traffic',
+};
 
 /** Agents limit the rate of notifications, so it is not that of drops. @param {FlowResult['query'] | undefined} query */
 const symbolOf = query => query?.dropped && query.unit === 'frames' ? 'notifications/s' : unitOf(query?.unit).symbol;
@@ -74,7 +82,19 @@ export class FlowPanel {
     if (result !== this.#result) return;
     this.#largest = Math.max(...flows.map(sizeOf));
     this.#table(keys, result).show(flows);
-    render(this.#note, result.isRecorded ? caveats(result) : 'The history is disabled, so counting began when this page was opened.');
+    const recording = result.isRecorded ? caveats(result) : 'The history is disabled, so counting began when this page was opened.';
+    render(this.#note, [this.#aggregationNote(result), recording].filter(Boolean).join(' '));
+  }
+
+  /** Why the rates are not those of each packet once; empty if they are, or if the user chose so. @param {FlowResult} result */
+  #aggregationNote({flows, otherMean, fallback, isLowerBound, unknownShare = 0, truncated}) {
+    if (flows.length === 0) return '';
+    if (fallback) return `Each flow is measured at its busiest port, because ${fallbackReasons[fallback]}.`;
+    if (!isLowerBound) return '';
+    const total = flows.reduce((sum, flow) => sum + (flow.mean ?? 0), otherMean);
+    const bounds = truncated || unknownShare > boundedShareMax
+      ? `at least ${this.format(total)}` : `between ${this.format(total)} and ${this.format(total / (1 - unknownShare))}`;
+    return `Rates are lower bounds: ${Math.round(100 * unknownShare)} % of the traffic was at ports that may be edge or transit ports. The mean total is ${bounds}.`;
   }
 
   /** The CSS class with the colour of a flow. @param {Flow} flow */
@@ -103,14 +123,16 @@ export class FlowPanel {
   }
 
   /** The table is built again when its columns change. @param {string[]} keys @param {FlowResult} result */
-  #table(keys, {query}) {
-    const signature = JSON.stringify([keys, query.unit, query.dropped, range.isLive]);
+  #table(keys, {query, mode}) {
+    // A sum over all edge ports has no location.
+    const hasLocation = mode !== 'dedup';
+    const signature = JSON.stringify([keys, query.unit, query.dropped, range.isLive, hasLocation]);
     if (this.#built?.signature === signature) return this.#built.table;
     const {label, limit = 10, empty, onFilter} = this.#options;
     const columns = [
       ...keys.map((_, index) => this.#keyColumn(keys, index)), ...this.#rateColumns(symbolOf(query)),
       exported(numberColumn('Relative error', flow => flow.error)), exported(numberColumn('Samples', flow => flow.samples)),
-      ...onFilter ? [wide(locationColumn('Peak at', (/** @type {Flow} */ flow) => flow.agent ? {agent: flow.agent, ifindex: flow.dataSource} : undefined))] : [],
+      ...onFilter && hasLocation ? [wide(locationColumn('Peak at', (/** @type {Flow} */ flow) => flow.agent ? {agent: flow.agent, ifindex: flow.dataSource} : undefined))] : [],
       ...this.#pathColumn(keys),
     ];
     this.#built = {signature, table: table(this.#rows, {
@@ -138,12 +160,14 @@ export class FlowPanel {
 
   /** @param {string} unit @returns {Column[]} */
   #rateColumns(unit) {
+    /** @param {number | null} value */
+    const format = value => `${this.#result?.isLowerBound && value !== null ? '≥ ' : ''}${this.format(value)}`;
     /** @param {string} title @param {'latest' | 'mean' | 'peak'} member @returns {Column} */
-    const rate = (title, member) => numberColumn(title, flow => flow[member], value => this.format(value), unit);
+    const rate = (title, member) => numberColumn(title, flow => flow[member], format, unit);
     /** @param {Flow} flow */
     const error = ({error, samples}) => error && error >= errorShownMin ? element('small', {
       class: 'muted', title: `Sampling error (95 % confidence) from ${count(samples)} samples`}, ` ±${Math.round(100 * error)} %`) : null;
-    const mean = withBar({...rate('Mean', 'mean'), paint: (cell, flow) => render(cell, this.format(flow.mean), error(flow))}, flow => (flow.mean ?? 0) / this.#largest);
+    const mean = withBar({...rate('Mean', 'mean'), paint: (cell, flow) => render(cell, format(flow.mean), error(flow))}, flow => (flow.mean ?? 0) / this.#largest);
     return range.isLive ? [withBar(rate('Latest', 'latest'), flow => (flow.latest ?? 0) / this.#largest), wide(mean)] : [mean, wide(rate('Peak', 'peak'))];
   }
 

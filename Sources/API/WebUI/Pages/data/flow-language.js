@@ -115,6 +115,7 @@ export function explorerState({keys = '', value, filter = '', fs = ',', dropped,
     keys: names.map(name => [...shortKeys].find(([, {expression}]) => expression === name)?.[0] ?? name).join(','),
     unit: value === 'bytes' ? 'bits' : value, dropped: dropped ? 'true' : '',
     filter: values.reduce((result, text, index) => narrowed(result, names[index], text), filter),
-    ...(aggMode && /^(edge|agent)$/i.test(aggMode) && {mode: aggMode.toLowerCase()}),
+    // The rates that its thresholds see.
+    mode: aggMode && /^(edge|agent)$/i.test(aggMode) ? aggMode.toLowerCase() : 'max',
   };
 }

@@ -1,7 +1,7 @@
 // @ts-check
 // Top flows over the current time range: from the history, or measured from now on if that is disabled.
 
-import {segment} from '../server.js';
+import {segment, ServerError} from '../server.js';
 import {allOf, expandFilter, expandKey, splitValues, unitOf} from './flow-language.js';
 import {historyPath, queryHistory} from './history.js';
 import {liveFlows} from './live-flows.js';
@@ -22,12 +22,26 @@ import {liveFlows} from './live-flows.js';
  * @property {string} [agent]
  * @property {string} [dataSource]
  */
-/** @typedef {import('./history.js').Timeline & {query: FlowQuery, flows: Flow[], other: Points | null, isRecorded: boolean}} FlowResult */
+/**
+ * @typedef {object} Aggregation
+ * @property {string} mode the `aggMode` that was used
+ * @property {number} [unknownShare] with `dedup`: the share of the traffic at ports of unknown role
+ * @property {'keys' | 'history' | 'release' | 'transit'} [fallback] why the mode is `max` instead of `dedup`
+ * @property {boolean} isLowerBound whether the true rates may be much higher
+ */
+/**
+ * @typedef {import('./history.js').Timeline & Aggregation & {query: FlowQuery, flows: Flow[], other: Points | null,
+ *   otherMean: number, isRecorded: boolean}} FlowResult
+ */
 
 /** It occurs in no address or number. */
 const separator = '\t';
 /** `latest` is the mean of the steps in this many milliseconds. */
 const latestLength = 30_000;
+/** A smaller share of traffic at ports of unknown role is less than the usual sampling error. */
+const unknownShareMin = 0.05;
+/** The keys that an edge port sees as every later port does. Others change along the path, or only some agents report them. */
+const endToEndKey = /\b(ip6?(source|destination|protocol|nexthdr|tos|dscp|dscpname)|(tcp|udp|sctp)(source|destination)port|tcpflags|icmp6?(type|code)|ibbt\w+|dns\w+)(?![\w.])/;
 
 /** The flow definition of a query. @param {FlowQuery} query */
 export function definitionOf({keys, filter, unit, dropped}) {
@@ -37,17 +51,43 @@ export function definitionOf({keys, filter, unit, dropped}) {
   };
 }
 
+/** The query's aggregation mode. By default each packet is counted once, unless that would hide what the query selects. @param {FlowQuery} query */
+function modeOf(query) {
+  if (query.mode) return query.mode;
+  // A packet is dropped only once.
+  if (query.dropped) return 'sum';
+  const {value, filter = ''} = definitionOf(query);
+  const filtered = filter.split(/[&|()]/).map(term => term.replace(/[=~].*/s, '')).filter(key => /\w/.test(key));
+  return /^(bytes|frames|bps|fps)$/.test(value) && [...query.keys.map(expandKey), ...filtered].every(key => endToEndKey.test(key)) ? 'dedup' : 'max';
+}
+
 /** @param {FlowQuery} query @returns {[string, import('./api.js').Parameters]} */
-const request = query => [`flows/${segment(query.agents ?? 'ALL')}`, {...definitionOf(query), aggMode: query.mode, n: query.count ?? 30}];
+const request = query => [`flows/${segment(query.agents ?? 'ALL')}`, {...definitionOf(query), aggMode: modeOf(query), n: query.count ?? 30}];
 
 /** @param {FlowQuery} query */
 export const flowsPath = query => historyPath(...request(query));
 
 /** @param {FlowQuery} query @param {AbortSignal} signal @returns {Promise<FlowResult>} */
 export async function topFlows(query, signal) {
-  const [path, parameters] = request(query);
+  const mode = modeOf(query);
+  if (mode !== 'dedup') return await aggregated(query, mode, signal, !query.mode && mode === 'max' ? 'keys' : undefined);
+  try {
+    const result = await aggregated(query, mode, signal);
+    // No edge port sees the outer addresses of a tunnel that a switch adds.
+    return query.mode || result.fallback || result.flows.length > 0 ? result : await aggregated(query, 'max', signal, 'transit');
+  } catch (error) {
+    if (!(error instanceof ServerError && error.status === 503 && error.message.includes('earlier release'))) throw error;
+    return await aggregated(query, 'max', signal, 'release');
+  }
+}
+
+/** @param {FlowQuery} query @param {string} mode @param {AbortSignal} signal @param {Aggregation['fallback']} [fallback] @returns {Promise<FlowResult>} */
+async function aggregated(query, mode, signal, fallback) {
+  const [path, parameters] = request({...query, mode});
   const recorded = await queryHistory(path, {...parameters, fs: separator}, signal);
-  const response = recorded ?? await liveFlows({...definitionOf(query), fs: separator}, query.agents ?? 'ALL', query.mode, signal);
+  // Port roles are inferred from the history.
+  if (!recorded && mode === 'dedup') return await aggregated(query, 'max', signal, 'history');
+  const response = recorded ?? await liveFlows({...definitionOf(query), fs: separator}, query.agents ?? 'ALL', mode, signal);
   const {scale, value} = unitOf(query.unit);
   // A function such as `avg:bytes` has a result instead of a rate.
   const isRate = !/^(avg|min|max|last|count):/.test(value);
@@ -65,7 +105,11 @@ export async function topFlows(query, signal) {
     };
   };
   const other = isRate && response.other ? scaled(response.other.points) : null;
-  return {...response, query, flows: response.flows.map(converted), other, isRecorded: Boolean(recorded)};
+  const isLowerBound = isRate && (fallback ? fallback !== 'keys' : response.unknownShare >= unknownShareMin);
+  return {
+    ...response, query, mode, fallback, isLowerBound, flows: response.flows.map(converted), other, otherMean: scale * (response.other?.rate ?? 0),
+    isRecorded: Boolean(recorded),
+  };
 }
 
 /**

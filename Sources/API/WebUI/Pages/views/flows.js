@@ -20,16 +20,15 @@ import {locationLinks} from '../components/mentions.js';
 import {refresh} from '../components/refresh.js';
 import {drawSankey} from '../components/sankey.js';
 
-/** With a `name` and no `keys`, the page shows that definition. */
-const defaults = {keys: '', unit: 'bits', filter: '', agents: 'ALL', mode: 'max', dropped: '', name: '', view: 'chart'};
+/** With a `name` and no `keys`, the page shows that definition. Without a `mode`, the query decides. */
+const defaults = {keys: '', unit: 'bits', filter: '', agents: 'ALL', mode: '', dropped: '', name: '', view: 'chart'};
 /** @typedef {typeof defaults} State */
 
 /** @type {Record<string, Partial<State>>} */
 const presets = {
   Talkers: {keys: 'source'},
   Conversations: {keys: 'source,destination,service'},
-  // A service enters the fabric at many ports: no single one sees its total.
-  Services: {keys: 'transport,service', mode: 'edge'},
+  Services: {keys: 'transport,service'},
   Drops: {keys: 'reason,agent,source,destination', unit: 'frames', mode: 'sum', dropped: 'true'},
   RoCE: {keys: 'source,destination,ibbtopname', filter: 'udpdestinationport=4791'},
 };
@@ -43,7 +42,6 @@ let loaded = null;
 let state = readState();
 /** The keys that occur in the traffic, with their descriptions. @type {{text: string, note: string}[]} */
 let knownKeys = [];
-let hasTopology = false;
 /** @type {import('../data/flows.js').FlowResult | null} */
 let result = null;
 
@@ -67,8 +65,7 @@ const addFilter = (key, value) => go({filter: narrowed(state.filter, key, value)
 /** Retains the user's filter, but not that of another preset. @param {Partial<State>} preset */
 function applyPreset(preset) {
   const filter = preset.filter ?? (Object.values(presets).some(other => other.filter === state.filter) ? '' : state.filter);
-  const mode = preset.mode === 'edge' && (state.agents !== 'ALL' || !hasTopology) ? 'agent' : preset.mode ?? 'max';
-  go({unit: 'bits', dropped: '', ...preset, filter, mode});
+  go({unit: 'bits', dropped: '', mode: '', ...preset, filter});
 }
 
 function showForm() {
@@ -115,7 +112,8 @@ function showSankey() { if (result && state.view === 'sankey') drawSankey(byId('
 
 const reload = refresh(byId('results'), async signal => {
   if (state.name && !state.keys && state !== loaded) {
-    state = loaded = {...state, ...explorerState(await get(definitionPath(state.name), {}, signal))};
+    const defined = explorerState(await get(definitionPath(state.name), {}, signal));
+    state = loaded = {...state, ...defined, mode: state.mode || defined.mode};
     showForm();
   }
   const query = currentQuery(), ifindex = state.filter.match(/\b(?:in|out)putifindex=(\d+)/)?.[1], isPort = ifindex && isIP(state.agents);
@@ -124,7 +122,8 @@ const reload = refresh(byId('results'), async signal => {
   showSankey();
   render(byId('what'), state.name, isPort && [' on ', locationLinks({agent: state.agents, ifindex})]);
   showCurl([
-    ['Top flows', flowsPath(query)], ['Define it, for live queries and thresholds', 'flow/example/json', {method: 'PUT', body: definitionOf(query)}],
+    ['Top flows', flowsPath({...query, mode: result.mode})],
+    ['Define it, for live queries and thresholds', 'flow/example/json', {method: 'PUT', body: definitionOf(query)}],
   ]);
   await shown;
 });
@@ -165,7 +164,6 @@ saveForm.addEventListener('submit', event => {
 /** @type {Record<string, string> | null} */
 let descriptions = null;
 refresh(form, async signal => {
-  hasTopology = (await get('fabric/problems/json', {maxProblems: 0}, signal)).coverage.topology === 'configured';
   descriptions ??= await get('flowkeys/descriptions/json', {}, signal);
   // The first source of a key, without its reference to the specification.
   knownKeys = Object.keys(await get('flowkeys/json', {}, signal)).map(text =>

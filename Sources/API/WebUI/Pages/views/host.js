@@ -80,8 +80,7 @@ if (isIP(address) || isMAC(address)) {
   showLocation([
     showFlows('sent', 'Sent to', {keys: ['destination'], filter: sent}, {source: address}),
     showFlows('received', 'Received from', {keys: ['source'], filter: received}, {destination: address}),
-    // The host's switch sees both directions, at different ports.
-    showFlows('services', 'Services', {keys: ['transport', 'service'], filter: either, mode: 'agent'}),
+    showFlows('services', 'Services', {keys: ['transport', 'service'], filter: either}),
   ]);
   const drops = dropFlowTable(byId('drop-flows'), 5);
   refresh(byId('drops'), async signal => drops.show((await get('fabric/drops/json', {filter: either, ...range.parameters}, signal)).flows), {interval: 15_000});

@@ -34,13 +34,14 @@ refresh(byId('traffic'), async signal => {
   const result = await topFlows(talkersQuery, signal);
   const total = (/** @type {number} */ index) => result.flows.reduce((sum, flow) => sum + (flow.points[index] ?? 0), result.other?.[index] ?? 0);
   const peak = Math.max(0, ...result.times.map((_, index) => total(index)));
-  render(byId('traffic-note'), 'by source, each packet counted once', peak > 0 && `; peak ${scaled(peak, 'bit/s')}`);
+  render(byId('traffic-note'), result.mode === 'dedup' ? 'by source, each packet counted once' : 'by source',
+    peak > 0 && `; peak ${result.isLowerBound ? 'at least ' : ''}${scaled(peak, 'bit/s')}`);
   render(byId('explore'), element('a', {href: pageURL('flows')}, 'conversations'));
   await talkers.show(result);
   firstChart.resolve();
   showCurl([
-    ['Problems', 'fabric/problems/json'], ['Top talkers', flowsPath(talkersQuery)], ['Busiest ports (in)', busiestPath('in')],
-    ['Busiest ports (out)', busiestPath('out')],
+    ['Problems', 'fabric/problems/json'], ['Top talkers', flowsPath({...talkersQuery, mode: result.mode})],
+    ['Busiest ports (in)', busiestPath('in')], ['Busiest ports (out)', busiestPath('out')],
   ]);
 }, {interval: 5_000});
 

@@ -49,7 +49,7 @@ const actionsText = ({actions, began}) => actions.filter(step => step.action !==
 
 /** The attack's traffic at its moment. @param {PastAttack} attack */
 const trafficURL = ({target, scope, began, seen}) => pageURL('flows', {
-  keys: 'destination,transport,sourceport', mode: 'agent', filter: isIP(target) || isPrefix(target) ? `${scope === 'outgoing' ? 'src' : 'dst'} ${target}` : '',
+  keys: 'destination,transport,sourceport', filter: isIP(target) || isPrefix(target) ? `${scope === 'outgoing' ? 'src' : 'dst'} ${target}` : '',
 }, around(began, seen));
 
 /** @param {Attack} attack */

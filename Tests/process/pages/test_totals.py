@@ -1,0 +1,63 @@
+"""The console counts each packet once by default, and says when its rates are lower bounds or those of single ports."""
+
+import os
+import re
+
+import pytest
+from history.test_dedup import untidy_networks
+from weirtest import check, equal, weir
+from weirtest.captures import replay
+from weirtest.clusters import clustered
+from weirtest.console import Console
+from weirtest.releases import RELEASES, needs_releases
+from weirtest.switches import replayed
+
+pytestmark = pytest.mark.timeout(240)
+
+
+def explore(console, query):
+    """The first row's latest and mean rate, and the note below the table."""
+    console.open(f"flows.html?{query}")
+    equal(f"{query}: no failure", console.text(".failure").strip(), "")
+    return console.rows("#flows")[0][1:3], console.text("#flows .caveats")
+
+
+def test_totals(browser, directory):
+    net = untidy_networks()
+    with replayed(net.write(directory / "untidy.pcap")) as server:
+        console = Console(browser.page(), f"http://127.0.0.1:{server.http}/")
+        seconds = server.json("/history/flows/ALL/json")["recordedSeconds"]
+
+        rates, note = explore(console, f"keys=transport&unit=frames&agents={net.agents_of('mlag')}&filter=udp and 10.1.0.0/16")
+        mean, truth = float(console.download("#flows", directory)[0]["Mean (pps)"]), net.truth["mlag"] / seconds
+        check("traffic that enters at six ports of two switches", abs(mean - truth) < 0.03 * truth, (mean, truth))
+        check("is no lower bound", "≥" not in "".join(rates) and "port" not in note, (rates, note))
+
+        rates, note = explore(console, f"keys=transport&unit=frames&agents={net.agents_of('sprayed')}")
+        check("rates at ports of unknown role are", all(rate.startswith("≥ ") for rate in rates), rates)
+        low, high = re.search(r"between ([\d.]+) kpps and ([\d.]+) kpps", note).groups()
+        check("and the note has the bounds of the total", float(low) < net.truth["sprayed"] / seconds / 1000 < 1.1 * float(high), note)
+
+        for query, reason in [
+                ("keys=agent", "path"), ("keys=source&filter=inputifindex=49", "path"), ("keys=source&unit=avg:bytes", "path"),
+                ("keys=source&filter=src 10.0.0.1", "no edge port")]:
+            _, note = explore(console, f"{query}&agents={net.agents_of('vxlan')}")
+            check(f"{query}: the busiest port", "busiest port" in note and reason in note, note)
+        equal("no errors in the browser", console.page.console, [])
+
+
+@needs_releases
+def test_a_worker_of_release_0_2(browser, directory):
+    [release] = [release for release in RELEASES if "0.2" in release.archive.name]
+    with clustered(workers=0) as cluster:
+        current = weir()
+        os.environ["WEIR"] = str(release.unpack(directory))
+        cluster.add_worker("released")
+        os.environ["WEIR"] = current
+        cluster.wait_map(1)
+        cluster.add_ingest("ingest-1", *replay(untidy_networks().write(directory / "untidy.pcap"))).wait_line("replayed ", 100)
+        console = Console(browser.page(), f"http://127.0.0.1:{cluster.front.http}/")
+        console.open()
+        console.wait_text("#talkers", "10.1.0.1", "≥", "busiest port", "earlier release")
+        note = console.text("#traffic-note")
+        check("the Overview does not claim a total", "counted once" not in note and "at least" in note, note)
