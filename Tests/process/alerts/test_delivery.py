@@ -75,8 +75,8 @@ def test_failures_and_secrets(directory):
         hook.wait("late", 2)
         equal("an alert that ended while its receiver was away", statuses(hook, "late"), [("firing", "fast", 1), ("resolved", "fast", 1)])
         for name, error in [("broken", "HTTP status 500"), ("moved", "HTTP status 302: redirects are not followed")]:
-            state = server.json("/notification/json")[name]["state"]
-            check(f"{name} is still due", state["sent"] == 0 and state["queued"] > 0 and state["retries"] > 0 and error in state["lastError"], state)
+            state = wait_until(f"{name} has failed", lambda: (found := server.json("/notification/json")[name]["state"])["retries"] and found)
+            check(f"{name} is still due", state["sent"] == 0 and state["queued"] > 0 and error in state["lastError"], state)
         put(server, "/notification/noc/json", url=hook.url("other"))
         audit = [entry for entry in server.json("/audit/json") if entry["path"] == "/notification/noc/json"]
         equal("a new URL is audited", len(audit), 2)

@@ -78,4 +78,4 @@ def test_heartbeat_and_retire(directory):
         equal("the others remain", {one["name"] for one in server.json("/inventory/json")["switches"]}, AGENTS.keys() - {"leaf3"})
 
         equal("heartbeats repeat", {body["status"] for body in hook.wait("watchdog", 2)}, {"heartbeat"})
-        equal("in Alertmanager, as an alert that always fires", [one["labels"]["alertname"] for one in request(port, "/api/v2/alerts").json], ["weir_heartbeat"])
+        wait_equal("in Alertmanager, as an alert that always fires", lambda: [one["labels"]["alertname"] for one in request(port, "/api/v2/alerts").json], ["weir_heartbeat"])

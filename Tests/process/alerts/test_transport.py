@@ -93,8 +93,8 @@ def test_a_syslog_server_that_refuses_after_the_handshake(directory):
     def read_one(connection):
         received.append(connection.recv(4096))
 
-    def refuse_at_once(connection):
-        connection.shutdown(socket.SHUT_RDWR)
+    def refuse_at_once(_):
+        """Only closes. After shutdown(), which acknowledges a message that has already arrived, the reset might come too late."""
 
     def refuse_late(connection):
         select.select([connection], [], [])
@@ -109,8 +109,13 @@ def test_a_syslog_server_that_refuses_after_the_handshake(directory):
     with socket.create_server(("127.0.0.1", 0)) as listener, serving(*LOOPBACK, "--notify-ca", certificate[0], **QUIET) as server:
         threading.Thread(target=serve, args=(listener,), daemon=True).start()
         for behavior in behaviors:
+            began = time.monotonic()
             response = attempt(server, f"tls://127.0.0.1:{listener.getsockname()[1]}")
-            if behavior in (read_all, read_one):
+            accepts = behavior in (read_all, read_one)
+            # Syslog has no acknowledgements, so Weir goes by what the receiver does within 0.3 seconds.
+            if accepts != (response.status < 300) and time.monotonic() - began > 0.3:
+                raise Late(f"{behavior.__name__} may not have closed the connection in time: {response.status} {response.text}")
+            if accepts:
                 check(f"{behavior.__name__} succeeds", response.status < 300, response.text)
             else:
                 check(f"{behavior.__name__} fails", response.status == 502 and "after the TLS handshake" in response.text, response.text)

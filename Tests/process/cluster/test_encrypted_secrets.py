@@ -91,10 +91,10 @@ def test_upgrade_and_downgrade(directory, monkeypatch):
         wait_until("no ConfigMap has a secret, although no definition has changed", lambda: not api.reveals_secrets(), 40)
         equal("the Secret retains its labels", [item["metadata"]["labels"] for item in api.call("/objects") if item["kind"] == "Secret"],
               [SECRET["metadata"]["labels"]])
-        equal("there is no warning", new.ask("/warnings/json", headers=admin).json, [])
+        wait_equal("there is no warning", lambda: new.ask("/warnings/json", headers=admin).json, [])
         follower = cluster.add_coordinator("new-2")
         has(follower, "d19")
-        equal("a session survives the upgrade", follower.ask("/session/json", headers=session).status, 200)
+        wait_equal("a session survives the upgrade", lambda: follower.ask("/session/json", headers=session).status, 200)
         follower.terminate()
 
         old = add_old("old-2")

@@ -11,7 +11,7 @@ AGENTS = 20
 
 
 def start_ingest(cluster):
-    equal("the threshold is defined", cluster.front.ask("/threshold/busy/json", "PUT", body=json.dumps(THRESHOLD)).status, 204)
+    wait_equal("the threshold is defined", lambda: cluster.front.ask("/threshold/busy/json", "PUT", body=json.dumps(THRESHOLD)).status, 204)
     ingest = cluster.add_ingest("ingest-1", "--sflow-port", "0")
     wait_until("the ingest node is ready", lambda: ingest.probe("/readyz") == 200)
     return int(ingest.ready["sflow"])
@@ -26,6 +26,10 @@ def exceed_threshold(port, network):
 
 def events(node, after=-1):
     return node.json(f"/events/json?maxEvents=1000&timeout=0&eventID={after}")
+
+
+def logged(node, text):
+    return sum(text in line for line in node.errors)
 
 
 def test_worker_that_lost_its_shards():
@@ -46,24 +50,28 @@ def test_worker_that_lost_its_shards():
 @pytest.mark.skipif(not shutil.which("etcd"), reason="etcd is not installed")
 def test_lagging_follower_is_elected_after_the_store_lost_its_data(directory):
     with Etcd(directory) as etcd, clustered(workers=1, coordinators=2, store=etcd.store) as cluster:
-        leader, follower = sorted(cluster.coordinators, key=lambda node: not node.leads)
         port = start_ingest(cluster)
         exceed_threshold(port, 1)
-        wait_equal("the first events are replicated", lambda: len(events(leader)), AGENTS)
+        wait_equal("the first events are replicated", lambda: len(events(cluster.front)), AGENTS)
+        # On a busy machine the leader may have changed by now, and may have dropped its follower before.
+        leader = wait_until("a leader", lambda: next((node for node in cluster.coordinators if node.leads), None))
+        [follower] = [node for node in cluster.coordinators if node is not leader]
+        drops, elections = logged(leader, "stopped replicating events"), logged(follower, "Elected leader")
         follower.signal(signal.SIGSTOP)
-        wait_until("the leader drops its follower", lambda: "stopped replicating events" in cluster.log(), 30)
+        wait_until("the leader drops its follower", lambda: logged(leader, "stopped replicating events") > drops, 30)
         exceed_threshold(port, 2)
         wait_equal("it continues alone", lambda: len(events(leader)), 2 * AGENTS)
-        last = events(leader)[0]["eventID"]
+        last = wait_until("the last event", lambda: events(leader))[0]["eventID"]
 
         leader.signal(signal.SIGSTOP)
         etcd.kill()
         shutil.rmtree(directory / "etcd")
         etcd.start()
         follower.signal(signal.SIGCONT)
-        wait_until("the follower is elected", lambda: any("Elected leader" in line for line in follower.errors), 60)
+        wait_until("the follower is elected", lambda: logged(follower, "Elected leader") > elections, 60)
         leader.signal(signal.SIGCONT)
         exceed_threshold(port, 3)
         wait_equal("new events arrive", lambda: len(events(follower)), 2 * AGENTS, 60)
-        equal("a client that continues gets exactly those", [event["agent"][:7] for event in events(follower, last)], ["10.0.3."] * AGENTS)
+        later = wait_until("a client continues", lambda: events(follower, last))
+        equal("and gets exactly those", [event["agent"][:7] for event in later], ["10.0.3."] * AGENTS)
         wait_equal("the others are counted as lost", lambda: follower.json("/analyzer/json")["eventsLost"], AGENTS, 30)

@@ -289,7 +289,8 @@ def test_many_agents():
         wait_equal("all that respond are named", lambda: len(names(server)), count - len(dead), 90)
         figure(f"seconds_for_{count}_agents", round(time.monotonic() - began, 1))
         wait_equal("the others fail", lambda: [a for a, one in server.json("/snmp/ALL/json").items() if one["state"] == "failed"], dead, 30)
+        wait_until("their requests are counted", lambda: min(silent.requests.values()) >= 2)
         # The first retry follows after 10 seconds, the second after 20 more.
         polls = 1 + sum(time.monotonic() - began > seconds for seconds in (9, 27, 63))
-        check("and are polled with backoff", 2 <= min(silent.requests.values()) and max(silent.requests.values()) <= 2 * polls, silent.requests)
+        check("and are polled with backoff", max(silent.requests.values()) <= 2 * polls, silent.requests)
         server.check_books("while polling")

@@ -119,7 +119,7 @@ def test_version_3_agents_are_independent(directory):
         for agent in clones:
             send_udp(server.sflow, [counters(agent, 1, 1)])
             wait_equal(f"{agent} is named", lambda: names(server).get((agent, "1")), "lo", 10)
-            equal("completely", status(server, agent)["state"], "ok")
+            wait_equal("completely", lambda: status(server, agent)["state"], "ok")
 
 
 def test_recabling_and_another_snmp_address():
@@ -154,14 +154,14 @@ def test_a_topology_may_use_any_name():
         wait_equal("discovery", lambda: links(server), ["leaf1:Ethernet4 spine1:Ethernet4", "leaf1:Ethernet8 spine1:Ethernet8"])
         rows = "node1,port1,node2,port2\nleaf1,Slot 0 Port 1,spine1,TenGigabitEthernet0/1\nleaf1,Te0/2,spine1,eth8\n"
         equal("no warning", import_topology(server, rows), [])
-        equal("the links are up", link_states(server), ["up", "up"])
+        wait_equal("the links are up", lambda: link_states(server), ["up", "up"])
         equal("no miscabling", server.json("/fabric/problems/json")["problems"], [])
         keys = "link:inputifindex,ifname:inputifindex"
         put(server, "/flow/links", {"keys": keys, "value": "frames", "t": 60})
         send_udp(port, [datagram(LEAF, 2, packet(1, ports=(1, 2)))])
         expected = ["leaf1-spine1,Ethernet4"]
         wait_equal("live flows", lambda: [flow["key"] for flow in server.json("/activeflows/ALL/links/json")], expected)
-        equal("the history", [flow["key"] for flow in server.json(f"/history/flows/ALL/json?keys={keys}")["flows"]], expected)
+        wait_equal("the history", lambda: [flow["key"] for flow in server.json(f"/history/flows/ALL/json?keys={keys}")["flows"]], expected)
 
         warnings = import_topology(server, rows + "leaf1,swp3,spine1,Ethernet12\nleaf1,Ethernet12,unknown,swp1")
         check("a name that matches no port", len(warnings) == 1 and "swp3" in warnings[0] and "Ethernet4" in warnings[0], warnings)
@@ -183,5 +183,5 @@ def test_recorded_devices(name, ports, inventory):
             wait_equal("both are polled", lambda: [one["state"] for one in server.json("/snmp/ALL/json").values()], ["ok", "ok"])
             wait_equal("both are named", lambda: len(names(server)), 4)
             equal("no warning", import_topology(server, (folder / inventory).read_text()), [])
-            equal("the links are up", link_states(server), ["up", "up"])
+            wait_equal("the links are up", lambda: link_states(server), ["up", "up"])
             equal("no miscabling", server.json("/fabric/problems/json")["problems"], [])

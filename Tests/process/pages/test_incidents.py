@@ -15,7 +15,8 @@ def screenshot(console, name):
 
 
 def test_incidents(browser):
-    with serving(*LOOPBACK, "--metrics-timeout-min", "3", "--metrics-timeout-max", "3", **QUIET) as server, hooks() as receiver:
+    # The agent must expire at the end, and not before, when a busy machine delays its polls.
+    with serving(*LOOPBACK, "--metrics-timeout-min", "15", "--metrics-timeout-max", "15", **QUIET) as server, hooks() as receiver:
         console = Console(browser.page(), f"http://127.0.0.1:{server.http}/")
         put(server, "/notification/noc/json", url=receiver.url("noc"))
         threshold(server, "noc")

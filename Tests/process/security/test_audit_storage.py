@@ -25,7 +25,7 @@ def test_restart_after_a_crash(directory):
     with serving(*LOOPBACK, "--data-dir", directory) as server:
         mute(server, "first")
         before = server.json("/audit/json")
-        wait_until("the entry is stored", (directory / "audit-0.json").exists)
+        wait_until("the entry is stored", lambda: "/mute/first/json" in (directory / "audit-0.json").read_text())
         server.process.kill()
     equal("only the owner may read it", (directory / "audit-0.json").stat().st_mode & 0o777, 0o600)
     with serving(*LOOPBACK, "--data-dir", directory) as server:

@@ -26,6 +26,10 @@ class Node(Program):
 
     def signal(self, number: int) -> None:
         self.process.send_signal(number)
+        if number == signal.SIGSTOP:
+            # Until one thread gets a processor to handle the signal, the others continue.
+            stat = pathlib.Path(f"/proc/{self.process.pid}/stat")
+            wait_until(f"{self.name} stops", lambda: not self.is_running or ") T " in stat.read_text())
 
     def kill(self) -> None:
         # A paused process would never end.
