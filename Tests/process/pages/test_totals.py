@@ -10,14 +10,16 @@ from weirtest.captures import replay
 from weirtest.clusters import clustered
 from weirtest.console import Console
 from weirtest.releases import RELEASES, needs_releases
-from weirtest.switches import replayed
+from weirtest.switches import Network, frame, replayed
 
 pytestmark = pytest.mark.timeout(240)
 
 
 def explore(console, query):
     """The first row's latest and mean rate, and the note below the table."""
-    console.open(f"flows.html?{query}")
+    # As the back button does: much cheaper than loading the page again.
+    console.page.value(f"history.pushState(null, '', '?{query}'); dispatchEvent(new PopStateEvent('popstate'))")
+    console.settle()
     equal(f"{query}: no failure", console.text(".failure").strip(), "")
     return console.rows("#flows")[0][1:3], console.text("#flows .caveats")
 
@@ -26,6 +28,7 @@ def test_totals(browser, directory):
     net = untidy_networks()
     with replayed(net.write(directory / "untidy.pcap")) as server:
         console = Console(browser.page(), f"http://127.0.0.1:{server.http}/")
+        console.open("flows.html")
         seconds = server.json("/history/flows/ALL/json")["recordedSeconds"]
 
         rates, note = explore(console, f"keys=transport&unit=frames&agents={net.agents_of('mlag')}&filter=udp and 10.1.0.0/16")
@@ -49,15 +52,17 @@ def test_totals(browser, directory):
 @needs_releases
 def test_a_worker_of_release_0_2(browser, directory):
     [release] = [release for release in RELEASES if "0.2" in release.archive.name]
+    net = Network()
+    net.receive("leaf1", 1, frame(1, 2))
     with clustered(workers=0) as cluster:
         current = weir()
         os.environ["WEIR"] = str(release.unpack(directory))
         cluster.add_worker("released")
         os.environ["WEIR"] = current
         cluster.wait_map(1)
-        cluster.add_ingest("ingest-1", *replay(untidy_networks().write(directory / "untidy.pcap"))).wait_line("replayed ", 100)
+        cluster.add_ingest("ingest-1", *replay(net.write(directory / "net.pcap"))).wait_line("replayed ", 100)
         console = Console(browser.page(), f"http://127.0.0.1:{cluster.front.http}/")
-        console.open()
+        console.page.go(f"{console.base}html/index.html")
         console.wait_text("#talkers", "10.1.0.1", "≥", "busiest port", "earlier release")
         note = console.text("#traffic-note")
         check("the Overview does not claim a total", "counted once" not in note and "at least" in note, note)
