@@ -62,7 +62,8 @@ WHOLE_MODULES = [
 # The suites that are left out only compute, and would keep the threads from the others.
 SERVERS = "RestAPITests|IngestTests"
 SOCKETS = (
-    r"TransportTests\.(?!TLSTests|GzipTests|MessageFramingTests)|ClusterStoreTests\.(?!TenureTests)|ClusterRPCTests"
+    r"TransportTests\.(?!TLSTests|GzipTests|MessageFramingTests|PeerSessionTests)"
+    r"|ClusterStoreTests\.(?!TenureTests|DocumentTests|OwnValueTests|.*timesAreWritten)|ClusterRPCTests"
     r"|^FlowExportTests\.(?!IPFIX)|^WorkerTests\.(FetchTests|OlderMapTests)")
 # Started first, or they would be left to run alone at the end.
 LONGEST = ["ShardEngineTests", "WorkerTests"]

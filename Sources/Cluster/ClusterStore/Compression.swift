@@ -44,7 +44,7 @@ package enum Compression {
                 stream.pointee.next_out = buffer.baseAddress
                 stream.pointee.avail_out = UInt32(buffer.count)
                 code = step(stream)
-                output += buffer.dropLast(Int(stream.pointee.avail_out))
+                output += UnsafeBufferPointer(rebasing: buffer.dropLast(Int(stream.pointee.avail_out)))
             }
             return code == Z_STREAM_END && stream.pointee.avail_in == 0 && output.count <= bytesMax ? output : nil
         }
