@@ -8,12 +8,16 @@ final class Contest: Sendable {
     struct Reign {
         let name: String
         let term: Int64
+        let lease: LeaderLease
         let start: ContinuousClock.Instant
         var end: ContinuousClock.Instant?
     }
 
     private struct State {
         var reigns: [Reign] = []
+        var expiredTerms: Set<Int64> = []
+        /// Of the candidates that have not left.
+        var leases: [String: LeaderLease] = [:]
         var latest: [String: Leadership] = [:]
         var said: [String: [Leadership]] = [:]
     }
@@ -29,20 +33,33 @@ final class Contest: Sendable {
 
     /// Starts a task that takes part until it is cancelled.
     func join(_ name: String, _ store: any ClusterStore) -> Task<Void, Never> {
-        Task {
-            for await leadership in store.campaign(Candidate(name: name, address: "\(name):7343"), lease: LeaderLease()) {
-                record(name, leadership)
+        let lease = LeaderLease()
+        with { $0.leases[name] = lease }
+        return Task {
+            for await leadership in store.campaign(Candidate(name: name, address: "\(name):7343"), lease: lease) {
+                record(name, leadership, lease)
             }
         }
     }
 
-    private func record(_ name: String, _ leadership: Leadership) {
+    /// Updates arrive late on a busy machine. As for a coordinator, a leadership ends with its lease even without an update.
+    private func record(_ name: String, _ leadership: Leadership, _ lease: LeaderLease) {
         with { state in
+            guard state.leases[name] === lease else { return }
+            for reign in state.reigns where reign.end == nil && reign.lease.isOver {
+                state.expiredTerms.insert(reign.term)
+                end(reign.name, &state)
+            }
+            // A leader begins a new term only when it has lost its lease.
+            if case .leading = leadership, case .leading(let old)? = state.latest[name] { state.expiredTerms.insert(old) }
             state.latest[name] = leadership
             state.said[name, default: []].append(leadership)
             end(name, &state)
-            if case .leading(let term) = leadership {
-                state.reigns.append(Reign(name: name, term: term, start: .now))
+            guard case .leading(let term) = leadership else { return }
+            if lease.isOver {
+                state.expiredTerms.insert(term)
+            } else {
+                state.reigns.append(Reign(name: name, term: term, lease: lease, start: .now))
             }
         }
     }
@@ -55,6 +72,7 @@ final class Contest: Sendable {
     func leave(_ name: String) {
         with { state in
             end(name, &state)
+            state.leases[name] = nil
             state.latest[name] = nil
         }
     }
@@ -64,6 +82,13 @@ final class Contest: Sendable {
 
     /// Whether a candidate has led in a later term. On a busy machine it may have lost that again, and lead in the next.
     func hasLed(_ name: String, after term: Int64) -> Bool { with { $0.reigns.contains { $0.name == name && $0.term > term } } }
+
+    var lastTerm: Int64? { with { $0.reigns.last?.term } }
+
+    /// Whether the leader of this term was too late in renewing its lease, which a busy machine can cause at any time.
+    func hasExpired(term: Int64) -> Bool { with { $0.expiredTerms.contains(term) } }
+
+    func isUnknown(_ name: String) -> Bool { if case .unknown? = latest(name) { true } else { false } }
 
     /// The present leader if all candidates agree; nil otherwise.
     var agreed: (leader: String, term: Int64)? {

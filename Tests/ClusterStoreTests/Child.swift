@@ -10,7 +10,7 @@ final class Child: Sendable {
     let firstLine: String
 
     /// - Parameter readsLine: whether to wait for the first line of output.
-    init(_ program: String, _ arguments: [String], readsLine: Bool = false) throws {
+    init(_ program: String, _ arguments: [String], readsLine: Bool = false) async throws {
         let output = Pipe()
         process.executableURL = URL(fileURLWithPath: "/usr/bin/env")
         process.arguments = [program] + arguments
@@ -18,14 +18,22 @@ final class Child: Sendable {
         process.standardOutput = readsLine ? output : FileHandle.nullDevice
         process.standardError = FileHandle.nullDevice
         try process.run()
-        firstLine =
-            readsLine
-            ? String(decoding: output.fileHandleForReading.availableData, as: UTF8.self).trimmingCharacters(in: .newlines) : ""
+        let reader = output.fileHandleForReading
+        let line = readsLine ? try await onOwnThread { reader.availableData } : Data()
+        firstLine = String(decoding: line, as: UTF8.self).trimmingCharacters(in: .newlines)
     }
 
     deinit { end() }
 
     func signal(_ number: Int32) { kill(process.processIdentifier, number) }
+
+    /// Returns when the child has stopped. Until one of its threads gets a processor to handle SIGSTOP, the others continue.
+    func pause() async throws {
+        signal(SIGSTOP)
+        try await eventually("the child stops") {
+            try String(contentsOfFile: "/proc/\(process.processIdentifier)/stat", encoding: .utf8).contains(") T ")
+        }
+    }
 
     /// Kills the child (SIGKILL), and waits for its end.
     func end() {
@@ -35,8 +43,15 @@ final class Child: Sendable {
     }
 }
 
+/// The concurrency pool has one thread per processor: blocking them would let the deadlines of other tests expire.
+private func onOwnThread<Value: Sendable>(_ body: @escaping @Sendable () throws -> Value) async throws -> Value {
+    try await withCheckedThrowingContinuation { done in Thread.detachNewThread { done.resume(with: Result(catching: body)) } }
+}
+
 /// Runs a program until it ends.
-func run(_ program: String, _ arguments: String...) throws {
+func run(_ program: String, _ arguments: String...) async throws { try await onOwnThread { try runBlocking(program, arguments) } }
+
+private func runBlocking(_ program: String, _ arguments: [String]) throws {
     let process = Process()
     process.executableURL = URL(fileURLWithPath: "/usr/bin/env")
     process.arguments = [program] + arguments
@@ -47,7 +62,7 @@ func run(_ program: String, _ arguments: String...) throws {
     guard process.terminationStatus == 0 else { throw Late(what: "\(program) ended with \(process.terminationStatus)") }
 }
 
-func isInstalled(_ program: String) -> Bool { (try? run("sh", "-c", "command -v \(program)")) != nil }
+func isInstalled(_ program: String) -> Bool { (try? runBlocking("sh", ["-c", "command -v \(program)"])) != nil }
 
 /// Ports that were free a moment ago, for servers that cannot choose a port themselves.
 func freePorts(_ count: Int) -> [UInt16] {
@@ -84,8 +99,8 @@ final class Scratch: Sendable {
     }
 
     /// Writes a self-signed certificate for 127.0.0.1 to `certificate.pem`, and its key to `key.pem`.
-    func makeCertificate() throws {
-        try run(
+    func makeCertificate() async throws {
+        try await run(
             "openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-days", "2",
             "-subj", "/CN=store", "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", path + "/key.pem", "-out",
             path + "/certificate.pem")

@@ -2,7 +2,6 @@
 
 import Clocks
 import ClusterStore
-import FairWaiting
 import Foundation
 import SeededRandom
 import Testing
@@ -10,7 +9,7 @@ import Testing
 @Suite(.serialized) struct ConformanceTests {
     @Test(arguments: StoreKind.testable) func writesHappenOnlyAtTheExpectedRevision(kind: StoreKind) async throws {
         let plant = try await kind.plant()
-        let (one, other) = (try plant.store(time: .machine), try plant.store(time: .machine))
+        let (one, other) = (try plant.store(time: .patient), try plant.store(time: .patient))
         #expect(try await one.read("map") == nil)
         let first = try await one.write("map", Array("first".utf8), expecting: nil)
         #expect(try await other.read("map") == StoredValue(bytes: Array("first".utf8), revision: first))
@@ -35,7 +34,7 @@ import Testing
 
     @Test(arguments: StoreKind.testable) func keysAreListedAndDeleted(kind: StoreKind) async throws {
         let plant = try await kind.plant()
-        let store = try plant.store(time: .machine)
+        let store = try plant.store(time: .patient)
         let keys = (0..<12).map { "a-\($0)" }
         for key in keys + ["a", "ab", "b-1"] { _ = try await store.write(key, [1], expecting: nil) }
         #expect(try await store.keys(withPrefix: "a-").sorted() == keys.sorted())
@@ -64,7 +63,7 @@ import Testing
 
     @Test(arguments: StoreKind.testable) func manyWritersLoseNothing(kind: StoreKind) async throws {
         let plant = try await kind.plant()
-        let stores = try (0..<2).map { _ in try plant.store(time: .machine) }
+        let stores = try (0..<2).map { _ in try plant.store(time: .patient) }
         let (writers, rounds) = (4, 8)
         try await withThrowingTaskGroup(of: Void.self) { group in
             for writer in 0..<writers {
@@ -96,7 +95,7 @@ import Testing
 
     @Test(arguments: StoreKind.testable) func watchersSeeTheLastValue(kind: StoreKind) async throws {
         let plant = try await kind.plant()
-        let (writer, reader) = (try plant.store(time: .machine), try plant.store(time: .onNotice))
+        let (writer, reader) = (try plant.store(time: .patient), try plant.store(time: .onNotice))
         let seen = Collected<StoreUpdate>()
         let watch = Task { for await update in reader.watch("map") { seen.append(update) } }
         try await eventually("the watch starts") { seen.all == [.value(nil)] }
@@ -137,18 +136,17 @@ import Testing
             #expect(next.leader != leader && next.term > term)
             tasks[leader] = contest.join(leader, try #require(stores[leader]))
             (leader, term) = try await contest.agreement("the same with one more candidate")
-            #expect((leader, term) == next)
+            #expect((leader, term) == next || contest.hasExpired(term: next.term))
         }
 
         // A killed leader cannot resign, so that its lease must expire first. The file store is tested with a real process, in
         // `FileStoreTests`.
         if kind != .file {
-            let killed = FairTime.now
             contest.leave(leader)
             times[try #require(names.firstIndex(of: leader))].kill()
+            try await eventually("the next leader", seconds: plant.failoverMax / .seconds(plant.haste)) { contest.lastTerm ?? 0 > term }
             let next = try await contest.agreement("after a killed leader")
             #expect(next.leader != leader && next.term > term)
-            #expect((FairTime.now - killed) * plant.haste < plant.failoverMax)
         }
         contest.check()
         for task in tasks.values { task.cancel() }

@@ -56,8 +56,8 @@ import Testing
     private let api: FakeKubernetes
     private let original: DefinitionSet
 
-    init() throws {
-        api = try FakeKubernetes()
+    init() async throws {
+        api = try await FakeKubernetes()
         original = try DefinitionSet.empty.adding(
             """
             {flows:{f:{value:'bytes'}},thresholds:{t:{metric:'f',value:1,notify:['pager']}},
@@ -69,7 +69,7 @@ import Testing
 
     /// A leader that has stored `original`, and the key in Base64.
     private func encryptedCluster() async throws -> (leader: Coordinator, key: String) {
-        try api.putSecret(key: nil)
+        try await api.putSecret(key: nil)
         let leader = try Coordinator(api)
         try await leader.lead()
         try await leader.write(original)
@@ -108,9 +108,9 @@ import Testing
     }
 
     @Test func simultaneousCoordinatorsAgreeOnTheKey() async throws {
-        try api.putSecret(key: nil)
-        try api.control(#"{"lost":1}"#)
-        let stores = try (0..<4).map { _ in try api.store(time: .machine) }
+        try await api.putSecret(key: nil)
+        try await api.control(#"{"lost":1}"#)
+        let stores = try (0..<4).map { _ in try api.store(time: .patient) }
         let keys = try await withThrowingTaskGroup { group in
             for store in stores { group.addTask { try await store.keyring?.refresh().key } }
             return try await group.reduce(into: Set<EncryptionKey?>()) { $0.insert($1) }
@@ -120,16 +120,16 @@ import Testing
 
     @Test(arguments: ["missing", "forbidden", "short"])
     func worksWithoutTheSecret(fault: String) async throws {
-        if fault != "missing" { try api.putSecret(key: fault == "short" ? "YWJj" : nil) }
-        if fault == "forbidden" { try api.control(#"{"forbidden":["secrets"]}"#) }
+        if fault != "missing" { try await api.putSecret(key: fault == "short" ? "YWJj" : nil) }
+        if fault == "forbidden" { try await api.control(#"{"forbidden":["secrets"]}"#) }
         let leader = try Coordinator(api)
         try await leader.lead()
         try await leader.write(original)
         #expect(try DefinitionSet.empty.adding(try await leader.storedText()) == original)
         #expect(await leader.warnings().contains("stored unencrypted"))
 
-        try api.control(#"{"forbidden":[]}"#)
-        try api.putSecret(key: nil)
+        try await api.control(#"{"forbidden":[]}"#)
+        try await api.putSecret(key: nil)
         try await leader.maintain(after: 10)
         #expect(try await !leader.storedText().contains("s3cret"))
         #expect(await leader.warnings() == "")
@@ -137,12 +137,12 @@ import Testing
 
     @Test func runningLeaderSavesSecretsFromADeletedKey() async throws {
         let leader = try await encryptedCluster().leader
-        try api.control(#"{"failing":["secrets"]}"#)
+        try await api.control(#"{"failing":["secrets"]}"#)
         for _ in 0..<2 { try await leader.maintain(after: 3600) }
         #expect(try await !leader.storedText().contains("s3cret"), "an outage is not a deletion")
 
-        try api.control(#"{"failing":[]}"#)
-        try api.deleteSecret()
+        try await api.control(#"{"failing":[]}"#)
+        try await api.deleteSecret()
         try await leader.maintain(after: 10)
         #expect(try await !leader.storedText().contains("s3cret"), "the Secret may be being replaced")
         try await leader.maintain(after: 30)
@@ -151,18 +151,18 @@ import Testing
 
     @Test func emptyingTheSecretRotatesTheKey() async throws {
         let (leader, key) = try await encryptedCluster()
-        try api.putSecret(key: nil)
+        try await api.putSecret(key: nil)
         try await leader.maintain(after: 10)
         #expect(try await !leader.storedText().contains("s3cret"))
         #expect(try await Coordinator(api).lead() == original)
-        try api.putSecret(key: key)
+        try await api.putSecret(key: key)
         #expect(try await Coordinator(api).lead() != original)
     }
 
     @Test(arguments: [false, true])
     func lostKeyLosesNoDefinition(isRecreated: Bool) async throws {
         let key = try await encryptedCluster().key
-        if isRecreated { try api.putSecret(key: nil) } else { try api.deleteSecret() }
+        if isRecreated { try await api.putSecret(key: nil) } else { try await api.deleteSecret() }
         let leader = try Coordinator(api), loaded = try await leader.lead()
         for kind in DefinitionKind.allCases { #expect(loaded.json(of: kind) == original.json(of: kind)) }
         // A session must not come up without its password.
@@ -174,7 +174,7 @@ import Testing
         try await leader.write(loaded.adding(change))
         #expect(await leader.warnings().contains("neighbor edge, notification pager,"))
 
-        try api.putSecret(key: key)
+        try await api.putSecret(key: key)
         try await leader.maintain(after: 10)
         #expect(await leader.definitions.monitorSecrets { _ in })
         #expect(try await leader.lead() == original.adding(change))
@@ -193,7 +193,7 @@ private final class SkippingClock: Sendable {
     func skip(_ duration: Duration) { skipped.withLock { $0 += duration } }
 
     var time: JobClock {
-        JobClock(elapsed: { JobClock.machine.elapsed() + self.skipped.withLock { $0 } }, sleep: JobClock.machine.sleep)
+        JobClock(elapsed: { JobClock.patient.elapsed() + self.skipped.withLock { $0 } }, sleep: JobClock.patient.sleep)
     }
 }
 
@@ -208,13 +208,15 @@ extension DefinitionSet {
 extension FakeKubernetes {
     private var secrets: String { url + "/api/v1/namespaces/plant/secrets" }
 
-    fileprivate func deleteSecret() throws { try run("curl", "-s", "-m", "30", "-X", "DELETE", secrets + "/weir-test-encryption-key") }
+    fileprivate func deleteSecret() async throws {
+        try await run("curl", "-s", "-m", "120", "-X", "DELETE", secrets + "/weir-test-encryption-key")
+    }
 
     /// - Parameter key: in Base64; nil for the empty Secret of the manifests.
-    fileprivate func putSecret(key: String?) throws {
-        try deleteSecret()
+    fileprivate func putSecret(key: String?) async throws {
+        try await deleteSecret()
         let data = key.map { #","data":{"key":"\#($0)"}"# } ?? ""
         let secret = #"{"apiVersion":"v1","kind":"Secret","metadata":{"name":"weir-test-encryption-key"}\#(data)}"#
-        try run("curl", "-s", "-f", "-m", "30", "-d", secret, secrets)
+        try await run("curl", "-s", "-f", "-m", "120", "-d", secret, secrets)
     }
 }

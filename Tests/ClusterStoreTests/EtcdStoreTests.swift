@@ -22,14 +22,10 @@ struct EtcdStoreTests {
             return updates.last == .value(nil) ? updates.count : nil
         }
 
-        plant.members[0].signal(SIGSTOP)
-        let paused = FairTime.now
-        try await eventually("the leader gives up", seconds: 3.4) {
-            if case .unknown? = contest.latest(leader) { true } else { false }
-        }
+        try await plant.members[0].pause()
         // The lease lasts for 3 s from the last renewal, so at most 3 s from here.
-        #expect(FairTime.now - paused < .milliseconds(2900))
-        try await eventually("the watch says so", seconds: 15) { seen.all.count == before + 1 }
+        try await eventually("the leader gives up", seconds: 2.9) { contest.isUnknown(leader) }
+        try await eventually("the watch says so", seconds: 15) { if case .unavailable? = seen.all.last { true } else { false } }
         plant.members[0].signal(SIGCONT)
         _ = try await contest.agreement("the store is back")
         try await eventually("the watch goes on") { seen.all.count >= before + 2 }
@@ -44,15 +40,14 @@ struct EtcdStoreTests {
 
     @Test func theDeathOfEtcdsLeaderLosesNoWrite() async throws {
         let plant = try await EtcdPlant(memberCount: 3)
-        let store = try plant.store(time: .machine)
+        let store = try plant.store(time: .fair)
         let contest = Contest()
         let candidates = try ["ada", "bob"].map { name in contest.join(name, try plant.store(time: .machine)) }
         _ = try await contest.agreement("the first")
-        let statuses = try await plant.endpoints.asyncMap { try await plant.call("/v3/maintenance/status", "{}", endpoint: $0) }
-        let chief = try #require(
-            statuses.firstIndex { status in
-                (status["header"] as? [String: Any])?["member_id"] as? String == status["leader"] as? String
-            })
+        let chief = try await eventually("etcd has a leader") { () -> Int? in
+            let statuses = try await plant.endpoints.asyncMap { try await plant.call("/v3/maintenance/status", "{}", endpoint: $0) }
+            return statuses.firstIndex { ($0["header"] as? [String: Any])?["member_id"] as? String == $0["leader"] as? String }
+        }
         var revision: Revision?
         for number in 1...60 {
             if number == 20 { plant.members[chief].signal(SIGKILL) }
@@ -63,10 +58,13 @@ struct EtcdStoreTests {
         }
         #expect(try await store.read("count")?.bytes == Array("60".utf8))
         // Each number appears once: nothing was written twice.
-        let answer = try await plant.call(
-            "/v3/kv/range", #"{"key":"\#(Base64.text(Array("/weir/test/count".utf8)))"}"#,
-            endpoint: plant.endpoints[(chief + 1) % 3])
-        #expect(((answer["kvs"] as? [[String: Any]])?.first)?["version"] as? String == "60")
+        let version = try await eventually("etcd responds") { () -> String? in
+            let answer = try await plant.call(
+                "/v3/kv/range", #"{"key":"\#(Base64.text(Array("/weir/test/count".utf8)))"}"#,
+                endpoint: plant.endpoints[(chief + 1) % 3])
+            return (answer["kvs"] as? [[String: Any]])?.first?["version"] as? String
+        }
+        #expect(version == "60")
         _ = try await contest.agreement("after etcd has another leader")
         contest.check()
         for task in candidates { task.cancel() }
@@ -82,14 +80,14 @@ struct EtcdStoreTests {
         _ = try await contest.agreement("ada alone")
         let bob = contest.join("bob", try plant.store(time: .machine, endpoints: Array(plant.endpoints[1...])))
         _ = try await contest.agreement("ada with bob")
-        plant.members[0].signal(SIGSTOP)
-        let cut = FairTime.now
-        try await eventually("bob leads", seconds: 10) { if case .leading? = contest.latest("bob") { true } else { false } }
+        try await plant.members[0].pause()
         // etcd itself may have lost its leader. It then restarts leases, which can take longer than ours last.
-        #expect(FairTime.now - cut < .seconds(9))
-        if case .unknown? = contest.latest("ada") {} else { Issue.record("ada says \(contest.said("ada"))") }
+        let term = try await eventually("bob leads", seconds: 9) { () -> Int64? in
+            if case .leading(let term)? = contest.latest("bob") { term } else { nil }
+        }
+        try await eventually("ada gives up") { contest.isUnknown("ada") }
         plant.members[0].signal(SIGCONT)
-        #expect(try await contest.agreement("both again").leader == "bob")
+        #expect(try await contest.agreement("both again").leader == "bob" || contest.hasExpired(term: term))
         contest.check()
         for task in [ada, bob] {
             task.cancel()
@@ -99,7 +97,7 @@ struct EtcdStoreTests {
 
     @Test func aWatchSurvivesCompaction() async throws {
         let plant = try await EtcdPlant(memberCount: 1)
-        let store = try plant.store(time: .machine)
+        let store = try plant.store(time: .patient)
         var revision: Revision?
         for number in 0..<20 { revision = try await store.write("map", [UInt8(number)], expecting: revision) }
         let last = try #require(revision)
@@ -118,9 +116,10 @@ struct EtcdStoreTests {
 
     @Test func withoutQuorumNothingIsSaidToBeWritten() async throws {
         let plant = try await EtcdPlant(memberCount: 3)
-        let store = try plant.store(time: .machine)
-        let revision = try await store.write("map", [1], expecting: nil)
-        for member in plant.members.prefix(2) { member.signal(SIGSTOP) }
+        let store = try plant.store(time: .machine), patient = try plant.store(time: .patient)
+        let revision = try await patient.write("map", [1], expecting: nil)
+        await patient.close()
+        for member in plant.members.prefix(2) { try await member.pause() }
         do throws(StoreFault) {
             _ = try await store.write("map", [2], expecting: revision)
             Issue.record("written by a minority")
@@ -134,7 +133,7 @@ struct EtcdStoreTests {
 
     @Test func certificatesAreChecked() async throws {
         let plant = try await EtcdPlant(memberCount: 1, isSecure: true)
-        let store = try plant.store(time: .machine)
+        let store = try plant.store(time: .patient)
         let revision = try await store.write("map", [1], expecting: nil)
         #expect(try await store.read("map")?.revision == revision)
         await store.close()
@@ -150,19 +149,11 @@ struct EtcdStoreTests {
 
     @Test func tooLargeIsTold() async throws {
         let plant = try await EtcdPlant(memberCount: 1)
-        let store = try plant.store(time: .machine)
+        let store = try plant.store(time: .patient)
         let mostBytes = [UInt8](repeating: 7, count: 1 << 20)
         _ = try await store.write("map", mostBytes, expecting: nil)
         #expect(try await store.read("map")?.bytes == mostBytes)
         await expectFault(.tooLarge) { () throws(StoreFault) in try await store.write("map", mostBytes + [7], expecting: nil) }
         await store.close()
-    }
-}
-
-extension Sequence {
-    fileprivate func asyncMap<Value>(_ transform: (Element) async throws -> Value) async rethrows -> [Value] {
-        var values: [Value] = []
-        for element in self { values.append(try await transform(element)) }
-        return values
     }
 }

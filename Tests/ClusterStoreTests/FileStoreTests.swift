@@ -16,7 +16,7 @@ import Testing
 
     @Test func aKilledProcessIsFollowed() async throws {
         let plant = try FilePlant()
-        let process = try Child("python3", ["-c", FileStoreTests.leader, plant.scratch.path], readsLine: true)
+        let process = try await Child("python3", ["-c", FileStoreTests.leader, plant.scratch.path], readsLine: true)
         #expect(process.firstLine == "leading")
         let contest = Contest()
         let task = contest.join("ada", try plant.store(time: .machine))
@@ -85,7 +85,7 @@ import Testing
             print("writing", flush=True)
             sys.stdin.read()
             """
-        let process = try Child("python3", ["-c", busy, plant.scratch.path], readsLine: true)
+        let process = try await Child("python3", ["-c", busy, plant.scratch.path], readsLine: true)
         await expectFault(.timeout) { () throws(StoreFault) in try await store.write("map", [], expecting: nil) }
         process.end()
         _ = try await store.write("map", [], expecting: nil)

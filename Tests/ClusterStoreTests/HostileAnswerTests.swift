@@ -121,7 +121,7 @@ import Testing
             }
         }
         #expect(!faults.isEmpty, "seed \(seed)")
-        #expect(!heard.all.isEmpty, "seed \(seed)")
+        try await eventually("an update, seed \(seed)") { !heard.all.isEmpty }
         for task in tasks { task.cancel() }
         for task in tasks { await task.value }
         await store.close()

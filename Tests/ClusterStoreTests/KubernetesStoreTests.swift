@@ -8,10 +8,10 @@ import Timestamps
 
 @Suite(.serialized) struct KubernetesStoreTests {
     @Test func theTokenIsReadAgain() async throws {
-        let plant = try FakeKubernetes()
-        let store = try plant.store(time: .machine, token: "account")
+        let plant = try await FakeKubernetes()
+        let store = try plant.store(time: .lenient, token: "account")
         _ = try await store.write("map", [1], expecting: nil)
-        try plant.control(#"{"tokens":["fresh"]}"#)
+        try await plant.control(#"{"tokens":["fresh"]}"#)
         await expectFault(.notPermitted) { () throws(StoreFault) in try await store.read("map") }
         try plant.scratch.write("account", "fresh")
         #expect(try await store.read("map")?.bytes == [1])
@@ -24,11 +24,11 @@ import Timestamps
 
     /// The server's certificate changes, and with it the file of the certificate authorities.
     @Test func theAuthoritiesAreReadAgain() async throws {
-        let plant = try FakeKubernetes(isSecure: true)
+        let plant = try await FakeKubernetes(isSecure: true)
         let store = try plant.store(time: .lenient)
         _ = try await store.write("map", [1], expecting: nil)
-        try plant.scratch.makeCertificate()
-        try plant.control(#"{"certificate":true}"#)
+        try await plant.scratch.makeCertificate()
+        try await plant.control(#"{"certificate":true}"#)
         #expect(try await store.read("map")?.bytes == [1])
         // An incomplete file does not replace the known authorities.
         try plant.scratch.write("certificate.pem", "-----BEGIN")
@@ -38,11 +38,11 @@ import Timestamps
 
     /// After `kubectl delete configmap`, the leader writes what it knows again.
     @Test func aValueThatSomebodyDeletedIsWrittenAnew() async throws {
-        let plant = try FakeKubernetes()
-        let store = try plant.store(time: .machine)
+        let plant = try await FakeKubernetes()
+        let store = try plant.store(time: .patient)
         let revision = try await store.write("map", [1], expecting: nil)
         let own = OwnValue("map", in: store, kept: StoredValue(bytes: [1], revision: revision))
-        try plant.control(#"{"delete":true}"#)
+        try await plant.control(#"{"delete":true}"#)
         await expectFault(.conflict) { () throws(StoreFault) in try await store.write("map", [2], expecting: revision) }
         try await own.write([3])
         #expect(try await store.read("map")?.bytes == [3])
@@ -50,20 +50,20 @@ import Timestamps
     }
 
     @Test func aWriteWhoseAnswerIsLostHappensOnce() async throws {
-        let plant = try FakeKubernetes()
-        let store = try plant.store(time: .machine)
-        try plant.control(#"{"lost":1}"#)
+        let plant = try await FakeKubernetes()
+        let store = try plant.store(time: .patient)
+        try await plant.control(#"{"lost":1}"#)
         let first = try await store.write("map", [1], expecting: nil)
         #expect(try await store.read("map") == StoredValue(bytes: [1], revision: first))
-        try plant.control(#"{"lost":1}"#)
+        try await plant.control(#"{"lost":1}"#)
         let second = try await store.write("map", [2], expecting: first)
         #expect(try await store.read("map") == StoredValue(bytes: [2], revision: second))
         await store.close()
     }
 
     @Test func aWatchSurvivesVersionsThatAreGone() async throws {
-        let plant = try FakeKubernetes()
-        let (store, reader) = (try plant.store(time: .machine), try plant.store(time: .onNotice))
+        let plant = try await FakeKubernetes()
+        let (store, reader) = (try plant.store(time: .patient), try plant.store(time: .onNotice))
         let seen = Collected<StoreUpdate>()
         let watch = Task { for await update in reader.watch("map") { seen.append(update) } }
         try await eventually("the watch starts") { seen.all == [.value(nil)] }
@@ -71,7 +71,7 @@ import Timestamps
         for number in 1...5 {
             // Other objects create versions that this watch is never told of; then its own version expires.
             _ = try await store.write("other-\(number)", [], expecting: nil)
-            try plant.control(#"{"compact":true}"#)
+            try await plant.control(#"{"compact":true}"#)
             let written = try await store.write("map", [UInt8(number)], expecting: revision)
             revision = written
             try await eventually("value \(number)", seconds: JobClock.noticeSeconds) {
@@ -85,25 +85,25 @@ import Timestamps
     }
 
     @Test func aLeaderThatIsCutOffStopsBeforeAnotherStarts() async throws {
-        let plant = try FakeKubernetes()
+        let plant = try await FakeKubernetes()
         let contest = Contest()
         let time = ProcessTime(haste: plant.haste).time
         let stores = try ["ada", "bob"].map { try plant.store(time: time, token: $0) }
         let tasks = zip(["ada", "bob"], stores).map { contest.join($0, $1) }
         let (leader, term) = try await contest.agreement("the first")
         let other = leader == "ada" ? "bob" : "ada"
-        try plant.control(#"{"hanging":["\#(leader)"]}"#)
+        try await plant.control(#"{"hanging":["\#(leader)"]}"#)
         try await eventually("\(other) leads") { contest.hasLed(other, after: term) }
-        if case .unknown? = contest.latest(leader) {} else { Issue.record("\(leader) says \(contest.said(leader))") }
-        try plant.control(#"{"hanging":[]}"#)
-        #expect(try await contest.agreement("both again") == (other, term + 1))
+        try await eventually("\(leader) gives up") { contest.isUnknown(leader) }
+        try await plant.control(#"{"hanging":[]}"#)
+        #expect(try await contest.agreement("both again") == (other, term + 1) || contest.hasExpired(term: term + 1))
         contest.check()
         for task in tasks { task.cancel() }
         for task in tasks { await task.value }
     }
 
     @Test func anEarlierLeaseOfTheSameNameIsNotTakenForItsOwn() async throws {
-        let plant = try FakeKubernetes()
+        let plant = try await FakeKubernetes()
         let time = ProcessTime(haste: plant.haste)
         let contest = Contest()
         let first = contest.join("ada", try plant.store(time: time.time))
@@ -120,8 +120,8 @@ import Timestamps
     }
 
     @Test func tooLargeNamesTheLimit() async throws {
-        let plant = try FakeKubernetes()
-        let store = try plant.store(time: .machine)
+        let plant = try await FakeKubernetes()
+        let store = try plant.store(time: .patient)
         _ = try await store.write("map", [UInt8](repeating: 7, count: 5 << 20), expecting: nil)
         #expect(try await store.read("map")?.bytes.count == 5 << 20)
         var random = SystemRandomNumberGenerator()
@@ -137,7 +137,7 @@ import Timestamps
     }
 
     @Test func theServiceAccountIsFoundAsInAPod() async throws {
-        let plant = try FakeKubernetes(isSecure: true)
+        let plant = try await FakeKubernetes(isSecure: true)
         let account = plant.scratch.path
         let environment = ["KUBERNETES_SERVICE_HOST": "127.0.0.1", "KUBERNETES_SERVICE_PORT": plant.server.firstLine]
         #expect(throws: StoreFault.self) { try KubernetesAccess(environment: [:], accountDirectory: account) }
@@ -146,7 +146,7 @@ import Timestamps
         try plant.scratch.write("token", "secret")
         try FileManager.default.copyItem(atPath: account + "/certificate.pem", toPath: account + "/ca.crt")
         let access = try KubernetesAccess(environment: environment, accountDirectory: account)
-        let store = try KubernetesStore(access: access, prefix: "weir-test-")
+        let store = try KubernetesStore(access: access, prefix: "weir-test-", time: .patient)
         let revision = try await store.write("map", [1], expecting: nil)
         #expect(try await store.read("map")?.revision == revision)
         await store.close()

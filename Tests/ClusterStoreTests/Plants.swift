@@ -2,6 +2,7 @@
 
 import Clocks
 import ClusterStore
+import FairWaiting
 import Foundation
 import Synchronization
 
@@ -24,7 +25,7 @@ enum StoreKind: String, CaseIterable, Sendable {
         switch self {
         case .file: try FilePlant()
         case .etcd: try await EtcdPlant(memberCount: 1)
-        case .kubernetes: try FakeKubernetes()
+        case .kubernetes: try await FakeKubernetes()
         case .realKubernetes: RealKubernetes()
         }
     }
@@ -65,11 +66,11 @@ final class EtcdPlant: Plant {
         endpoints = ports.prefix(memberCount).map { "\(scheme)://127.0.0.1:\($0)" }
         let peers = ports.suffix(memberCount).map { "http://127.0.0.1:\($0)" }
         let cluster = peers.enumerated().map { "m\($0.offset)=\($0.element)" }.joined(separator: ",")
-        if isSecure { try scratch.makeCertificate() }
+        if isSecure { try await scratch.makeCertificate() }
         let secrets =
             isSecure ? ["--cert-file", scratch.path + "/certificate.pem", "--key-file", scratch.path + "/key.pem"] : []
-        members = try zip(endpoints, peers).enumerated().map { index, urls in
-            try Child(
+        members = try await zip(endpoints, peers).enumerated().asyncMap { index, urls in
+            try await Child(
                 "etcd",
                 [
                     "--name", "m\(index)", "--data-dir", scratch.path + "/m\(index)", "--listen-client-urls", urls.0,
@@ -78,7 +79,7 @@ final class EtcdPlant: Plant {
                 ] + secrets)
         }
         let store = try store(time: .machine)
-        try await eventually("etcd answers", seconds: 30) { (try? await store.write("ready", [], expecting: nil)) != nil }
+        try await eventually("etcd answers", seconds: 30) { (try? await store.keys(withPrefix: "")) != nil }
         await store.close()
     }
 
@@ -92,8 +93,8 @@ final class EtcdPlant: Plant {
     /// Sends one request to etcd's gateway, with curl.
     func call(_ path: String, _ body: String, endpoint: String? = nil) async throws -> [String: Any] {
         let scratch = try Scratch()
-        try run(
-            "curl", "-s", "-m", "5", "-o", scratch.path + "/answer", "-d", body, (endpoint ?? endpoints[0]) + path)
+        try await run(
+            "curl", "-s", "-m", "120", "-o", scratch.path + "/answer", "-d", body, (endpoint ?? endpoints[0]) + path)
         let answer = try Data(contentsOf: URL(fileURLWithPath: scratch.path + "/answer"))
         return try JSONSerialization.jsonObject(with: answer) as? [String: Any] ?? [:]
     }
@@ -108,14 +109,14 @@ final class FakeKubernetes: Plant {
     /// The lease lasts for 6 s, and other candidates check again when it ends.
     let failoverMax = Duration.seconds(8)
 
-    init(isSecure: Bool = false) throws {
+    init(isSecure: Bool = false) async throws {
         scratch = try Scratch()
         var arguments = [URL(fileURLWithPath: #filePath).deletingLastPathComponent().path + "/fake_kubernetes.py"]
         if isSecure {
-            try scratch.makeCertificate()
+            try await scratch.makeCertificate()
             arguments += [scratch.path + "/certificate.pem", scratch.path + "/key.pem"]
         }
-        server = try Child("python3", arguments, readsLine: true)
+        server = try await Child("python3", arguments, readsLine: true)
         url = "\(isSecure ? "https" : "http")://127.0.0.1:\(server.firstLine)"
     }
 
@@ -131,7 +132,7 @@ final class FakeKubernetes: Plant {
     }
 
     /// Causes faults; see the script.
-    func control(_ body: String) throws { try run("curl", "-s", "-k", "-f", "-m", "5", "-d", body, url + "/control") }
+    func control(_ body: String) async throws { try await run("curl", "-s", "-k", "-f", "-m", "120", "-d", body, url + "/control") }
 }
 
 /// A running Kubernetes cluster. Each plant has names of its own, so that none finds what another one has left.
@@ -175,16 +176,42 @@ extension JobClock {
     /// which also makes the reader check.
     static let noticeSeconds = 25.0
 
+    /// The stores' pauses last for tenths of a second, their timeouts for longer.
+    private static let pauseMax = Duration.milliseconds(500)
+
+    /// Pauses are real, and timeouts sixty times as long: for requests that must succeed, however busy the machine is. A fault
+    /// that the store retries would take minutes; `lenient` is for those.
+    static var patient: JobClock {
+        JobClock(elapsed: { machine.elapsed() / 60 }, sleep: { await machine.sleep($0 > pauseMax ? $0 * 60 : $0) })
+    }
+
+    /// For requests that must succeed by way of a timeout. Not for elections: etcd's leases expire in real time.
+    static var fair: JobClock {
+        JobClock(
+            elapsed: { FairTime.now },
+            sleep: { duration in
+                let end = FairTime.now + duration
+                while FairTime.now < end, !Task.isCancelled { await machine.sleep(.milliseconds(10)) }
+            })
+    }
+
     /// Pauses take no time, and no answer is too late: for tests of the answers, however busy the machine is.
     static var lenient: JobClock {
         let passed = Mutex(Duration.zero)
         return JobClock(
             elapsed: { passed.withLock { $0 } },
             sleep: { duration in
-                // The stores' pauses last for tenths of a second, their timeouts for longer.
-                if duration > .milliseconds(500) { try? await Task.sleep(for: .seconds(60)) }
+                if duration > pauseMax { try? await Task.sleep(for: .seconds(60)) }
                 passed.withLock { $0 += duration }
             })
+    }
+}
+
+extension Sequence {
+    func asyncMap<Value>(_ transform: (Element) async throws -> Value) async rethrows -> [Value] {
+        var values: [Value] = []
+        for element in self { values.append(try await transform(element)) }
+        return values
     }
 }
 

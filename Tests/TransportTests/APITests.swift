@@ -241,6 +241,8 @@ private func unzip(_ data: Data) throws -> String {
                 let answer = try await ask(way, server, "/echo", method: "POST", body: "abc")
                 #expect(answer.status == 200)
             }
+            // HTTP/2 counts a response after writing it.
+            await eventually { server.counters.messagesSent >= 5 }
             let counters = server.counters
             #expect(counters.messagesReceived == 5 && counters.messagesSent == 5)
             #expect(counters.connectionsTotal == 5)

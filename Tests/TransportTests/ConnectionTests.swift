@@ -207,7 +207,7 @@ private let get = "GET /hello HTTP/1.1\r\nHost: x\r\n\r\n"
                 try await client.send("GET /wait HTTP/1.1\r\nHost: x\r\n\r\n")
                 clients.append(client)
                 // Until the server has read the request, the connection is idle and may be evicted.
-                await eventually { server.counters.requestsInFlight == clients.count }
+                await eventually { server.counters.messagesReceived == 2 * clients.count }
             }
             let refused = try await RawClient.connect(port: server.port)
             let answer = try await refused.receiveAllText()
@@ -247,7 +247,7 @@ private let get = "GET /hello HTTP/1.1\r\nHost: x\r\n\r\n"
             try await second.send(get)
             _ = try await second.receiveText(until: "hello world\n")
             await slow.close()
-            await eventually { server.counters.waitingBytes == 0 }
+            await eventually { server.counters.waitingBytes == 0 && server.counters.releasedBytes > 0 }
             #expect(server.counters.releasedBytes == 32 * 1024 * 1024)
             await second.close()
         }

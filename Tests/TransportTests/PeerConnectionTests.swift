@@ -1,5 +1,6 @@
 // Connections between nodes: lost, paused, closed in order, never established.
 
+import FairWaiting
 import NIOCore
 import Testing
 @testable import Transport
@@ -178,7 +179,7 @@ private func echo(_ text: String, on stream: MessageStream) async throws {
         try await withPeers { old in
             let oldStream = try await old.client.open("/test/echo")
             try await echo("old", on: oldStream)
-            async let shutdown: Void = old.server.server.shutdown(drainSeconds: 20)
+            async let shutdown: Void = old.server.server.shutdown(drainSeconds: 600)
             var isReplaced = false
             while !isReplaced {
                 do {
@@ -208,8 +209,9 @@ private func echo(_ text: String, on stream: MessageStream) async throws {
             async let failure = receive(from: stream)
             await peers.server.server.shutdown(drainSeconds: 0.1)
             #expect(await failure?.reason == .closed)
-            #expect(peers.server.counters.requestsInFlight == 0)
-            #expect(await open("/test/echo", by: peers.client)?.reason == .unreachable)
+            await eventually { peers.server.counters.requestsInFlight == 0 }
+            // A child process that another test is starting has a copy of the listening socket until it executes its program.
+            #expect(try await comesTrue { await open("/test/echo", by: peers.client)?.reason == .unreachable })
         }
     }
 

@@ -126,7 +126,8 @@ private func expectAlive(_ peers: TestPeers) async throws {
             #expect(error == PeerError(.refused, message, status: 400))
             let client = try await RawClient.connect(port: peers.server.port)
             try await client.send(H2.preface + H2.settings() + H2.post(stream: 1, path: "/test/echo"))
-            _ = try await client.receive { occurrences(of: "header field weir-protocol is missing", in: $0) == 1 }
+            let received = try await client.receive { H2.count(.data, in: $0) > 0 }
+            #expect(occurrences(of: "header weir-protocol is missing", in: received) == 1)
             await client.close()
         }
     }

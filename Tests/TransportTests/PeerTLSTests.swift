@@ -86,6 +86,8 @@ private func open(by client: PeerClient) async -> PeerError? {
             #expect([.protocolError, .closed].contains(await open(by: plain)?.reason))
             await eventually { server.counters.refused[.tls] == 4 }
             await plain.close()
+            // The server has counted and logged everything about a connection when it closes it.
+            await eventually { server.counters.connectionsCurrent == 0 }
             #expect(configuration.peerCounters.snapshot.failures[.tls] == 4)
             #expect(log.lines.value.withLock { $0 }.filter { $0 == "Protocol violation by a peer" }.count == 1)
             await server.shutdown(drainSeconds: 0)

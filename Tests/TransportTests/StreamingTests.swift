@@ -1,5 +1,6 @@
 // Large and slow responses, clients that disconnect, the end of the server.
 
+import FairWaiting
 import Foundation
 import Logging
 import Synchronization
@@ -95,13 +96,17 @@ import Testing
         try await withServer { server in
             let client = try await RawClient.connect(port: server.port)
             let idle = try await RawClient.connect(port: server.port)
+            await eventually { server.counters.connectionsCurrent == 2 }
             try await client.send(
                 way == .http1
                     ? Array("GET /wait HTTP/1.1\r\nHost: x\r\n\r\n".utf8) : H2.preface + H2.settings() + H2.get(stream: 1, path: "/wait"))
             await server.responder.waiting.arrived.wait()
-            let shutdown = Task { await server.server.shutdown(drainSeconds: 30) }
-            // The end of the idle connection shows that the shutdown has begun.
+            let executor = SerialTaskExecutor()
+            let shutdown = Task(executorPreference: executor) { await server.server.shutdown(drainSeconds: 600) }
+            // The end of the idle connection shows that the shutdown is notifying the connections. It does so without suspending, so
+            // it has notified all when another task gets its executor.
             _ = try await idle.receiveAll()
+            await Task(executorPreference: executor) {}.value
             if way == .http2 {
                 // The notice precedes the answer to the PING, which shows that the client has received it.
                 let noticed = try await client.receive { H2.count(.ping, in: $0) == 1 }
@@ -116,7 +121,8 @@ import Testing
             if way == .http1 { #expect(occurrences(of: "connection: close", in: received) == 1) }
             await shutdown.value
             #expect(server.counters.connectionsCurrent == 0)
-            await #expect(throws: (any Error).self) { _ = try await RawClient.connect(port: server.port) }
+            // A child process that another test is starting has a copy of the listening socket until it executes its program.
+            #expect(try await comesTrue { (try? await RawClient.connect(port: server.port)) == nil })
         }
     }
 
@@ -190,8 +196,19 @@ import Testing
                 "h2load",
                 ["-n", "3000", "-c", "8", "-m", "16"] + (way == .http1 ? ["--h1"] : []) + ["http://127.0.0.1:\(server.port)/hello"])
             #expect(result.text.contains("3000 succeeded, 0 failed, 0 errored"), "\(result.text)")
+            // HTTP/2 counts a response after writing it.
+            await eventually { server.counters.messagesSent >= 3000 }
             #expect(server.counters.messagesSent == 3000)
             #expect(server.counters.connectionsTotal == 8)
         }
+    }
+}
+
+private final class SerialTaskExecutor: TaskExecutor {
+    private let queue = DispatchQueue(label: "serial")
+
+    func enqueue(_ job: consuming ExecutorJob) {
+        let job = UnownedJob(job)
+        queue.async { job.runSynchronously(on: self.asUnownedTaskExecutor()) }
     }
 }

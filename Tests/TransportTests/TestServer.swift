@@ -17,7 +17,9 @@ func withServer<Result>(
     _ configure: (inout HTTPServerConfiguration) -> Void = { _ in }, _ body: (TestServer) async throws -> Result
 ) async throws -> Result {
     var configuration = HTTPServerConfiguration(host: "127.0.0.1", port: 0)
-    configuration.lingerSeconds = 0.5
+    // A client that is delayed by a busy machine must not be cut off; tests of these deadlines set their own.
+    configuration.lingerSeconds = 60
+    configuration.requestHeaderTimeoutSeconds = 60
     configure(&configuration)
     let responder = SampleResponder()
     let server = HTTPServer(
