@@ -198,11 +198,11 @@ func lacpFrame(actor: (system: Int, port: Int), partner: (system: Int, port: Int
     return ethernet(0x8809, [1, 1] + information(1, actor) + information(2, partner), to: [1, 0x80, 0xC2, 0, 0, 2], from: mac(998))
 }
 
-func lagRecord(actor: Int, partner: Int, aggregate: UInt32) -> Framed {
+func lagRecord(actor: Int, partner: Int, aggregate: UInt32, state: UInt8 = 0x3D) -> Framed {
     Framed(7) { record in
         record.mac(macBits(actor))
         record.mac(macBits(partner))
         record.u32(aggregate)
-        record.fixed([0x3D, 0x3D, 0x3D, 0x3D] + zeros(32))
+        record.fixed([state, state, state, state] + zeros(32))
     }
 }

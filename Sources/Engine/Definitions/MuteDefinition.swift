@@ -25,7 +25,7 @@ package struct MuteDefinition: DefinitionValue {
     /// The kinds of incidents.
     package static let kinds = [
         "switch_silent", "link_down", "link_flapping", "silent_loss", "optical_power", "errors", "discards", "pfc_pause", "saturation",
-        "ecmp_imbalance", "lag_imbalance", "miscabling", "collector_down", "ddos_attack", "threshold",
+        "ecmp_imbalance", "lag_imbalance", "miscabling", "sampling_mismatch", "collector_down", "ddos_attack", "threshold",
     ]
 
     private static let listNames = ["switches", "ports", "kinds"], members = listNames + ["end", "comment"]

@@ -10,6 +10,7 @@ package struct FabricProblem: Hashable, Sendable {
         case switchSilent = "switch_silent", linkDown = "link_down", linkFlapping = "link_flapping", silentLoss = "silent_loss"
         case opticalPower = "optical_power", errors, discards, pfcPause = "pfc_pause", saturation
         case ecmpImbalance = "ecmp_imbalance", lagImbalance = "lag_imbalance", miscabling
+        case samplingMismatch = "sampling_mismatch"
 
         var isCongestion: Bool { [.discards, .pfcPause, .saturation, .ecmpImbalance, .lagImbalance].contains(self) }
     }
@@ -93,6 +94,7 @@ package struct FabricProblem: Hashable, Sendable {
 /// The subjects of problems.
 enum Subject {
     static func device(_ agent: IPAddress) -> String { "switch \(agent)" }
+    static func sampling(_ agent: IPAddress) -> String { "sampling \(agent)" }
     static func cabling(_ link: String) -> String { "cabling \(link)" }
     static func status(_ port: FabricProblem.Location) -> String { text("status", port) }
     static func signal(_ port: FabricProblem.Location) -> String { text("signal", port) }

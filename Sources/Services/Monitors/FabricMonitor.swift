@@ -7,6 +7,7 @@ package import Bytes
 internal import Clocks
 internal import Definitions
 package import FabricHealth
+internal import History
 package import Logging
 internal import NetworkTopology
 internal import Queries
@@ -41,12 +42,16 @@ package actor FabricMonitor {
     /// Loads and writes do not hold up the checks.
     private var storing: Task<Void, Never>?
     private var storeError: (any Error)?
+    /// The last agent whose samples were compared with its counters.
+    private var lastCompared: IPAddress?
 
     static let intervalSeconds = 2
     /// Up to this number of ports, requests get a new survey.
     private static let smallFabric = 2_000
     /// Number of ports in one response.
     private static let pageSize = 10_000
+    /// Number of ports whose samples are compared with their counters in one run.
+    private static let comparedPorts = 3_000
     /// Unit: nanoseconds.
     private static let second: Int64 = 1_000_000_000
     /// A longer delay is a pause of the process, and a larger difference between the clocks is a step.
@@ -206,6 +211,24 @@ package actor FabricMonitor {
         var all = query.sorted(query.merge(pages))
         all.shardCount = pages.map(\.shardCount).min() ?? 0
         return all
+    }
+
+    // MARK: Samples and counters
+
+    /// Takes the agents in turn, so that its cost does not grow with the fabric.
+    package nonisolated var samplingJob: Job {
+        var job = Job("sampling-check", every: .zero, [.leaderOnly, .followsData]) { await self.compareSamples(at: $0.dataTime()) }
+        // A new installation is the most likely to be misconfigured, so the first results come sooner.
+        job.pause = { .seconds($0.runs < 4 ? 20 : 60) }
+        return job
+    }
+
+    private func compareSamples(at now: Int64) async {
+        let agents = report.survey.agents(after: lastCompared, withPorts: FabricMonitor.comparedPorts)
+        lastCompared = agents.last
+        // Without the history, or while a worker is away or runs an earlier release, nothing is known.
+        guard !agents.isEmpty, let verdicts = try? await queries.history.samplingVerdicts(of: Set(agents), at: now) else { return }
+        tracker.note(verdicts, at: now)
     }
 
     // MARK: The inventory

@@ -46,14 +46,16 @@ class Fabric(threading.Thread):
     def _samples(self, end, sequence, seconds):
         port, peer, counters = end[1], PEERS.get(end), self._counters[end]
         is_up = not {end, peer} & self.cut and not (peer and peer[0] in self.dead)
+        received = seconds * PERCENT * self.utilization[end]
         if is_up:
-            counters["packets"] += seconds * PERCENT * self.utilization[end]
+            counters["packets"] += received
             counters["errors"] += seconds * self.errors.get(end, 0)
         packets = int(counters["packets"])
         yield counters_sample(sequence, 0, port, interface(port, packets, packets, 3 if is_up else 1, int(counters["errors"])), port_name(f"swp{port}"))
         if is_up and peer:
             header = framed(1, struct.pack(">III", 1, 1018, 4) + opaque(frame(PORTS.index(peer) + 1, PORTS.index(end) + 1)))
-            yield framed(1, struct.pack(">8I", sequence, port, 1000, 0, 0, port, 0, 1) + header)
+            # The sample stands for all of them, so that it agrees with the counters.
+            yield framed(1, struct.pack(">8I", sequence, port, int(received), 0, 0, port, 0, 1) + header)
 
     def wait_polls(self, count):
         goal = self.rounds + count

@@ -30,8 +30,9 @@ extension FabricRoutes {
     var ecmp: Route {
         Route(
             .get, "/fabric/ecmp/json", needs: .read, group: FabricRoutes.group, summary: "Get the load of ECMP groups and LAGs",
-            details: "Weir extension. Imbalanced groups first, then by the rate of the busiest member. The first ten imbalanced "
-                + "groups list the large `flows` on that member in the last 30 seconds, which requires the history.",
+            details: "Weir extension. Imbalanced groups first, then those with members down, then by the rate of the busiest member. "
+                + "The first ten imbalanced groups list the large `flows` on that member in the last 30 seconds, which requires the "
+                + "history. `members` are the `membersUp` of `membersTotal`; the others are `down`. Standby links are not members.",
             queryParameters: [
                 Route.Parameter("node", "Only the groups of this node or agent address.", example: "leaf1"),
                 Route.Parameter("maxGroups", "Maximum number of groups (default 100).", example: "10"),
@@ -41,7 +42,7 @@ extension FabricRoutes {
             let limit = try request.count("maxGroups", default: 100, max: 100_000), node = request.text("node")
             let survey = await monitor.current().survey
             let all = survey.groups.filter { [nil, $0.members[0].location.node, $0.members[0].location.agent?.description].contains(node) }
-            let weights = all.map { ($0.problem == nil ? 0 : 1, $0.busiest.rate) }
+            let weights = all.map { ($0.problem == nil ? 0 : 1, $0.down.isEmpty ? 0 : 1, $0.busiest.rate) }
             var traffic = RecordedTraffic(context, try request.interval(now: context.queries.now, default: 30)), groups: [JSONValue] = []
             for index in all.indices.ordered(by: { weights[$0] > weights[$1] }).prefix(limit) {
                 let namesFlows = weights[index].0 == 1 && groups.count < 10
@@ -55,20 +56,26 @@ extension FabricRoutes {
         Route(
             .get, "/fabric/drops/json", needs: .read, group: FabricRoutes.group, summary: "Get dropped packets by reason, port and flow",
             details: "Weir extension. Reasons and flows come from drop notifications and from samples of discarded packets, which "
-                + "requires the history. The ports' discard counters are current rates, and are omitted with `to` or a filter.",
+                + "requires the history. They are ranked by `packetsPerSecond`, an estimate. The ports' discard counters are means of the "
+                + "same interval, or those of the latest poll without the history, and are omitted with a filter.",
             queryParameters: FabricRoutes.selection + FabricRoutes.interval(seconds: 60) + [
-                Route.Parameter("maxRows", "Maximum number of ports, and of flows (default 100).", example: "10")
+                Route.Parameter("agent", "Only the drops of this agent address.", example: "10.0.1.1"),
+                Route.Parameter("maxRows", "Maximum number of ports, and of flows (default 100).", example: "10"),
             ],
             answer: FabricRoutes.object, problems: [400: "invalid parameter"]
         ) { request in
             let limit = try request.count("maxRows", default: 100, max: 10_000), filter = try await request.trafficFilter(context)
+            let listed = try request.agentAddresses(), agents: AgentSelector = listed.isEmpty ? .all : .listed(addresses: listed, names: [])
             var traffic = RecordedTraffic(context, try request.interval(now: context.queries.now, default: 60))
-            let drops = try await traffic.drops(filter: filter), inventory = await monitor.current().survey.inventory
-            let counters = filter == nil && request.text("to") == nil ? try await discardRates(count: limit) : []
+            // The counters of ports that are not listed still locate and weigh drops.
+            var counters = try await traffic.discardRates(of: agents, count: max(limit, 1_000))
+            if counters == nil, request.text("to") == nil { counters = try await latestDiscardRates(of: agents, count: limit) }
+            let drops = try await traffic.drops(filter: filter, agents: agents, counters: counters ?? [])
+            let inventory = await monitor.current().survey.inventory
             return response(
                 .members([
                     "history": traffic.status, "reasons": drops.reasonsJSON,
-                    "ports": drops.portsJSON(inventory, counters: counters, count: limit),
+                    "ports": drops.portsJSON(inventory, counters: filter == nil ? counters ?? [] : [], count: limit),
                     "flows": drops.flowsJSON(inventory, count: limit),
                 ]))
         }
@@ -105,11 +112,11 @@ extension FabricRoutes {
             guard let text = request.text("address") else { throw HTTPProblem.badRequest("missing parameter address: add ?address=…") }
             let address = try understanding { try HostAddress(text) }
             var traffic = RecordedTraffic(context, try request.interval(now: context.queries.now, default: 300))
-            var sightings = try await traffic.sightings(of: address)
-            if sightings.isEmpty, request.text("to") == nil { sightings = try await edgeSightings(of: address) }
             let byMAC = if case .mac = address { true } else { false }
-            let locations = await monitor.current().survey.hostLocations(sightings, byMAC: byMAC)
-            return response(.members(["history": traffic.status, "locations": locations]))
+            let search = HostSearch(await monitor.current().survey, byMAC: byMAC)
+            var found = try await traffic.locations(of: address, search)
+            if found.isEmpty, request.text("to") == nil { found = search.nearest(try await edgeSightings(of: address)) }
+            return response(.members(["history": traffic.status, "locations": search.json(found)]))
         }
     }
 
@@ -117,18 +124,20 @@ extension FabricRoutes {
         let query = HostQuery(agents: .topology, address: address, hostsMax: 100)
         return try await context.queries.gather(query, at: context.queries.now).latestPerPort.map { found in
             let host = found.host, ip = if case .ip(let ip) = address { ip } else { host.ipv4 ?? host.ipv6 }
-            return HostObservation(
-                agent: found.agent, ifIndex: host.ifIndex, mac: host.mac, vlan: host.vlan, address: ip, ttl: nil, seen: host.arrival)
+            var observation = HostObservation(agent: found.agent, source: host.ifIndex, input: 0, mac: host.mac, seen: host.arrival)
+            observation.vlan = host.vlan
+            observation.address = ip
+            return observation
         }
     }
 
     /// The ports with the most input discards, and those with the most output discards.
-    private func discardRates(count: Int) async throws -> [DiscardRates] {
+    private func latestDiscardRates(of agents: AgentSelector, count: Int) async throws -> [DiscardRates] {
         var found: [DiscardRates] = []
         let instant = context.queries.now, count = max(count, 1)
         for columns in ["sort:ifindiscards:-\(count),null:ifoutdiscards", "null:ifindiscards,sort:ifoutdiscards:-\(count)"] {
             var rows = try await context.queries.rows(
-                RowQuery.table(agents: .all, columns: columns, filter: RowFilter(conditions: [])), at: instant)
+                RowQuery.table(agents: agents, columns: columns, filter: RowFilter(conditions: [])), at: instant)
             while let row = try await rows.next() {
                 guard let ifIndex = row.place.ifIndex else { continue }
                 let rates = row.cells.map { cell in if case .number(let rate)? = cell?.reading.value { rate } else { Double?.none } }

@@ -97,12 +97,9 @@ package struct FabricRoutes: Sendable {
             ],
             answer: FabricRoutes.object, problems: [400: "invalid parameter"]
         ) { request in
-            let agents = try request.values("agent").map { text in
-                guard let agent = IPAddress(text) else { throw HTTPProblem.badRequest("agent=\(text): expected an IP address") }
-                return agent
-            }
+            let agents = try request.agentAddresses()
             let servers = try request.isSet("servers"), isBrief = try request.isSet("brief"), survey = await monitor.current().survey
-            return response(survey.linksJSON(agents: agents.isEmpty ? nil : Set(agents), includesServers: servers, includesLoss: !isBrief))
+            return response(survey.linksJSON(agents: agents.isEmpty ? nil : agents, includesServers: servers, includesLoss: !isBrief))
         }
     }
 
@@ -115,6 +112,15 @@ package struct FabricRoutes: Sendable {
 }
 
 extension RouteRequest {
+    /// The values of the parameter `agent`.
+    func agentAddresses() throws -> Set<IPAddress> {
+        Set(
+            try values("agent").map { text in
+                guard let agent = IPAddress(text) else { throw HTTPProblem.badRequest("agent=\(text): expected an IP address") }
+                return agent
+            })
+    }
+
     func count(_ name: String, default standard: Int, max limit: Int) throws -> Int {
         guard let text = text(name) else { return standard }
         guard let count = Int(text), (0...limit).contains(count) else {

@@ -12,12 +12,14 @@ internal import ShardEngine
 
 struct RecordedTraffic {
     private let history: HistoryCoordinator
-    private let interval: Range<Int64>
+    private var interval: Range<Int64>
     private var isDisabled = false, isTruncated = false
     /// nil before the first query.
     private var recorded: (seconds: Double, hasGaps: Bool, oneIn: Int)?
 
     private static let ports = ["null:inputifindex:0", "null:outputifindex:0"], ttl = "null:[or:ipttl:ip6ttl]:-"
+    /// Bounds the queries for one host.
+    private static let movesMax = 3
 
     init(_ context: APIContext, _ interval: Range<Int64>) { (history, self.interval) = (context.queries.history, interval) }
 
@@ -67,19 +69,60 @@ struct RecordedTraffic {
         }
     }
 
-    mutating func drops(filter: String?) async throws -> [Drop] {
+    /// - Parameter counters: of the same interval.
+    mutating func drops(filter: String?, agents: AgentSelector = .all, counters: [DiscardRates] = []) async throws -> [Drop] {
         var drops: [Drop] = []
         for isNotification in [true, false] {
-            let keys = RecordedTraffic.ports + ["reason"] + FlowTuple.keys
-            for (fields, place, flow) in try await rows(keys, value: "frames", filter: filter, dropped: isNotification) {
+            let keys = RecordedTraffic.ports + ["reason", "null:direction:-"] + FlowTuple.keys
+            for (fields, place, flow) in try await rows(keys, value: "frames", filter: filter, dropped: isNotification, agents: agents) {
+                let output = !isNotification && fields[3] == "egress" ? place.ifIndex : UInt32(fields[1])
                 var drop = Drop(
-                    agent: place.agent, input: UInt32(fields[0]) ?? 0, output: UInt32(fields[1]) ?? 0, reason: fields[2],
-                    flow: FlowTuple(fields.dropFirst(3)))
+                    agent: place.agent, input: UInt32(fields[0]) ?? 0, output: output ?? 0, reason: fields[2],
+                    flow: FlowTuple(fields.dropFirst(4)))
                 if isNotification { drop.notifications = flow.samples } else { drop.packetsPerSecond = flow.rate ?? 0 }
                 drops.append(drop)
             }
         }
-        return drops
+        let outputs = try await outputs(at: Set(drops.filter(\.lacksOutput).map(\.agent)), filter: filter)
+        return drops.located(outputs: outputs, counters: counters)
+            .estimated(seconds: recorded?.seconds ?? 0, counters: filter == nil ? counters : [])
+    }
+
+    /// Of the largest flows, which are those that fill queues.
+    private mutating func outputs(at agents: Set<IPAddress>, filter: String?) async throws -> [FlowOutput] {
+        guard !agents.isEmpty else { return [] }
+        let rows = try await rows(
+            [RecordedTraffic.ports[1]] + FlowTuple.keys, value: "frames", filter: filter, agents: .listed(addresses: agents, names: []),
+            count: HistoryFlowsQuery.countMax)
+        return rows.compactMap { fields, place, _ in
+            guard let output = UInt32(fields[0]), (1..<0x3FFF_FFFF).contains(output) else { return nil }
+            return FlowOutput(agent: place.agent, flow: FlowTuple(fields.dropFirst()), output: output)
+        }
+    }
+
+    /// The means of the ports with the most input discards, and of those with the most output discards; nil without the history.
+    func discardRates(of agents: AgentSelector, count: Int) async throws -> [DiscardRates]? {
+        let result: HistoryMetrics? = try await readingHistory { [history, interval] in
+            let terms = try ["ifindiscards", "ifoutdiscards"].map { try HistoryMetricsQuery.Term($0) }
+            var query = HistoryMetricsQuery(terms, agents: agents, interval: interval, step: Int64(interval.count))
+            query.count = count
+            do { return try await history.metrics(query) } catch HistoryError.disabled { return nil }
+        }
+        guard let series = result?.series else { return nil }
+        // A port that a full list lacks has at most the rate of its last one.
+        let unlisted = [0, 1].map { term -> Double? in
+            let listed = series.filter { $0.term == term }
+            return listed.count == count && listed.last?.mean == 0 ? 0 : nil
+        }
+        var ports: [(agent: IPAddress, ifIndex: UInt32, rates: [Double?])] = [], indices: [IPAddress: [UInt32: Int]] = [:]
+        for one in series {
+            guard let (agent, ifIndex) = one.port else { continue }
+            let index = indices[agent]?[ifIndex] ?? ports.count
+            if index == ports.count { ports.append((agent, ifIndex, unlisted)) }
+            indices[agent, default: [:]][ifIndex] = index
+            ports[index].rates[one.term] = one.mean
+        }
+        return ports.map { DiscardRates(agent: $0.agent, ifIndex: $0.ifIndex, input: $0.rates[0], output: $0.rates[1]) }
     }
 
     /// The flows that have at least a twentieth of a member's load; nil without the history.
@@ -97,7 +140,34 @@ struct RecordedTraffic {
         return isDisabled ? nil : .array(flows)
     }
 
-    mutating func sightings(of address: HostAddress) async throws -> [HostObservation] {
+    /// The host's ports in the interval, and those to which it has moved since it was last seen there.
+    mutating func locations(of address: HostAddress, _ search: HostSearch) async throws -> [HostObservation] {
+        var all = try await observations(of: address)
+        var found = try await withoutTrunks(search.nearest(all), search)
+        for _ in 0..<RecordedTraffic.movesMax {
+            guard let last = found.map(\.seen).max(), last + 1 < interval.upperBound,
+                search.attachments(among: all).contains(where: { $0.seen > last })
+            else { break }
+            var later = self
+            later.interval = last + 1..<interval.upperBound
+            all = try await later.observations(of: address)
+            let moves = search.moves(try await later.withoutTrunks(search.attachments(among: all), search), from: found)
+            guard !moves.isEmpty else { break }
+            found += moves
+        }
+        return found
+    }
+
+    private mutating func withoutTrunks(_ observations: [HostObservation], _ search: HostSearch) async throws -> [HostObservation] {
+        guard search.portCount(search.attachments(among: observations)) > 1 else { return observations }
+        let agents = AgentSelector.listed(addresses: Set(observations.map(\.agent)), names: [])
+        let inputs = Set(observations.map(\.input)).ordered().map(String.init).joined(separator: ",")
+        let filter = "direction=ingress" + (observations.contains { $0.input == 0 } ? "" : "&inputifindex=\(inputs)")
+        let senders = try await rows(["macsource", RecordedTraffic.ports[0]], value: "frames", filter: filter, agents: agents)
+        return search.withoutTrunks(observations, senders: senders.compactMap { HostObservation($0.fields, $0.place, $0.flow) })
+    }
+
+    private mutating func observations(of address: HostAddress) async throws -> [HostObservation] {
         let filter: String
         var wanted: IPAddress?
         switch address {
@@ -105,14 +175,25 @@ struct RecordedTraffic {
         case .ip(let ip): (filter, wanted) = (ip.isIPv6 ? "ip6source=\(ip)" : "(ipsource=\(ip)|arpipsender=\(ip))", ip)
         }
         let source = "null:[or:ipsource:[or:ip6source:arpipsender]]:-"
-        let keys = ["macsource", "null:vlan:0", "null:vlansource:0", source, RecordedTraffic.ttl]
+        let keys = ["macsource", RecordedTraffic.ports[0], "null:vlan:0", "null:vlansource:0", source, RecordedTraffic.ttl]
         return try await rows(keys, value: "frames", filter: filter + "&direction=ingress").compactMap { fields, place, flow in
-            guard let ifIndex = place.ifIndex, let mac = UInt64(fields[0], radix: 16) else { return nil }
-            return HostObservation(
-                agent: place.agent, ifIndex: ifIndex, mac: MACAddress(mac),
-                vlan: fields[1...2].compactMap { UInt16($0) }.first { (1...4094).contains($0) }, address: wanted ?? IPAddress(fields[3]),
-                ttl: Int(fields[4]), seen: flow.lastArrival)
+            var observation = HostObservation(fields, place, flow)
+            observation?.isTagged = fields[2] != "0"
+            observation?.vlan = fields[2...3].compactMap { UInt16($0) }.first { (1...4094).contains($0) }
+            observation?.address = wanted ?? IPAddress(fields[4])
+            observation?.ttl = Int(fields[5])
+            return observation
         }
+    }
+}
+
+extension HostObservation {
+    /// - Parameter fields: begin with the source MAC address and the input interface.
+    fileprivate init?(_ fields: [String], _ place: Place, _ flow: HistoryFlow) {
+        guard let source = place.ifIndex, let mac = UInt64(fields[0], radix: 16) else { return nil }
+        self.init(agent: place.agent, source: source, input: UInt32(fields[1]) ?? 0, mac: MACAddress(mac), seen: flow.lastArrival)
+        samples = flow.samples
+        packets = flow.total
     }
 }
 

@@ -1,6 +1,7 @@
 // Groups of ports that should carry equal loads: ECMP next hops and the members of LAGs.
 //
 // sFlow does not export routes, so ECMP groups follow from the topology: the uplinks of a switch, and parallel links to one neighbor.
+// Nor does it export the state of spanning trees and bonds, so their standby links are recognized by being idle.
 
 internal import Bytes
 package import JSON
@@ -14,19 +15,31 @@ package struct LoadSharingGroup: Sendable {
         package let ifIndexes: [UInt32]
         /// Of the last polling interval and the one before. Unit: bits per second.
         package let rate: Double
-        let previousRate: Double, speed: Double
+        let previousRate: Double, inputRate: Double, speed: Double
         let polled: Int64
         /// Whether both rates are known, and it was up all that time.
         let isSettled: Bool
 
         var utilization: Double { rate / speed }
+
+        /// Whether it carries only control traffic while the busiest member is in use. The forwarding end of a link that spanning tree
+        /// has blocked still sends broadcasts, but receives nothing.
+        fileprivate func isStandby(beside busiest: Member) -> Bool {
+            let control = max(1e4, 1e-5 * speed), sent = max(rate, previousRate)
+            guard isSettled, busiest.rate > control, sent < busiest.rate / 100 else { return false }
+            return sent < control || inputRate < min(control, busiest.inputRate / 100)
+        }
     }
 
     package let isLAG: Bool
     /// `uplinks`, the neighbor of parallel links, or the LAG.
     package let name: String
-    /// Those that are up; at least two.
+    /// Those that are up, with a known rate, and not on standby; at least one.
     package let members: [Member]
+    /// Those that are down or shut down.
+    package let down: [FabricProblem.Location]
+    /// Including those whose rate is not known yet.
+    let upCount: Int
 
     /// Utilization of the busiest member from which an imbalance is reported, and from which it is a warning.
     private static let reported = 0.1, serious = 0.6
@@ -79,7 +92,8 @@ package struct LoadSharingGroup: Sendable {
             "type": .string(isLAG ? "lag" : "ecmp"), "node": .string(location.node),
             "agent": location.agent.map { .string($0.description) },
             "group": .string(name), "imbalance": .number(imbalance), "imbalanced": .bool(problem != nil),
-            "busiest": busiest.location.port.map(JSONValue.string),
+            "busiest": busiest.location.port.map(JSONValue.string), "membersUp": .count(upCount),
+            "membersTotal": .count(upCount + down.count), "down": .array(down.map(\.json)),
             "members": .array(
                 members.map {
                     .members([
@@ -100,8 +114,17 @@ extension Inventory {
         var groups: [LoadSharingGroup] = []
         func add(_ name: String, isLAG: Bool, _ ends: [Endpoint]) {
             guard ends.count > 1, !devices[ends[0].device].isSilent(at: now) else { return }
-            let members = ends.ordered().compactMap { member($0, peer: peers[$0]) }
-            if members.count > 1 { groups.append(LoadSharingGroup(isLAG: isLAG, name: name, members: members)) }
+            let hasLACP = isLAG && ends.contains(where: isDistributing), ends = ends.ordered()
+            let up = (hasLACP ? ends.filter(isDistributing) : ends).filter { !upPorts($0).isEmpty }
+            // LACP has said which members are in use, and a router's next hops are idle whenever no flow is hashed to them.
+            let isActive = isLAG ? hasLACP : ends.contains { routes(over: $0, to: peers[$0], at: now) }
+            let measured = up.compactMap { member($0, peer: peers[$0]) }
+            guard let busiest = measured.max(by: { $0.rate < $1.rate }) else { return }
+            let members = measured.filter { isActive || !$0.isStandby(beside: busiest) }
+            let down = ends.filter { physicalPorts($0).allSatisfy { [.down, .disabled].contains(counters($0)?.status) } }
+            guard members.count + down.count > 1 else { return }
+            let upCount = up.count - (measured.count - members.count)
+            groups.append(LoadSharingGroup(isLAG: isLAG, name: name, members: members, down: down.map(location), upCount: upCount))
         }
         /// Links of the members of one LAG are one next hop.
         func nextHops(_ links: [(end: Endpoint, peer: Endpoint)]) -> [Endpoint] {
@@ -118,15 +141,36 @@ extension Inventory {
         return groups
     }
 
+    private func isDistributing(_ port: Endpoint) -> Bool { self[port]?.aggregation?.isDistributing == true }
+
+    /// The port, or the members of a LAG, that are up and not on LACP standby.
+    private func upPorts(_ end: Endpoint) -> [PortPoll] {
+        let ports = physicalPorts(end), distributing = ports.filter(isDistributing)
+        return (distributing.isEmpty ? ports : distributing).compactMap(counters).filter { $0.status == .up }
+    }
+
+    /// Whether the last hour's samples at either end show that a switch routes the packets that it sends over a link.
+    private func routes(over end: Endpoint, to peer: Endpoint?, at now: Int64) -> Bool {
+        func frames(at end: Endpoint?) -> [PortFrames] {
+            (end.map(physicalPorts) ?? []).compactMap { self[$0]?.frames }.filter { $0.isPointToPoint && now - $0.seen < hour }
+        }
+        let near = frames(at: end)
+        if near.contains(where: { $0.traits.contains(.routed) }) { return true }
+        // A bridge passes on the packets of a router behind it.
+        if near.contains(where: { $0.traits.contains(.sameVLAN) }) { return false }
+        return near.contains { $0.traits.contains(.sentDecrementedTTL) } || frames(at: peer).contains(where: \.receivesRoutedPackets)
+    }
+
     /// nil unless it is up, with a known rate and speed.
     private func member(_ end: Endpoint, peer: Endpoint?) -> LoadSharingGroup.Member? {
-        let ports = physicalPorts(end), up = ports.compactMap(counters).filter { $0.status == .up }
+        let ports = physicalPorts(end), up = upPorts(end)
         func sum(_ value: (PortPoll) -> Float) -> Double { up.reduce(0) { $0 + Double(value($1)) } }
         let rate = sum(\.outputRate), speed = sum(\.speed)
         guard speed > 0, rate.isFinite else { return nil }
         return LoadSharingGroup.Member(
             location: location(end), peer: peer.map(location), ifIndexes: (ports == [end] ? ports : [end] + ports).map(\.ifIndex),
-            rate: rate, previousRate: sum(\.previousOutputRate), speed: speed, polled: up.map(\.polled).max() ?? 0,
+            rate: rate, previousRate: sum(\.previousOutputRate), inputRate: sum(\.inputRate), speed: speed,
+            polled: up.map(\.polled).max() ?? 0,
             isSettled: up.allSatisfy { poll in
                 let interval = devices[end.device].pollingInterval,
                     isRecent = devices[end.device].lastArrival - poll.polled < interval / 2 * 3
@@ -136,9 +180,18 @@ extension Inventory {
 
     /// Each device's distance from the nearest leaf, which is a switch with hosts; `Int.max` if there is none.
     private func tiers(_ links: [[(end: Endpoint, peer: Endpoint)]]) -> [Int] {
-        let neighbors = links.map { $0.map(\.peer.device) }
-        var queue = devices.indices.filter { !neighbors[$0].isEmpty && isLeaf($0, core: Set(links[$0].flatMap { physicalPorts($0.end) })) },
-            next = 0
+        let neighbors = links.map { Set($0.map(\.peer.device)) }
+        let shares =
+            devices.indices.map { device in
+                neighbors[device].isEmpty ? (0, 0) : unlinkedShares(device, core: Set(links[device].flatMap { physicalPorts($0.end) }))
+            } as [(fromHosts: Double, all: Double)]
+        // Ports that receive routed packets are usually links that are not known yet. But hosts route too, for their containers.
+        // Such a switch is a leaf if it is cabled like one.
+        let certain = devices.indices.filter { shares[$0].fromHosts > 0.1 }, cablings = Set(certain.map { neighbors[$0] })
+        let alike = devices.indices.filter { device in
+            shares[device].fromHosts <= 0.1 && shares[device].all > 0.1 && (certain.isEmpty || cablings.contains(neighbors[device]))
+        }
+        var queue = certain + alike, next = 0
         var tiers = [Int](repeating: .max, count: devices.count)
         for leaf in queue { tiers[leaf] = 0 }
         while next < queue.count {
@@ -151,15 +204,17 @@ extension Inventory {
         return tiers
     }
 
-    /// Whether a tenth of its traffic is at edge ports. Ports that receive routed packets are links that are not known yet.
-    private func isLeaf(_ device: Int, core: Set<Endpoint>) -> Bool {
-        var edge = 0.0, all = 0.0
+    /// The shares of a switch's traffic at ports without a link: at those that receive no routed packets, and at all of them.
+    private func unlinkedShares(_ device: Int, core: Set<Endpoint>) -> (fromHosts: Double, all: Double) {
+        var fromHosts = 0.0, unlinked = 0.0, total = 0.0
         for port in devices[device].ports {
             let rate = Double(port.counters.inputRate + port.counters.outputRate), end = Endpoint(device: device, ifIndex: port.ifIndex)
             guard rate > 0, lags[end] == nil else { continue }
-            all += rate
-            if !port.frames.traits.contains(.decrementedTTL), !core.contains(end) { edge += rate }
+            total += rate
+            guard !core.contains(end) else { continue }
+            unlinked += rate
+            if !port.frames.receivesRoutedPackets { fromHosts += rate }
         }
-        return edge > all / 10
+        return total > 0 ? (fromHosts / total, unlinked / total) : (0, 0)
     }
 }

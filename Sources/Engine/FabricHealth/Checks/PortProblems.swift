@@ -116,9 +116,9 @@ extension PortFault {
                 ["framesPerSecond": value, "pausedPercent": isInput ? 100 * reference : .nan])
         case .receivePower, .transmitPower:
             return problem(
-                .opticalPower, isCritical: share < 0.1,
+                .opticalPower, isCritical: isBelowMinimum || share < 0.1,
                 "\(isInput ? "receives" : "transmits") \(value.brief) µW on lane \(detail); expected \(reference.brief) µW",
-                ["lane": Double(detail), "microwatts": value, "expectedMicrowatts": reference])
+                ["lane": Double(detail), "microwatts": value, "expectedMicrowatts": reference.rounded()])
         }
     }
 }

@@ -19,6 +19,7 @@ package struct FabricReport: Sendable {
     package fileprivate(set) var survey: FabricSurvey
     package fileprivate(set) var liveness = Liveness()
     fileprivate(set) var collector = CollectorHealth()
+    fileprivate(set) var sampling = SamplingProblems()
     /// The agents with faults, with only those ports. They are newer than the survey's.
     fileprivate(set) var faulty = Inventory([])
     /// When ports, or the other ends of their links, were last seen shut down.
@@ -115,10 +116,13 @@ package struct FabricTracker: Sendable {
 
         let links = LinkProblems(report), faults = PortProblems(report).problems + report.survey.problems
         let problems = [collector.problem].compactMap(\.self) + silentSwitches(links) + links.problems + faults.map(links.attributed)
-        report.problems = problems.ranked
+        report.problems = (problems + report.sampling.problems(in: report)).ranked
         report.symptoms = links.symptoms
         report.formerProblems = links.former
     }
+
+    /// Records a comparison of the samples and counters of some agents. It shows after the next `update`.
+    package mutating func note(_ verdicts: [SamplingVerdict], at now: Int64) { report.sampling.note(verdicts, at: now) }
 
     /// Those with at least two links to neighbors that are heard, all of which are down. One alone may be a cut.
     private var isolatedSwitches: Set<IPAddress> {

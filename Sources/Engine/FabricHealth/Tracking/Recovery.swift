@@ -46,6 +46,7 @@ extension FabricReport {
         }) {
             return .ok(since: time, reason: "the link was retired or replaced")
         }
+        if kind == .samplingMismatch { return sampling.state(of: agent, ifIndex, lastFailing: lastFailing, at: time) }
         let polls = survey.inventory.physicalPorts(end).compactMap(survey.inventory.counters)
         // A virtual port has been deleted, or a breakout changed.
         if ends.count == 1, polls.allSatisfy({ $0.polled <= lastFailing }), wouldHavePolled(agent, since: lastFailing),
@@ -116,7 +117,7 @@ extension FabricReport {
         case .ecmpImbalance, .lagImbalance:
             let location = inventory.location(end)
             if let group = survey.groups.first(where: {
-                $0.members.contains { $0.location == location } && $0.isLAG == (kind == .lagImbalance)
+                $0.members.count > 1 && $0.members.contains { $0.location == location } && $0.isLAG == (kind == .lagImbalance)
             }) {
                 return group.hasRecovered(from: (value ?? 0) / 100)
             }

@@ -26,13 +26,19 @@ package struct FlowTuple: Hashable, Sendable {
 package struct Drop: Sendable {
     package let agent: IPAddress
     /// 0 if unknown.
-    package let input: UInt32, output: UInt32
+    package let input: UInt32
+    /// 0 if it is unknown, or the packets were dropped on ingress.
+    package internal(set) var output: UInt32
     package let reason: String
     package let flow: FlowTuple
     /// Agents limit the rate of notifications, so their number is only a lower bound.
     package var notifications = 0
     /// Estimated from packet samples that are marked as discarded.
     package var packetsPerSecond = 0.0
+    /// The part of the best estimate that this entry contributes; see `DropAttribution`. Unit: packets per second.
+    var estimate = 0.0
+    /// Whether the packets were dropped at the output port, as by a full queue, even if the agent names only the input.
+    var isEgress: Bool
 
     package init(agent: IPAddress, input: UInt32, output: UInt32, reason: String, flow: FlowTuple) {
         self.agent = agent
@@ -40,10 +46,12 @@ package struct Drop: Sendable {
         self.output = output
         self.reason = reason
         self.flow = flow
+        isEgress = output != 0 || ["no_buffer_space", "red", "egress_vlan_filter", "tc_egress"].contains(reason)
     }
 
-    /// The output is only reported for packets that were dropped on egress.
-    var port: UInt32? { output != 0 ? output : input != 0 ? input : nil }
+    package var lacksOutput: Bool { isEgress && output == 0 }
+
+    var port: UInt32? { isEgress ? (output != 0 ? output : nil) : input != 0 ? input : nil }
 }
 
 /// A port's discard counters. Unit: packets per second.
@@ -60,15 +68,16 @@ package struct DiscardRates: Sendable {
     }
 
     var total: Double { (input ?? 0) + (output ?? 0) }
+    var place: DropPort { DropPort(agent: agent, ifIndex: ifIndex) }
 }
 
-private struct DropPort: Hashable {
+struct DropPort: Hashable {
     let agent: IPAddress
     let ifIndex: UInt32?
 }
 
 extension [Drop] {
-    private var weight: (Int, Double) { (reduce(0) { $0 + $1.notifications }, reduce(0) { $0 + $1.packetsPerSecond }) }
+    private var estimate: Double { reduce(0) { $0 + $1.estimate } }
 
     /// The largest group first; equal ones in order of appearance.
     fileprivate func groups<Key: Hashable>(by key: (Drop) -> Key) -> [[Drop]] {
@@ -79,14 +88,15 @@ extension [Drop] {
             indices[key(drop)] = index
             groups[index].append(drop)
         }
-        let weights = groups.map(\.weight)
+        let weights = groups.map { ($0.estimate, $0.reduce(0) { $0 + $1.notifications }) }
         return groups.indices.ordered { weights[$0] > weights[$1] }.map { groups[$0] }
     }
 
     fileprivate func adding(to object: JSONObject) -> JSONValue {
         var object = object
-        let (notifications, rate) = weight
-        object.set("notifications", .count(notifications))
+        let rate = reduce(0) { $0 + $1.packetsPerSecond }
+        object.set("packetsPerSecond", .number(estimate))
+        object.set("notifications", .count(reduce(0) { $0 + $1.notifications }))
         if rate > 0 { object.set("sampledPacketsPerSecond", .number(rate)) }
         return .object(object)
     }
@@ -99,29 +109,25 @@ extension [Drop] {
         .array(
             groups { [$0.agent.description, $0.reason] + $0.flow.fields }.prefix(count).map { drops in
                 var object = drops[0].flow.json
-                // A sample has no output port, but the notifications for the same packets may.
-                let port = drops.first { $0.output != 0 }?.port ?? drops[0].port
+                let port = drops.groups(by: \.port)[0][0].port
                 object.set("reason", .string(drops[0].reason))
                 object.set("location", inventory.location(agent: drops[0].agent, ifIndex: port).json)
                 return drops.adding(to: object)
             })
     }
 
-    /// Those with the highest counters first, then those that have only reasons.
+    /// Ranked by their counters, or by the estimate for their reasons if that is higher.
     package func portsJSON(_ inventory: Inventory, counters: [DiscardRates], count: Int) -> JSONValue {
-        // Count the samples of egress drops where their notifications are.
-        let outputs = Dictionary(filter { $0.output != 0 }.map { ($0.origin, $0.output) }, uniquingKeysWith: Swift.min)
-        func key(_ drop: Drop) -> DropPort {
-            DropPort(agent: drop.agent, ifIndex: drop.output == 0 ? outputs[drop.origin] ?? drop.port : drop.port)
-        }
-        let groups = groups(by: key), counters = counters.filter { $0.total > 0 }.ordered { $0.total > $1.total }
-        let drops = Dictionary(groups.map { (key($0[0]), $0) }, uniquingKeysWith: +)
-        let rates = Dictionary(counters.map { (DropPort(agent: $0.agent, ifIndex: $0.ifIndex), $0) }) { first, _ in first }
+        let groups = groups(by: \.place), counters = counters.filter { $0.total > 0 }
+        let drops = Dictionary(groups.map { ($0[0].place, $0) }, uniquingKeysWith: +)
+        let rates = Dictionary(counters.map { ($0.place, $0) }) { first, _ in first }
         var seen: Set<DropPort> = []
-        let keys = counters.map { DropPort(agent: $0.agent, ifIndex: $0.ifIndex) } + groups.map { key($0[0]) }
+        let keys = (counters.map(\.place) + groups.map { $0[0].place }).filter { seen.insert($0).inserted }
+        let weights = keys.map { Swift.max(rates[$0]?.total ?? 0, drops[$0]?.estimate ?? 0) }
         return .array(
-            keys.filter { seen.insert($0).inserted }.prefix(count).map { key in
-                .members([
+            keys.indices.ordered { weights[$0] > weights[$1] }.prefix(count).map { index in
+                let key = keys[index]
+                return .members([
                     "location": inventory.location(agent: key.agent, ifIndex: key.ifIndex).json,
                     "inputDiscardsPerSecond": .known(rates[key]?.input), "outputDiscardsPerSecond": .known(rates[key]?.output),
                     "reasons": (drops[key] ?? []).reasonsJSON,
@@ -131,5 +137,5 @@ extension [Drop] {
 }
 
 extension Drop {
-    fileprivate var origin: [String] { [agent.description, String(input), reason] + flow.fields }
+    var place: DropPort { DropPort(agent: agent, ifIndex: port) }
 }

@@ -44,7 +44,7 @@ struct PortsRequest: HistoryRequest {
         let all = terms.indices.map { (term: $0, series: $0) }
         var totals = PortTotals(termCount: terms.count)
         let listed = ports == nil ? context.addresses(selection.agents) : Set(series.keys.map(\.agent))
-        report.unreadable = forEachPoint(in: bounds, agents: listed, context) { port, point, tier in
+        report.unreadable = context.scanPorts(selection, in: bounds, agents: listed) { port, point, tier in
             let interval = point.interval.clamped(to: steps.interval)
             guard !interval.isEmpty, let targets = ports == nil ? all : series[port] else { return }
             report.coarsest = max(report.coarsest, Int(Layer.portSteps[tier]))
@@ -59,14 +59,18 @@ struct PortsRequest: HistoryRequest {
         (scan.totals, report.isTruncated) = (totals, totals.isFull)
         return Scanned(report: report, result: scan)
     }
+}
 
-    private func forEachPoint(
-        in bounds: Range<Int64>, agents listed: Set<IPAddress>?, _ context: ScanContext, _ body: (PortID, PortPoint, _ tier: Int) -> Void
+extension ScanContext {
+    /// Calls `body` with each selected poll or rollup.
+    /// - Returns: the times that could not be read.
+    func scanPorts(
+        _ selection: Selection, in bounds: Range<Int64>, agents listed: Set<IPAddress>?, _ body: (PortID, PortPoint, _ tier: Int) -> Void
     ) -> Intervals {
-        let snapshot = HistorySnapshot(context.store), portClass = selection.agents.portClass
+        let snapshot = HistorySnapshot(store), portClass = selection.agents.portClass
         let parts = snapshot.portParts(in: bounds, tier: min(selection.level, Layer.ports.count - 1))
-        var agents = ScannedAgents(context, selection)
-        return snapshot.read(parts.map(\.part), agents: listed, isCancelled: context.isCancelled) { entry, payload, part in
+        var agents = ScannedAgents(self, selection)
+        return snapshot.read(parts.map(\.part), agents: listed, isCancelled: isCancelled) { entry, payload, part in
             guard let agent = agents[entry.agent], part.level > 0 || agent.times.contains(entry.arrival) else { return }
             // A rollup may reach into times that are read from another tier or another worker.
             let times = parts.first { $0.part.layer == part.layer && $0.part.interval == part.interval }?.times ?? bounds

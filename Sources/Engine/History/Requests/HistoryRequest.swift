@@ -48,7 +48,7 @@ package struct AnyHistoryRequest: WireCodable, Sendable {
 
     private static let types: [any HistoryRequest.Type] = [
         SurveyRequest.self, FlowTotalsRequest.self, FlowSeriesRequest.self, PortsRequest.self, DatagramsRequest.self, PinRequest.self,
-        RoleEvidenceRequest.self,
+        RoleEvidenceRequest.self, SamplingRequest.self,
     ]
 
     package init(_ request: any HistoryRequest) { self.request = request }

@@ -39,6 +39,11 @@ package struct PortState: Sendable {
         package let ifIndex: UInt32
         /// LACP system IDs.
         package let actor: MACAddress?, partner: MACAddress?
+        /// Whether LACP lets the port carry traffic. False for all members of a bond without LACP.
+        package let isDistributing: Bool
+
+        /// The group bit of a MAC address, which no system ID has. The encoding uses it for `isDistributing`.
+        static let groupBit: UInt64 = 1 << 40
     }
 
     /// What most ports do not have.
@@ -87,10 +92,7 @@ extension AgentView {
             pollingInterval: agent.fabric.pollingInterval)
         guard allPorts || !agent.fabric.faults.isEmpty else { return state }
         (state.hostName, state.node) = (hostName, nodeName)
-        // Before its first packet sample, a server is recognized by reporting CPU load and few interfaces.
-        state.isHost =
-            !agent.fabric.forwards
-            && (agent.fabric.hasSampled || agent.reports(.load) && agent.fabric.counters.count { $0.last.polled > 0 } <= 4)
+        state.isHost = isServer
         let hasLAGs = agent.reports(.aggregate)
         let sources = allPorts ? agent.sortedSources : agent.fabric.faults.keys.ordered { agent.sources[$0] < agent.sources[$1] }
         let table = agent.table(MetricName.speed.columns[0].table)
@@ -123,7 +125,7 @@ extension AgentView {
                     lacp: lacp.map { [$0] } ?? [])
             }
             if allPorts {
-                port.isOutput = agent.inspectionSchedule.isOutput(ifIndex)
+                port.isOutput = agent.inspectionSchedule.outputs.contains(ifIndex)
                 if source < agent.fabric.frames.count { port.frames = agent.fabric.frames[source] }
                 state.series.append(series)
             }
@@ -133,19 +135,35 @@ extension AgentView {
         return state
     }
 
+    private var isServer: Bool {
+        switch agent.fabric.forwarding {
+        case .unknown: agent.reports(.load) && agent.fabric.counters.count { $0.last.polled > 0 } <= 4
+        case .absent: true
+        // A server forwards between its adapters and those of its containers or virtual machines.
+        case .inferred: agent.reports(.guestName)
+        case .reported: false
+        }
+    }
+
     private func aggregation(ofSource source: Int) -> PortState.Aggregation? {
         func system(_ metric: MetricName) -> MACAddress? {
-            guard case .text(let text)? = reading(of: metric, source: source)?.value, let bits = UInt64(text, radix: 16), bits != 0
+            guard case .text(let text)? = reading(of: metric, source: source)?.value, let bits = UInt64(text, radix: 16)
             else { return nil }
-            return MACAddress(bits)
+            let individual = bits & ~PortState.Aggregation.groupBit
+            return individual == 0 ? nil : MACAddress(individual)
         }
         // Open vSwitch reports an LACP key instead of an ifIndex.
-        guard reading(of: .datapath, source: source) == nil else { return nil }
-        return aggregate(ofSource: source).map { PortState.Aggregation(ifIndex: $0, actor: system(.actor), partner: system(.partner)) }
+        guard reading(of: .datapath, source: source) == nil, let lag = aggregate(ofSource: source) else { return nil }
+        var state: UInt8 = 0
+        if case .number(let number)? = reading(of: .actorState, source: source)?.value { state = UInt8(exactly: number) ?? 0 }
+        // Collecting and Distributing (IEEE 802.1AX, Actor_State).
+        return PortState.Aggregation(ifIndex: lag, actor: system(.actor), partner: system(.partner), isDistributing: state & 0x30 == 0x30)
     }
 }
 
 extension MetricName {
     fileprivate static let speed = MetricName("ifspeed"), load = MetricName("load_one"), datapath = MetricName("of_dpid")
+    fileprivate static let guestName = MetricName("vir_host_name")
     fileprivate static let actor = MetricName("agg_actorsystemid"), partner = MetricName("agg_partneropersystemid")
+    fileprivate static let actorState = MetricName("agg_portactoroper")
 }

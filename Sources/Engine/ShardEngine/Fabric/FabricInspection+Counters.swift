@@ -9,8 +9,6 @@ extension FabricInspection {
     /// Far above 100 %, the reported speed is wrong, as with virtual interfaces.
     private static let saturation = 0.9...1.25
     private static let pauseFramesPerSecond = 10.0, pausedShare = 0.01
-    /// A lane 6 dB below the brightest one of its module.
-    private static let dimLane = 0.25
     /// Polls closer than this are ignored. Unit: nanoseconds.
     private static let intervalMin: Int64 = 100_000_000
 
@@ -31,7 +29,7 @@ extension FabricInspection {
         }
     }
 
-    private var source: Int? { dataSource.isInterface ? agent.source(ofInterface: dataSource.index) : nil }
+    var source: Int? { dataSource.isInterface ? agent.source(ofInterface: dataSource.index) : nil }
 
     /// The table and the offset of a data source's numbers, if this datagram has updated them.
     private func updatedRow(_ table: StructureTable.Key, source: Int) -> (table: Int, offset: Int)? {
@@ -41,7 +39,7 @@ extension FabricInspection {
         return (table, row * agent.tables[table].numberCount)
     }
 
-    private func note(_ kind: PortFault.Kind, _ value: Double, of reference: Double, detail: UInt32 = 0, source: Int) {
+    func note(_ kind: PortFault.Kind, _ value: Double, of reference: Double, detail: UInt32 = 0, source: Int) {
         agent.fabric.counters.open(source, of: agent.sources.count, with: PortCounters())
         agent.fabric.counters[source].hasFaults = true
         agent.fabric.faults[source, default: PortFaults()].note(kind, value, of: reference, detail: detail, at: arrival)
@@ -70,16 +68,19 @@ extension FabricInspection {
         {
             agent.fabric.faults[source, default: PortFaults()].noteTransition(at: arrival)
         }
-        func check(_ kind: PortFault.Kind, _ column: Int, _ packets: Int, _ limit: (perSecond: Double, share: Double)) {
-            let rate = number(column)
-            guard rate >= limit.perSecond else { return }
-            let all = Double.maximum(rate, number(packets))
-            if rate >= limit.share * all { note(kind, rate, of: all, source: source) }
+        func check(_ direction: InterfaceColumns.Direction, errors: PortFault.Kind, discards: PortFault.Kind) {
+            let errorRate = number(direction.errors), discardRate = number(direction.discards)
+            guard errorRate > 0 || discardRate > 0 else { return }
+            // The packet counters omit these packets. RFC 2863 includes them on output, but Linux and switch ASICs do not.
+            let all = Double.maximum(0, number(direction.packets)) + Double.maximum(0, errorRate) + Double.maximum(0, discardRate)
+            func check(_ kind: PortFault.Kind, _ rate: Double, _ limit: (perSecond: Double, share: Double)) {
+                if rate >= limit.perSecond, rate >= limit.share * all { note(kind, rate, of: all, source: source) }
+            }
+            check(errors, errorRate, FabricInspection.errors)
+            check(discards, discardRate, FabricInspection.discards)
         }
-        check(.inputErrors, columns.input.errors, columns.input.packets, FabricInspection.errors)
-        check(.outputErrors, columns.output.errors, columns.output.packets, FabricInspection.errors)
-        check(.inputDiscards, columns.input.discards, columns.input.packets, FabricInspection.discards)
-        check(.outputDiscards, columns.output.discards, columns.output.packets, FabricInspection.discards)
+        check(columns.input, errors: .inputErrors, discards: .inputDiscards)
+        check(columns.output, errors: .outputErrors, discards: .outputDiscards)
         if FabricInspection.saturation.contains(input / speed) { note(.inputSaturation, input, of: speed, source: source) }
         if FabricInspection.saturation.contains(output / speed) { note(.outputSaturation, output, of: speed, source: source) }
         if agent.fabric.counters[source].hasFaults { expireFaults(source: source, isDown: status == .down) }
@@ -98,7 +99,7 @@ extension FabricInspection {
     private func totals(_ body: RawSpan) throws(OutOfBounds) -> PortCounters.Totals? {
         let received = try body.uint32(at: 32), sent = try body.uint32(at: 64)
         let receivedOctets = try body.uint64(at: 24), sentOctets = try body.uint64(at: 56)
-        guard received != .max, sent != .max, received != 0 || sent != 0 else { return nil }
+        guard received != .max, sent != .max, received != 0 || sent != 0 || receivedOctets | sentOctets == 0 else { return nil }
         // RFC 2863: ifOutUcastPkts includes packets that were not sent, and ifInUcastPkts excludes those that were not delivered.
         return PortCounters.Totals(
             sentPackets: try sent &- body.uint32(at: 76) &- body.uint32(at: 80),
@@ -118,27 +119,6 @@ extension FabricInspection {
             note(.pauseReceived, rate(columns.received), of: paused, detail: isStorm ? 1 : 0, source: source)
         }
         if rate(columns.sent) >= FabricInspection.pauseFramesPerSecond { note(.pauseSent, rate(columns.sent), of: 0, source: source) }
-    }
-
-    private func readOptics(_ body: RawSpan) throws(OutOfBounds) {
-        let lanes = min(Int(try body.uint32(at: 16)), (body.byteCount - 20) / 40)
-        // Offsets of the power within a lane; its minimum follows.
-        for (kind, field) in [(PortFault.Kind.receivePower, 24), (.transmitPower, 8)] {
-            var brightest: UInt32 = 0, dimmest: (power: UInt32, lane: Int) = (.max, 0)
-            for lane in 0..<lanes {
-                let power = try body.uint32(at: 20 + 40 * lane + field)
-                if power != .max { brightest = max(brightest, power) }
-                if power < dimmest.power { dimmest = (power, lane) }
-            }
-            // Modules without diagnostics report zeros. If all lanes were really dark, the link would be down.
-            guard brightest > 0 else { continue }
-            let start = 20 + 40 * dimmest.lane, minimum = try body.uint32(at: start + field + 4), index = try body.uint32(at: start)
-            let isBelowMinimum = minimum != .max && dimmest.power < minimum
-            guard isBelowMinimum || Double(dimmest.power) < FabricInspection.dimLane * Double(brightest), let source else { continue }
-            note(
-                kind, Double(dimmest.power), of: Double(isBelowMinimum ? minimum : brightest),
-                detail: index == 0 ? UInt32(dimmest.lane + 1) : index, source: source)
-        }
     }
 
     private func readAdapters(_ body: RawSpan) throws(OutOfBounds) {

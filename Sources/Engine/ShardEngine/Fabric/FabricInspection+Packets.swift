@@ -27,12 +27,32 @@ extension FabricInspection {
 
     mutating func endFlowSample(in datagram: RawSpan) {
         guard let sample = self.sample.take(), !packet.isEmpty else { return }
-        agent.fabric.hasSampled = true
-        if sample.input.kind == .single, sample.output.kind != .internal { agent.fabric.forwards = true }
+        if agent.fabric.forwarding == .unknown { agent.fabric.forwarding = .absent }
+        if sample.input.kind == .single, sample.output.kind != .internal { agent.fabric.forwarding = .reported }
         // A sample that names a subinterface or a LAG instead of its port may be an egress sample. Its addresses then alternate
         // with those of ingress samples, which prevents a link instead of causing a false one.
-        guard let port = source(ofPort: sample.port) else { return }
+        guard let port = port(of: sample) else { return }
         try? read(datagram.extracting(packet), port: port, isIngress: sample.direction == .ingress)
+    }
+
+    /// pmacct has one data source for all interfaces, which has an ifIndex but no counters.
+    private func port(of sample: FlowSample) -> Int? {
+        func isPolled(_ source: Int?) -> Bool {
+            source.map { $0 < agent.fabric.counters.count && agent.fabric.counters[$0].last.polled > 0 } ?? false
+        }
+        let own = source(ofPort: sample.port)
+        guard sample.omitsDataSource, !isPolled(own) else { return own }
+        let named = (sample.input.ifIndex ?? sample.output.ifIndex).flatMap(agent.source(ofInterface:))
+        // Until all ports have been polled, the data source may be a port whose subinterface the sample names.
+        let isLocal = sample.input.kind == .internal || sample.output.kind == .internal
+        guard isLocal || agent.fabric.pollingInterval > 0 && isPolled(named) else { return own }
+        // Its earlier frames were those of other ports.
+        if let own, own < agent.fabric.frames.count, agent.fabric.frames[own].samples > 0 {
+            agent.fabric.frames[own] = PortFrames()
+            agent.inspectionSchedule.settled = PortSet()
+            for source in agent.fabric.frames.indices { agent.scheduleInspection(ofSource: source) }
+        }
+        return named
     }
 
     private func source(ofPort ifIndex: UInt32?) -> Int? {
@@ -43,7 +63,7 @@ extension FabricInspection {
         return isHinted ? hint.source : agent.source(ofInterface: ifIndex)
     }
 
-    private func read(_ frame: RawSpan, port: Int, isIngress: Bool) throws(OutOfBounds) {
+    private mutating func read(_ frame: RawSpan, port: Int, isIngress: Bool) throws(OutOfBounds) {
         let destination = try frame.mac(at: 0), source = try frame.mac(at: 6)
         var offset = 14, type = try frame.uint16(at: 12)
         while type == 0x8100 || type == 0x88A8 {
@@ -56,11 +76,17 @@ extension FabricInspection {
             if type == 0x0800 || type == 0x86DD, let ttl = try? frame.uint8(at: offset + (type == 0x0800 ? 8 : 7)),
                 ttl != 255, ttl.nonzeroBitCount > 1
             {
-                traits.insert(.decrementedTTL)
+                traits.insert(isIngress ? .decrementedTTL : .sentDecrementedTTL)
             }
             let pair = PortFrames.Pair(remote: source, local: destination)
             agent.fabric.frames.open(port, of: agent.sources.count, with: PortFrames())
+            hasNotedNewFrame = !agent.fabric.frames[port].isSettled
             agent.fabric.frames[port].note(isIngress ? pair : pair.mirrored, traits, at: agent.lastArrival)
+            if isIngress, type == 0x0800 || type == 0x86DD {
+                agent.fabric.frames[port].noteTTL(isInitial: !traits.contains(.decrementedTTL))
+            }
+            agent.scheduleInspection(ofSource: port)
+            if agent.fabric.forwarding == .absent { try findTransit(frame, type: type, at: offset, port: port, isIngress: isIngress) }
         } else if isIngress, type == 0x88CC, destination.bits == 0x0180_C200_000E {
             // Only this destination address is never forwarded by bridges.
             if let neighbor = LLDPNeighbor(frame, at: offset, seen: arrival) { agent.fabric.lldp[port] = neighbor }
@@ -71,6 +97,17 @@ extension FabricInspection {
             guard partner >> 16 != 0 else { return }
             agent.fabric.lacp[port] = LACPNeighbor(remote: isIngress ? actor : partner, local: isIngress ? partner : actor, seen: arrival)
         }
+    }
+
+    private func findTransit(_ frame: RawSpan, type: UInt16, at offset: Int, port: Int, isIngress: Bool) throws(OutOfBounds) {
+        let isIPv4 = type == 0x0800
+        // Link-local addresses may repeat on every link.
+        guard isIPv4 || type == 0x86DD, try frame.uint16(at: offset + (isIPv4 ? 12 : 8)) != (isIPv4 ? 0xA9FE : 0xFE80) else { return }
+        let source = try isIPv4 ? frame.ipv4(at: offset + 12) : frame.ipv6(at: offset + 8)
+        let destination = try isIPv4 ? frame.ipv4(at: offset + 16) : frame.ipv6(at: offset + 24)
+        guard agent.fabric.transit.note(source: source, destination: destination, port: port, isIngress: isIngress) else { return }
+        agent.fabric.forwarding = .inferred
+        agent.fabric.transit = TransitEvidence()
     }
 }
 

@@ -36,8 +36,9 @@ extension FabricObservations {
         writer.write(lacp)
         writer.write(adapters)
         writer.write(pollingInterval)
-        writer.write(hasSampled)
-        writer.write(forwards)
+        // Earlier releases read these as "has sampled" and "forwards".
+        writer.write(forwarding == .absent || forwarding == .reported)
+        writer.write(forwarding == .inferred || forwarding == .reported)
     }
 
     init(from reader: inout WireReader, _ bounds: AgentBounds) throws(WireError) {
@@ -47,8 +48,12 @@ extension FabricObservations {
         lacp = try reader.value()
         adapters = try reader.value()
         pollingInterval = try reader.time()
-        hasSampled = try reader.value()
-        forwards = try reader.value()
+        switch (try reader.value(Bool.self), try reader.value(Bool.self)) {
+        case (false, false): forwarding = .unknown
+        case (true, false): forwarding = .absent
+        case (false, true): forwarding = .inferred
+        case (true, true): forwarding = .reported
+        }
         let sources = 0..<bounds.sourceCount
         guard max(counters.count, frames.count) <= sources.count, faults.keys.allSatisfy(counters.indices.contains),
             lldp.keys.allSatisfy(sources.contains), lacp.keys.allSatisfy(sources.contains),
@@ -61,14 +66,14 @@ extension InspectionSchedule: WireCodable {
     func encode(into writer: inout WireWriter) {
         writer.write(ports)
         for time in [roundStart, debt] { writer.write(time) }
-        for index in outputs.indices { writer.write(outputs[index]) }
+        for index in outputs.words.indices { writer.write(outputs.words[index]) }
     }
 
     init(from reader: inout WireReader) throws(WireError) {
         ports = try reader.value()
         roundStart = try reader.value()
         debt = try reader.value()
-        for index in outputs.indices { outputs[index] = try reader.value() }
+        for index in outputs.words.indices { outputs.words[index] = try reader.value() }
     }
 }
 
@@ -240,12 +245,16 @@ extension NetworkAdapter: WireCodable {
 extension PortState.Aggregation: WireCodable {
     package func encode(into writer: inout WireWriter) {
         writer.write(ifIndex)
-        for mac in [actor, partner] { writer.write(mac: mac) }
+        // Earlier releases have no field for the state. They find no link by the system IDs of such a member.
+        writer.write(mac: isDistributing ? actor : MACAddress((actor?.bits ?? 0) | Self.groupBit))
+        writer.write(mac: partner)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
         ifIndex = try reader.value()
-        actor = try reader.optionalMAC()
+        let marked = try reader.optionalMAC(), bits = marked?.bits ?? 0
+        isDistributing = bits & Self.groupBit == 0
+        actor = bits == Self.groupBit ? nil : marked.map { MACAddress($0.bits & ~Self.groupBit) }
         partner = try reader.optionalMAC()
     }
 }

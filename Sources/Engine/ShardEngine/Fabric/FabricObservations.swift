@@ -5,6 +5,18 @@
 package import Bytes
 
 struct FabricObservations {
+    /// What packet samples show about transit traffic.
+    enum Forwarding {
+        /// No packet was sampled.
+        case unknown
+        /// All packets seem to be from or to the device itself.
+        case absent
+        /// By `TransitEvidence`.
+        case inferred
+        /// A sample had an input port, and was not for the device itself.
+        case reported
+    }
+
     /// Indexed like the agent's `sources`; may be shorter.
     var counters: [PortCounters] = []
     var frames: [PortFrames] = []
@@ -16,8 +28,9 @@ struct FabricObservations {
     var adapters: [NetworkAdapter] = []
     /// The recent time between two polls of a port; 0 if unknown. Unit: nanoseconds.
     var pollingInterval: Int64 = 0
-    /// Whether any packet was sampled, and whether one was in transit instead of from or to the device itself.
-    var hasSampled = false, forwards = false
+    /// Only while `forwarding` is `absent`. Not part of snapshots.
+    var transit = TransitEvidence()
+    var forwarding = Forwarding.unknown
 
     static let adaptersMax = 1_024
 }
@@ -49,12 +62,21 @@ package struct PortFrames: Sendable, BitwiseCopyable {
         package let rawValue: UInt8
         package init(rawValue: UInt8) { self.rawValue = rawValue }
 
-        /// A packet had passed a router: its TTL was not one that hosts start with.
+        /// A received packet had passed a router: its TTL was not one that hosts start with.
         package static let decrementedTTL = Traits(rawValue: 1)
         /// The agent reported a next hop, so it routed the packet itself.
         package static let routed = Traits(rawValue: 2)
         /// A packet left in the VLAN in which it arrived.
         package static let sameVLAN = Traits(rawValue: 4)
+        /// Like `decrementedTTL`, for a sent packet. A router's host ports have it too.
+        package static let sentDecrementedTTL = Traits(rawValue: 128)
+
+        /// From 0 to 7: rises with each received packet that has an initial TTL, and falls with any other. It uses three spare bits, so
+        /// that the encoding stays the same.
+        fileprivate var initialTTLScore: Int {
+            get { Int(rawValue >> 3 & 7) }
+            set { self = Traits(rawValue: rawValue & ~0x38 | UInt8(min(max(newValue, 0), 7)) << 3) }
+        }
     }
 
     package internal(set) var pair = Pair.none, previous = Pair.none
@@ -82,6 +104,15 @@ package struct PortFrames: Sendable, BitwiseCopyable {
         traits.formUnion(newTraits)
         seen = arrival
     }
+
+    /// Whether more samples would add little: they suffice for a link, or have shown a second neighbor.
+    var isSettled: Bool { samples >= 4 || changed > 0 }
+
+    /// Called after `note` for a received IP packet.
+    mutating func noteTTL(isInitial: Bool) { traits.initialTTLScore += isInitial ? 1 : -1 }
+
+    /// Whether the packets that it receives have passed a router. A few that did long ago do not count.
+    package var receivesRoutedPackets: Bool { traits.contains(.decrementedTTL) && traits.initialTTLScore < 4 }
 
     /// Whether the port has one neighbor, as far as the samples show.
     package var isPointToPoint: Bool {

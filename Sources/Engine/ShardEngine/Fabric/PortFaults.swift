@@ -22,6 +22,12 @@ package struct PortFault: Sendable, BitwiseCopyable {
 
     /// Whether the latest poll did not show it.
     package var isFading: Bool { age > 1 }
+
+    /// For optical power: whether `reference` is the module's minimum.
+    package var isBelowMinimum: Bool { reference != reference.rounded() }
+
+    /// Modules report whole microwatts, so the smallest fraction can mark a minimum, and the encoding stays the same.
+    static func reference(minimum: UInt32) -> Double { Double(minimum).nextUp }
 }
 
 package struct PortFaults: Sendable {

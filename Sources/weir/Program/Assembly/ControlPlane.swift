@@ -97,7 +97,8 @@ struct ControlPlane: Sendable {
             definitions.addressDatabaseJob, definitions.expiryJob { await node.speaker?.connected ?? [] },
             TemporaryFlows.expiryJob(of: [scrapedFlows, consoleFlows]),
             TenantPortResolver(queries: queries, publish: node.publishTenantPorts).job, poller.job, fabricMonitor.job, adoption?.job,
-            fabricThresholds.job, protector.job, alerts.job, EventPins(events: node.events, queries: queries).job,
+            fabricMonitor.samplingJob, fabricThresholds.job, protector.job, alerts.job,
+            EventPins(events: node.events, queries: queries).job,
         ].compactMap(\.self)
     }
 }

@@ -10,7 +10,7 @@ import {element, notice} from './elements.js';
 import {hostLink, valueText} from './mentions.js';
 
 /** @typedef {import('../data/fabric.js').Location} Location */
-/** @typedef {{reason: string, notifications: number, sampledPacketsPerSecond?: number}} Reason */
+/** @typedef {{reason: string, packetsPerSecond?: number, notifications: number, sampledPacketsPerSecond?: number}} Reason */
 /** @typedef {Reason & {location: Location, source?: string, destination?: string, protocol?: number, destinationPort?: number}} DroppedFlow */
 /** @typedef {{location: Location, reasons: Reason[], inputDiscardsPerSecond?: number | null, outputDiscardsPerSecond?: number | null}} DropPort */
 
@@ -32,7 +32,7 @@ const reasonColumn = nameColumn('Reason', row => row.reason, row =>
 
 /** @type {import('./columns.js').Column<Reason>[]} */
 const amountColumns = [
-  numberColumn('Notifications', row => row.notifications, count), wide(numberColumn('Sampled drops/s', row => row.sampledPacketsPerSecond)),
+  numberColumn('Drops/s', row => row.packetsPerSecond, scaled), wide(numberColumn('Notifications', row => row.notifications, count)),
 ];
 
 /** @param {HTMLElement} place @returns {import('./columns.js').Table<Reason>} */
@@ -54,7 +54,7 @@ export const dropPortTable = place => table(place, {
 /** @param {HTMLElement} place @param {number} limit @returns {import('./columns.js').Table<DroppedFlow>} */
 export const dropFlowTable = (place, limit) => table(place, {
   label: 'Dropped flows', limit, empty: noReasons,
-  key: (/** @type {DroppedFlow} */ row) => JSON.stringify({...row, notifications: 0, sampledPacketsPerSecond: 0}),
+  key: (/** @type {DroppedFlow} */ row) => JSON.stringify({...row, packetsPerSecond: 0, notifications: 0, sampledPacketsPerSecond: 0}),
   columns: [
     viewColumn('Source', row => row.source ?? '', row => hostLink(row.source ?? '')),
     viewColumn('Destination', row => row.destination ?? '', row => hostLink(row.destination ?? '')),

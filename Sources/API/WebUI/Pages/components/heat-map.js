@@ -2,6 +2,7 @@
 // The load of ECMP groups and LAGs: a row for each group, and a cell for each member.
 
 import {nothing, percent, scaled} from '../format.js';
+import {range} from '../data/time-range.js';
 import {pathURL, portURL} from '../data/urls.js';
 import {locationColumn, nameColumn, numberColumn, table, viewColumn, wide} from './columns.js';
 import {badge, element, link, muted} from './elements.js';
@@ -21,7 +22,9 @@ export const legendEntry = (shade, text) => element('span', {}, element('span', 
 export const shadeLegend = () => shades.map((limit, index) => legendEntry(`u${index}`, limit < Infinity ? `< ${limit} %` : `≥ ${shades[index - 1]} %`));
 
 /** @param {Group} group */
-function verdict({imbalanced, members}) {
+function verdict({imbalanced, members, membersUp, membersTotal}) {
+  // The status of members is the current one.
+  if (range.isLive && membersUp < membersTotal) return [`${membersUp} of ${membersTotal} up${imbalanced ? ', imbalanced' : ''}`, 'warn'];
   if (members.some(member => member.utilization === null)) return ['no data', ''];
   if (imbalanced) return ['imbalanced', 'warn'];
   // At a low load, a few flows make any group uneven.

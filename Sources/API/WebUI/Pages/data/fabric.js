@@ -16,7 +16,7 @@ import {range, setServerTime} from './time-range.js';
 /** @typedef {{port: string, ifindex: string, peer?: Location, utilization: number | null}} Member */
 /**
  * @typedef {{type: string, node: string, agent: string, group: string, imbalance: number | null, imbalanced: boolean, members: Member[],
- *   flows?: {source: string, destination: string, bitsPerSecond: number}[]}} Group
+ *   membersUp: number, membersTotal: number, flows?: {source: string, destination: string, bitsPerSecond: number}[]}} Group
  */
 
 /** More agents than this would make a URL too long. */

@@ -8,10 +8,11 @@ import {segment} from '../server.js';
 import {isIP} from '../data/addresses.js';
 import {get} from '../data/api.js';
 import {keyOf} from '../data/fabric.js';
-import {firstWithSamples, flowsPath, topFlows} from '../data/flows.js';
+import {firstWithSamples, flowsPath} from '../data/flows.js';
 import {historyPath, portHistory} from '../data/history.js';
 import {loadNames} from '../data/names.js';
 import {neighborsOf} from '../data/neighbors.js';
+import {range} from '../data/time-range.js';
 import {isPort, pageURL, parameter} from '../data/urls.js';
 import {dropReasonTable} from '../components/drop-tables.js';
 import {byId, element, figure, notice, render, setTitle} from '../components/elements.js';
@@ -100,15 +101,10 @@ function showDiscards() {
       .map(series => ({label, kind: 'line', colour: `--c${index}`, values: series.points}))));
   });
   const reasons = dropReasonTable(byId('reasons'));
-  const query = {agents: agent, keys: ['reason'], unit: 'frames', mode: 'sum'};
   refresh(byId('discards'), async signal => {
-    // A notification names an output port only for a drop on egress, and a sample never does.
-    const notified = await topFlows({...query, dropped: true, filter: `outputifindex=${ifindex}|inputifindex=${ifindex}&null:outputifindex:0=0`}, signal);
-    const sampled = await topFlows({...query, filter: `inputifindex=${ifindex}`}, signal);
-    // With notifications, the samples would add the egress drops of other ports.
-    reasons.show((notified.flows.length > 0 ? notified : sampled).flows.map(({key: reason, total}) => ({
-      reason, notifications: notified.flows.length > 0 ? total ?? NaN : 0, sampledPacketsPerSecond: sampled.flows.find(flow => flow.key === reason)?.mean ?? undefined,
-    })));
+    // The server finds the output port of egress drops, which agents seldom name.
+    const {ports} = await get('fabric/drops/json', {agent, maxRows: 10_000, ...range.parameters}, signal);
+    reasons.show(ports.find((/** @type {import('../components/drop-tables.js').DropPort} */ row) => row.location.ifindex === ifindex)?.reasons ?? []);
   }, {interval: 10_000});
 }
 

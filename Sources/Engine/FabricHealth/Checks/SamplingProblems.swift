@@ -1,0 +1,84 @@
+// Reports the ports whose samples disagree with their counters. The network may be fine, but its flows are measured wrongly.
+
+package import Bytes
+internal import ShardEngine
+
+struct SamplingProblems: Sendable {
+    private struct Port: Hashable {
+        let agent: IPAddress
+        let ifIndex: UInt32
+    }
+
+    /// The latest verdict, and the start of the first one.
+    private var mismatched: [Port: (verdict: SamplingVerdict, start: Int64)] = [:]
+    /// When they last agreed.
+    private var agreed: [Port: Int64] = [:]
+
+    /// How long a verdict holds without another: the port may be idle, or wait for its turn in a large fabric.
+    private static let lifetime = 2 * hour
+
+    mutating func note(_ verdicts: [SamplingVerdict], at now: Int64) {
+        for verdict in verdicts.ordered(by: { $0.end < $1.end }) {
+            let port = Port(agent: verdict.agent, ifIndex: verdict.ifIndex)
+            mismatched[port] = verdict.mismatches.isEmpty ? nil : (verdict, mismatched[port]?.start ?? verdict.start)
+            agreed[port] = verdict.mismatches.isEmpty ? verdict.end : nil
+        }
+        mismatched = mismatched.filter { abs(now - $0.value.verdict.end) < SamplingProblems.lifetime }
+        agreed = agreed.filter { abs(now - $0.value) < SamplingProblems.lifetime }
+    }
+
+    func problems(in report: FabricReport) -> [FabricProblem] {
+        mismatched.flatMap { port, found -> [FabricProblem] in
+            guard !report.liveness.isSilent(port.agent), report.survey.inventory.indexOfAgent[port.agent] != nil else { return [] }
+            return found.verdict.mismatches.map { mismatch in
+                var problem = mismatch.problem(at: report.location(agent: port.agent, ifIndex: port.ifIndex), start: found.start)
+                // The settings of one agent are one cause.
+                problem.subjects = [Subject.sampling(port.agent)]
+                return problem
+            }
+        }
+    }
+
+    /// For a problem that is no longer reported.
+    func state(of agent: IPAddress, _ ifIndex: UInt32, lastFailing: Int64, at now: Int64) -> CheckState {
+        let port = Port(agent: agent, ifIndex: ifIndex)
+        if let time = agreed[port] { return .ok(since: min(max(time, lastFailing), now)) }
+        guard now - lastFailing > SamplingProblems.lifetime else { return .unknown }
+        return .ok(since: now, reason: "the mismatch has not shown again")
+    }
+}
+
+extension FabricSurvey {
+    /// The next agents in a circular order that together have about so many ports.
+    package func agents(after last: IPAddress?, withPorts count: Int) -> [IPAddress] {
+        let devices = inventory.devices, first = last.flatMap { last in devices.firstIndex { $0.agent > last } } ?? 0
+        var agents: [IPAddress] = [], ports = 0
+        for index in Array(first..<devices.count) + (0..<first) where ports < count && !devices[index].ports.isEmpty {
+            agents.append(devices[index].agent)
+            ports += devices[index].ports.count
+        }
+        return agents
+    }
+}
+
+extension SamplingMismatch {
+    fileprivate func problem(at location: FabricProblem.Location, start: Int64) -> FabricProblem {
+        let share = sampled / counted, direction = kind == .input ? "input" : "output"
+        let cause =
+            share > 1
+            ? "the reported sampling rate is wrong, or packets are sampled twice"
+            : isRateLimited
+                ? "the agent drops samples; sample fewer packets, or raise its rate limit"
+                : "the reported sampling rate is wrong, or the agent limits the rate of samples"
+        let summary =
+            kind == .reversed
+            ? "\(location) has input and output reversed: the samples of each direction match the counters of the other"
+            : "The samples of \(location) account for \(share.percent) of its \(direction) counters: \(cause)"
+        return FabricProblem(
+            .samplingMismatch, .info, at: location, variant: kind == .reversed ? "reversed" : kind == .input ? "in" : "out", start: start,
+            summary,
+            evidence: [
+                "sampledPercent": 100 * share, "sampledBitsPerSecond": sampled, "countedBitsPerSecond": counted, "samples": Double(samples),
+            ])
+    }
+}

@@ -1,0 +1,135 @@
+// The scan that compares the samples of ports with their counters. It reads the history, so it costs ingest nothing.
+
+package import Bytes
+internal import Queries
+internal import SFlow
+package import ShardEngine
+internal import Wire
+
+extension HistoryCoordinator {
+    /// Long enough for three windows at a polling interval of two minutes. Unit: nanoseconds.
+    private static let comparedLength = 360 * second
+
+    /// Compares the last minutes of some agents. The cost is bounded: more datagrams are downsampled.
+    /// - Throws: ``HistoryError``, or `HostUnavailable`.
+    package func samplingVerdicts(of agents: Set<IPAddress>, at now: Int64) async throws -> [SamplingVerdict] {
+        let end = max(0, min(now, historyTimeMax - 1)) + 1
+        let request = SurveyRequest(
+            agents: .listed(addresses: agents, names: []), interval: max(0, end - HistoryCoordinator.comparedLength)..<end,
+            reading: .datagrams)
+        var verdicts: [SamplingVerdict] = []
+        _ = try await plan(request, isExact: false, costMax: ScanPlan.costMax / 2).scan {
+            SamplingRequest(selection: $0)
+        } merge: {
+            verdicts += $0
+        }
+        return verdicts
+    }
+}
+
+struct SamplingRequest: HistoryRequest {
+    let selection: Selection
+
+    static let number: UInt8 = 7
+    static let protocolVersion = 5
+    private static let portsMax = 16_384
+
+    func respond(_ context: ScanContext) -> Scanned<[SamplingVerdict]> {
+        var collector = SampleCollector()
+        guard let bounds = selection.bounds else { return Scanned(report: ScanReport(), result: []) }
+        var polls = selection
+        polls.level = 0
+        let unreadable = context.scanPorts(polls, in: bounds, agents: context.addresses(selection.agents)) { port, point, tier in
+            // The samples of a poll's whole interval must be here. They may be on another host, or may never have been recorded.
+            let times = selection.times[Selection.shard(of: port.agent, count: selection.times.count)]
+            guard tier == 0, times.ranges.contains(where: { point.interval.clamped(to: $0) == point.interval }),
+                collector.ports.count < SamplingRequest.portsMax || collector.ports[port] != nil
+            else { return }
+            collector.ports[port, default: PortComparison()].add(point, within: bounds)
+        }
+        let report = context.scanDatagrams(selection) { entry, payload, _, weight in collector.add(entry, payload, weight: weight) }
+        return Scanned(report: report, result: unreadable.isEmpty && report.unreadable.isEmpty ? collector.verdicts : [])
+    }
+}
+
+extension SamplingRequest {
+    func encode(into writer: inout WireWriter) { writer.write(selection) }
+
+    init(from reader: inout WireReader) throws(WireError) { self.init(selection: try reader.value()) }
+}
+
+/// The datagrams of a sub-agent. A restart looks like a loss, which only widens the tolerance.
+private struct DatagramStream {
+    var lowest = UInt32.max, highest: UInt32 = 0
+    var received = 0.0
+
+    /// The number of datagrams that were sent for each one that was recorded.
+    var lossFactor: Double { max(1, (Double(highest - lowest) + 1) / max(received, 1)) }
+}
+
+private struct SampleCollector: DatagramVisitor {
+    var ports: [PortID: PortComparison] = [:]
+    private var streams: [IPAddress: [UInt32: DatagramStream]] = [:]
+    // Of the current datagram.
+    private var agent = IPAddress(v4: 0), arrival: Int64 = 0, weight = 1, number = 0
+    private var inferred = InferredSamples()
+    // Of the current sample.
+    private var sample: FlowSample?
+    private var frameLength: UInt32 = 0
+
+    private static let streamsPerAgentMax = 256
+
+    init() {}
+
+    var verdicts: [SamplingVerdict] {
+        let lossFactors = streams.mapValues { $0.values.map(\.lossFactor).max() ?? 1 }
+        return ports.compactMap { port, comparison in comparison.verdict(for: port, lossFactor: lossFactors[port.agent] ?? 1) }
+    }
+
+    mutating func add(_ entry: Entry, _ payload: RawSpan, weight: Int) {
+        let bytes = payload.extracting(RecordedDatagram.datagram(in: payload))
+        guard let header = try? DatagramHeader(bytes, udpSource: entry.agent) else { return }
+        if streams[entry.agent]?.count ?? 0 < SampleCollector.streamsPerAgentMax || streams[entry.agent]?[header.subAgent] != nil {
+            var stream = streams[entry.agent]?[header.subAgent] ?? DatagramStream()
+            stream.lowest = min(stream.lowest, header.sequenceNumber)
+            stream.highest = max(stream.highest, header.sequenceNumber)
+            stream.received += Double(weight)
+            streams[entry.agent, default: [:]][header.subAgent] = stream
+        }
+        agent = entry.agent
+        arrival = entry.arrival
+        self.weight = weight
+        number += 1
+        inferred.read(payload)
+        decodeSamples(bytes, header, into: &self)
+    }
+
+    mutating func beginFlowSample(_ sample: FlowSample) -> Bool {
+        self.sample = inferred.completed(sample)
+        frameLength = 0
+        return !sample.isACLTriggered
+    }
+
+    mutating func flowRecord(_ layout: FlowLayoutID, at body: Range<Int>, in datagram: RawSpan) {
+        guard layout == .sampledHeader, frameLength == 0 else { return }
+        frameLength = (try? SampledHeader.read(datagram.extracting(body)))?.frameLength ?? 0
+    }
+
+    mutating func endFlowSample(in datagram: RawSpan) {
+        // Samples without a header are events, such as the state of a TCP connection.
+        guard let sample = sample.take(), frameLength > 0, !sample.isACLTriggered, let ifIndex = sample.port else { return }
+        ports[PortID(agent: agent, ifIndex: ifIndex)]?.add(
+            sample, frameLength: frameLength, at: arrival, weight: weight, datagram: number)
+    }
+
+    mutating func beginDiscardedPacket(_ sample: DiscardedPacket) -> Bool { false }
+    mutating func endDiscardedPacket(in datagram: RawSpan) {}
+    mutating func beginCounterSample(_ sample: CounterSample) -> Bool { false }
+    mutating func counterRecord(_ layout: CounterLayoutID, _ body: RawSpan) {}
+    mutating func endCounterSample() {}
+    mutating func namedMetrics(_ body: RawSpan) {}
+    mutating func namedFlow(_ body: RawSpan) {}
+    mutating func unknownSample(_ tag: Tag) {}
+    mutating func unknownRecord(_ kind: RecordKind, _ tag: Tag) {}
+    mutating func fault(_ error: DecodeError) {}
+}

@@ -1,0 +1,67 @@
+"""Drops are ranked by their rate, located at the port that drops, and have the counters of the requested time."""
+
+import struct
+
+from weirtest import CAPTURE_START, capture, check, counters_sample, datagram, equal, framed, opaque
+from weirtest.switches import frame, replayed
+
+TTL_EXCEEDED, ACL, NO_BUFFER_SPACE = 257, 258, 259
+
+
+def header(host):
+    return framed(1, struct.pack(">III", 1, 1018, 4) + opaque(frame(1, 2, addresses=(f"10.1.0.{host}", "10.2.0.1"))))
+
+
+def notification(port, reason, host):
+    return lambda sequence: framed(5, struct.pack(">8I", sequence, 0, port, 0, port, 0, reason, 1) + header(host))
+
+
+def sample(port, output, host):
+    return lambda sequence: framed(1, struct.pack(">8I", sequence, port, 1000, 0, 0, port, output, 1) + header(host))
+
+
+def counters(port, discards_in=0, discards_out=0):
+    record = struct.pack(">IIQII20xI28xI8x", port, 6, 10**10, 1, 3, discards_in, discards_out)
+    return lambda sequence: counters_sample(sequence, 0, port, framed(1, record))
+
+
+def traffic(agent, second):
+    """Everything ends after 60 seconds."""
+    total, is_dropping = min(second, 60), 0 < second <= 60
+    if agent == "10.9.0.1":
+        # All 53/s of port 1 are notified. Two queues are full, and samples of forwarded packets show whose.
+        polls = [counters(1, 53 * total), counters(2), counters(3, 0, 4000 * total), counters(4, 0, 1000 * total)]
+        events = [notification(1, TTL_EXCEEDED, 1)] * 53 + [sample(2, 1 << 30 | NO_BUFFER_SPACE, 2)] * 4 + [sample(2, 3, 2)]
+        events += [notification(2, NO_BUFFER_SPACE, 3), sample(2, 4, 3)]
+    else:
+        # Only rate-limited notifications and counters.
+        polls = [counters(1, 2000 * total), counters(2), counters(3, 0, 500 * total)]
+        events = [notification(1, ACL, 4)] * 2 + [notification(2, NO_BUFFER_SPACE, 5)]
+    return events * is_dropping + polls * (second % 10 == 0)
+
+
+def test_drops(directory):
+    sent, sequence = [], 0
+    for second in range(121):
+        for agent in ("10.9.0.1", "10.9.0.2"):
+            samples = [build(sequence := sequence + 1) for build in traffic(agent, second)]
+            sent.append((second, agent, datagram(agent, second + 1, *samples, uptime=10**6 + 1000 * second)))
+    start = 1000 * CAPTURE_START
+    with replayed(capture(directory / "drops.pcap", sent)) as server:
+        during, after, both, one = (server.json(f"/fabric/drops/json?{query}") for query in (
+            f"from={start + 500}&to={start + 60_500}", "from=-50s", f"from={start}", f"from={start}&agent=10.9.0.2"))
+        equal("an invalid agent", server.ask("/fabric/drops/json?agent=leaf1").status, 400)
+
+    def place(row):
+        return row["location"]["agent"][-1], row["location"].get("ifindex")
+
+    reasons = [(row["reason"], row["packetsPerSecond"]) for row in during["reasons"]]
+    expected = [("no_buffer_space", 5500), ("acl", 2000), ("ttl_exceeded", 53)]
+    check("reasons by rate", len(reasons) == 3 and all(a[0] == b[0] and abs(a[1] / b[1] - 1) < 0.03 for a, b in zip(reasons, expected, strict=True)), reasons)
+    equal("flows by rate, at the port that drops", [(row["source"][-1], *place(row)) for row in during["flows"]],
+          [("2", "1", "3"), ("4", "2", "1"), ("3", "1", "4"), ("5", "2", "3"), ("1", "1", "1")])
+    equal("no port is blamed for another's queue", [(*place(row), *(reason["reason"] for reason in row["reasons"])) for row in during["ports"]], [
+        ("1", "3", "no_buffer_space"), ("2", "1", "acl"), ("1", "4", "no_buffer_space"), ("2", "3", "no_buffer_space"), ("1", "1", "ttl_exceeded")])
+    equal("nothing afterwards", (after["reasons"], after["ports"]), ([], []))
+    equal("counters are the mean of the range", round(both["ports"][0]["outputDiscardsPerSecond"]), 2000)
+    equal("one agent", [place(row) for row in one["ports"]], [("2", "1"), ("2", "3")])

@@ -1,0 +1,97 @@
+"""Samples are compared with counters. Each agent of one capture has another habit or fault."""
+
+import dataclasses
+import random
+import struct
+
+from weirtest import capture, check, counters_sample, datagram, equal, framed, opaque
+from weirtest.switches import frame, problems, replayed
+
+SECONDS, RATE = 200, 100
+# Packets per second and their size.
+TRAFFIC = {"in": (500, 1400), "out": (450, 100)}
+
+
+@dataclasses.dataclass
+class Agent:
+    """Port 1 is sampled, and port 2 has the same traffic without samples."""
+
+    expected: tuple = ()
+    directions: tuple = ("in", "out")
+    declared: int = RATE
+    samples_per_second: int = 1000
+    is_reversed: bool = False
+    names_a_lag: bool = False
+    packets_per_sample: int = 1
+    loss: float = 0
+    silence: range = range(0)
+    wrong_during: range = range(SECONDS + 1)
+
+
+AGENTS = {
+    "healthy": Agent(),
+    "ingress only": Agent(directions=("in",)),
+    "egress only": Agent(directions=("out",)),
+    "not sampled": Agent(directions=()),
+    "lost datagrams": Agent(loss=0.5),
+    "an outage": Agent(silence=range(70, 115)),
+    "samples name the LAG": Agent(directions=("out",), names_a_lag=True),
+    "segmentation offload": Agent(directions=("in",), packets_per_sample=3),
+    "briefly wrong": Agent(declared=1000, wrong_during=range(80, 120)),
+    "corrected": Agent(declared=400, wrong_during=range(110)),
+    "rate too high": Agent(("in", "out"), declared=200),
+    "rate of one": Agent(("in",), directions=("in",), declared=1),
+    "wrong rate and lost datagrams": Agent(("out",), directions=("out",), declared=400, loss=0.2),
+    "wrong rate at a LAG": Agent(("in",), directions=("in",), declared=400, names_a_lag=True),
+    "rate-limited": Agent(("in",), directions=("in",), samples_per_second=2),
+    "reversed": Agent(("reversed",), is_reversed=True),
+    "reversed, ingress only": Agent(("reversed",), directions=("in",), is_reversed=True),
+}
+
+
+def counters(second, port):
+    words = [word for packets, size in TRAFFIC.values() for word in (second * packets * size, second * packets)]
+    record = struct.pack(">IIQIIQI20xQI20x", port, 6, 10**9, 1, 3, *words)
+    return counters_sample(second // 10 + 1, 0, port, framed(1, record))
+
+
+def datagrams(address, agent, generator):
+    sequence = drops = 0
+    for second in range(SECONDS + 1):
+        samples = []
+        for direction in agent.directions:
+            packets, size = TRAFFIC[direction]
+            ports = (100, 3) if agent.names_a_lag else (1, 3) if (direction == "in") != agent.is_reversed else (3, 1)
+            header = framed(1, struct.pack(">III", 1, size * agent.packets_per_sample, 4) + opaque(frame(1, 2)))
+            rate = agent.declared if second in agent.wrong_during else RATE
+            # The arrivals of a Poisson process within one second.
+            time = 0
+            while (time := time + generator.expovariate(packets / agent.packets_per_sample / RATE)) < 1:
+                if len(samples) == agent.samples_per_second:
+                    drops += 1
+                    continue
+                sequence += 1
+                samples.append(framed(1, struct.pack(">8I", sequence, 1, rate, 0, drops, *ports, 1) + header))
+        samples += [counters(second, port) for port in (1, 2) if second % 10 == 0]
+        if generator.random() >= agent.loss and second not in agent.silence:
+            yield second, address, datagram(address, second + 1, *samples, uptime=10**6 + 1000 * second)
+
+
+def test_samples_and_counters(directory):
+    generator, names = random.Random(1), {f"10.9.0.{number}": name for number, name in enumerate(AGENTS, 1)}
+    sent = sorted(one for address, name in names.items() for one in datagrams(address, AGENTS[name], generator))
+    path = capture(directory / "sampling.pcap", sent)
+    with replayed(path) as server:
+        found = [problem for problem in problems(server) if problem["kind"] == "sampling_mismatch"]
+        symptoms = [symptom for incident in server.json("/incidents/json")["incidents"] for symptom in incident["symptoms"]]
+    of = {name: [problem for problem in found if problem["location"]["agent"] == address] for address, name in names.items()}
+    for name, agent in AGENTS.items():
+        equal(name, sorted(problem["id"].split(":", 2)[2] for problem in of[name]), [f"1:{variant}" for variant in agent.expected])
+    equal("they do not page", {problem["severity"] for problem in found}, {"info"})
+    check("the factor", all(180 < problem["evidence"]["sampledPercent"] < 220 for problem in of["rate too high"]), of["rate too high"])
+    check("the cause", all("drops samples" in problem["summary"] for problem in of["rate-limited"]), of["rate-limited"])
+    states = {(names[one["location"]["agent"]], one["state"]) for one in symptoms if one["kind"] == "sampling_mismatch"}
+    equal("nothing else was reported earlier, and a corrected rate has resolved", states,
+          {(name, "failing") for name, agent in AGENTS.items() if agent.expected} | {("corrected", "resolved")})
+    with replayed(path, "--history-memory", 0) as server:
+        equal("nothing is known without the history", server.json("/fabric/problems/json?kind=sampling_mismatch")["problems"], [])
