@@ -49,7 +49,7 @@ package struct FabricSurvey: Sendable {
         self.inventory = inventory
         portCount = devices.reduce(0) { $0 + $1.ports.count }
         agentOfNode = Dictionary(stored.switches.compactMap { agent, record in record.node.map { ($0, agent) } }, uniquingKeysWith: min)
-        confirmed = LinkDiscovery(inventory: inventory, now: now).links(reported: reported).filter { link in
+        confirmed = LinkDiscovery(inventory: inventory, stored: stored, now: now).links(reported: reported).filter { link in
             !link.ends.contains { end in inventory.physicalPorts(end).allSatisfy { stored.isRetired(devices[end.device].agent, $0.ifIndex) }
             }
         }
@@ -107,10 +107,11 @@ package struct FabricSurvey: Sendable {
     func confirmedLink(at port: Endpoint) -> FabricLink? { confirmedAt[port].map { confirmed[$0] } }
 
     /// Whether a link is known to have been there since its ports came up. Otherwise its cable may have been moved.
+    /// A link that rests on equal counters cannot show a loss.
     private func isVerified(_ link: FabricLink) -> Bool {
         guard let seen = link.evidence.map(\.seen).max() else { return true }
         let changes = link.ends.flatMap(inventory.physicalPorts).compactMap(inventory.counters).filter { $0.hasChanged && $0.status == .up }
-        return link.evidence[0].kind != .inventory && changes.allSatisfy { $0.statusSince <= seen }
+        return ![.inventory, .counters].contains(link.evidence[0].kind) && changes.allSatisfy { $0.statusSince <= seen }
     }
 
     private mutating func findLoss(after previous: FabricSurvey?) {

@@ -20,20 +20,24 @@ final class RoleCache: Sendable {
     fileprivate static let countMax = 8
     /// A faster inference is repeated. The result of a slower one is reused for 20 times as long as it took, within limits.
     fileprivate static let durationMin = Duration.milliseconds(25), lifetimeMax = Duration.seconds(20)
+    fileprivate static let staleLifetime = Duration.seconds(60)
 }
 
 extension QueryCoordinator {
     /// - Parameter interval: nil for the present. Unit: nanoseconds since the Unix epoch.
+    /// - Parameter mayBeStale: whether a cached result that is up to a minute old will do.
     /// - Throws: `HistoryError`.
-    package func roles(of agents: AgentSelector, source: SourceName? = nil, in interval: Range<Int64>? = nil) async throws -> RoleSurvey {
+    package func roles(
+        of agents: AgentSelector, source: SourceName? = nil, in interval: Range<Int64>? = nil, mayBeStale: Bool = false
+    ) async throws -> RoleSurvey {
         let end = max(0, min(interval?.upperBound ?? .max, min(now.nanoseconds, .max - 1) + 1))
         let window = max(0, min(interval?.lowerBound ?? .max, end - RoleSurvey.lengthMin))..<end
-        let version = definitions().topology.version, begin = ContinuousClock.now, shiftMax = RoleSurvey.lengthMin / 15
+        let version = definitions().topology.version, begin = ContinuousClock.now, shiftMax = RoleSurvey.lengthMin / (mayBeStale ? 5 : 15)
         let cached = roleCache.entries.withLock { entries in
-            entries.removeAll { $0.expiry < begin || $0.topologyVersion != version }
+            entries.removeAll { $0.expiry + RoleCache.staleLifetime < begin || $0.topologyVersion != version }
             return entries.last {
                 $0.agents == agents && $0.source == source && abs($0.interval.lowerBound - window.lowerBound) <= shiftMax
-                    && abs($0.interval.upperBound - end) <= shiftMax
+                    && abs($0.interval.upperBound - end) <= shiftMax && (mayBeStale || $0.expiry >= begin)
             }
         }
         if let cached { return cached.survey }

@@ -59,12 +59,17 @@ def test_simulated_fabric(directory):
             rate["value"] for rate in rates if rate["agent"].startswith("10.0.1.") and int(rate["dataSource"]) <= hosts), 0.01)
         equal("with its share", live.json[0]["unknownShare"], float(live.headers["weir-unknown-share"]))
 
-        coverage = server.json("/topology/discovered/json")["coverage"]
-        check("discovery is partial, and says so", 0 < coverage["linkedPorts"] < coverage["transitPorts"], coverage)
-        adoption = server.ask("/topology/discovered/json", "POST")
-        check("so does adoption", "the topology is partial" in adoption.headers.get("warning", ""), adoption.headers)
-        equal("of the same links", server.json("/fabric/roles/json")["coverage"], {"configured": coverage, "discovered": coverage})
-        check("aggMode=edge now counts packets twice", total(server, mode="edge")[0] > 1.1 * truth)
+        discovered = server.json("/topology/discovered/json")
+        coverage, links = discovered["coverage"], list(discovered["links"].items())
+        for count in (1, len(links) // 4, len(links) // 2):
+            server.ask("/topology/json", "PUT", body=json.dumps({"nodes": discovered["nodes"], "links": dict(links[:count])}))
+            partial, unknown_after = total(server)
+            check(f"dedup is no worse with {count} links", abs(partial - truth) <= abs(found - truth) and unknown_after <= unknown, (partial, found, truth))
+            check("aggMode=edge counts packets twice", total(server, mode="edge")[0] > 1.1 * truth)
+            configured = server.json("/fabric/roles/json")["coverage"]["configured"]
+            check("the topology is partial, and says so", 0 < configured["linkedPorts"] < configured["transitPorts"], configured)
+        server.ask("/topology/discovered/json", "POST")
+        equal("adoption covers the same ports", server.json("/fabric/roles/json")["coverage"], {"configured": coverage, "discovered": coverage})
         adopted, unknown_after = total(server)
         check("dedup is no worse", abs(adopted - truth) <= abs(found - truth) and unknown_after <= unknown, (adopted, found, truth))
 

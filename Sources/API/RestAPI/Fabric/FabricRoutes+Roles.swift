@@ -44,9 +44,9 @@ struct TopologyCoverage {
 }
 
 extension FabricRoutes {
-    /// nil if the history is not available: topologies do not depend on it.
+    /// nil if the history is not available: topologies do not depend on it. Roles change slowly, and take a scan to infer.
     var currentRoles: RoleSurvey? {
-        get async { try? await context.queries.roles(of: .all) }
+        get async { try? await context.queries.roles(of: .all, mayBeStale: true) }
     }
 
     var roles: Route {

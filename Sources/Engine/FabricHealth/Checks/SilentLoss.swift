@@ -20,7 +20,7 @@ struct LossWindow: Sendable {
     /// Unit: slots.
     static let lengths = [6, 10], count = lengths.count * PacketSeries.levelCount
     /// Agents report cached counters (Cumulus Linux is up to four seconds behind), and delay a sample by up to a second.
-    private static let stalenessSeconds = 5.0
+    static let stalenessSeconds = 5.0
     /// Devices count a few frames differently.
     private static let packetsMin = 100.0, shareMin = 0.001
 
@@ -29,7 +29,8 @@ struct LossWindow: Sendable {
     /// - Parameters:
     ///   - slots: the packets sent and received in each slot, oldest first.
     ///   - pollingSeconds: the longer interval of the two ends.
-    init(_ slots: ArraySlice<(sent: Double, received: Double)>, end: Int64, slotLength: Int64, pollingSeconds: Double) {
+    ///   - missing: the part of the last slot that lies after `end`. Unit: nanoseconds.
+    init(_ slots: ArraySlice<(sent: Double, received: Double)>, end: Int64, slotLength: Int64, pollingSeconds: Double, missing: Int64 = 0) {
         var sent = 0.0, lost = 0.0, peak = 0.0, thirds = SIMD3<Double>()
         for (index, slot) in slots.enumerated() {
             sent = sent + slot.sent
@@ -43,13 +44,14 @@ struct LossWindow: Sendable {
             residual += slot.sent - slot.received - (sent > 0 ? lost * slot.sent / sent : lost / Double(slots.count))
             (lowest, highest) = (min(lowest, residual), max(highest, residual))
         }
-        start = end - Int64(slots.count) * slotLength
+        start = end + missing - Int64(slots.count) * slotLength
         self.end = end
         self.sent = sent
         self.lost = lost
         let timing = (pollingSeconds + LossWindow.stalenessSeconds) * peak / (Double(slotLength) / 1e9)
         detectable = max(timing, LossWindow.packetsMin, LossWindow.shareMin * sent)
-        isSustained = (thirds / lost).min() >= 0.1 && lost.magnitude > 2 * (highest - lowest)
+        // A window with a partial slot begins with the series, so it would report a later loss as older and smaller than it is.
+        isSustained = (thirds / lost).min() >= 0.1 && lost.magnitude > (missing > 0 ? 8 : 2) * (highest - lowest)
     }
 }
 
@@ -108,6 +110,8 @@ extension Inventory {
         guard !devices[sender.device].isHost, !devices[receiver.device].isHost, !senders.isEmpty, senders.count == receivers.count
         else { return [] }
         let ports = senders + receivers, pollingSeconds = Double(ports.reduce(0) { max($0, $1.series.longestInterval) })
+        // A port that has only ever reported zeros may not count at all.
+        guard ports.allSatisfy({ $0.series.longestInterval > 0 }) else { return [] }
         var windows: [LossWindow] = [], slots: [(sent: Double, received: Double)] = []
         for level in 0..<PacketSeries.levelCount {
             let common = ports.reduce(0..<Int64.max) { $0.clamped(to: $1.series.slotNumbers(level: level, polled: $1.polled)) }
@@ -126,19 +130,38 @@ extension Inventory {
                 windows.append(
                     LossWindow(slots.suffix(count), end: common.upperBound * length, slotLength: length, pollingSeconds: pollingSeconds))
             }
+            // Until the second window is complete, one over everything that both ends have reported shows a smaller loss.
+            guard level == 0, slots.count < LossWindow.lengths[1], let end = ports.map(\.polled).min() else { continue }
+            let begin = common.upperBound * length
+            guard end - begin > second else { continue }
+            func part(_ port: (series: PacketSeries, polled: Int64), _ count: KeyPath<PacketSeries.Packets, Float>) -> Double {
+                let share = Double(end - begin) / Double(min(port.polled - begin, length))
+                return share * Double(port.series.packets(inSlot: common.upperBound, level: 0)[keyPath: count])
+            }
+            slots.append((senders.reduce(0) { $0 + part($1, \.sent) }, receivers.reduce(0) { $0 + part($1, \.received) }))
+            windows.append(
+                LossWindow(slots[...], end: end, slotLength: length, pollingSeconds: pollingSeconds, missing: begin + length - end))
         }
-        return windows
+        // An agent that captures only received packets, as pmacct may, counts none as sent.
+        let isUncounted = windows.allSatisfy { $0.sent == 0 } && windows.contains { -$0.lost > $0.detectable }
+        return isUncounted ? [] : windows
     }
 
     /// nil also for a switch that only an earlier survey has seen.
-    private func series(_ port: Endpoint) -> (series: PacketSeries, polled: Int64)? {
+    func series(_ port: Endpoint) -> (series: PacketSeries, polled: Int64)? {
         guard let index = index(of: port), !devices[port.device].series.isEmpty else { return nil }
         return (devices[port.device].series[index], devices[port.device].ports[index].counters.polled)
     }
 
     /// Proof that two ports are not the only ones on their segment.
     func receivesMoreThanSent(_ a: Endpoint, _ b: Endpoint) -> Bool {
-        (lossWindows(from: a, to: b) + lossWindows(from: b, to: a)).contains { -$0.lost > max($0.detectable, $0.sent) && $0.isSustained }
+        [(a, b), (b, a)].contains { sender, receiver in
+            // Output discards are subtracted from the sent packets, although Linux has never counted them there. Octets are not affected.
+            let sent = physicalPorts(sender).compactMap(counters).reduce(0) { $0 + Float.maximum($1.outputRate, $1.previousOutputRate) }
+            let received = physicalPorts(receiver).compactMap(counters).reduce(0) { $0 + $1.inputRate }
+            if received < 1.5 * sent { return false }
+            return lossWindows(from: sender, to: receiver).contains { -$0.lost > max($0.detectable, $0.sent) && $0.isSustained }
+        }
     }
 
     func lossProblem(_ window: LossWindow, from sender: Endpoint, to receiver: Endpoint, link: String) -> FabricProblem {

@@ -17,7 +17,7 @@ struct FabricLink: Sendable {
 
 struct LinkEvidence: Sendable {
     /// From the most to the least reliable.
-    enum Kind: String, Sendable { case lldpMIB = "lldp-mib", lldp, lacp, lag, mac, adapter, inventory }
+    enum Kind: String, Sendable { case lldpMIB = "lldp-mib", lldp, lacp, lag, mac, adapter, counters, inventory }
 
     let kind: Kind
     /// Unit: nanoseconds since the Unix epoch.

@@ -65,7 +65,7 @@ struct FrameEvidence {
         }
         return observations.compactMap { observation in
             let frames = observation.frames
-            guard frames.samples >= FrameEvidence.samplesMin, frames.traits.contains(.decrementedTTL),
+            guard frames.samples >= FrameEvidence.samplesMin, frames.hasPassedRouter,
                 let other = owners[frames.pair.remote], let port = inventory[other],
                 port.aggregation == nil, port.frames.samples == 0 || port.frames.isPointToPoint && port.frames.pair == frames.pair.mirrored,
                 isRouterPort(observation), !inventory.receivesMoreThanSent(observation.end, other)
@@ -73,6 +73,19 @@ struct FrameEvidence {
             let evidence = LinkEvidence(
                 kind: .adapter, seen: frames.seen, addresses: [frames.pair.local, frames.pair.remote], samples: Int(frames.samples))
             return discovery.proposal(observation.end, other, evidence)
+        }
+    }
+
+    /// The ports without a link whose only neighbor has the address for which another switch receives frames.
+    func unresolvedPorts(isLinked: (Endpoint) -> Bool) -> [UnresolvedPort] {
+        observations.compactMap { observation in
+            let end = observation.end, pair = observation.frames.pair
+            guard !isLinked(end), observation.frames.hasPassedRouter, ports[pair] == end, let neighbor = receivers[pair.remote],
+                neighbor != end.device, !summaries[neighbor].sources.contains(pair.remote),
+                !inventory.devices[neighbor].isSilent(at: discovery.now), !inventory.devices[end.device].isSilent(at: discovery.now)
+            else { return nil }
+            let mirror = ports[pair.mirrored].flatMap { $0.device == neighbor ? $0 : nil }
+            return UnresolvedPort(end: end, frames: observation.frames, neighbor: neighbor, mirror: mirror)
         }
     }
 
@@ -94,7 +107,7 @@ struct FrameEvidence {
         guard !device.sources.contains(local), isOutput || !device.hasOneWayOutput else { return false }
         if frames.traits.contains(.routed) || device.adapters.contains(local) { return true }
         let isOnOtherPorts = device.receivingPorts[local, default: 0] > members.count
-        return !frames.traits.contains(.sameVLAN) && (frames.traits.contains(.decrementedTTL) || isOnOtherPorts)
+        return !frames.traits.contains(.sameVLAN) && (frames.hasPassedRouter || isOnOtherPorts)
     }
 }
 
@@ -120,6 +133,10 @@ private struct AddressSummary {
             receivingPorts[frames.pair.local, default: 0] += 1
         }
     }
+}
+
+extension PortFrames {
+    fileprivate var hasPassedRouter: Bool { !traits.isDisjoint(with: [.decrementedTTL, .sentDecrementedTTL]) }
 }
 
 extension DeviceState {

@@ -17,6 +17,7 @@ struct UniqueIndex<Key: Hashable, Value: Equatable> {
 
 struct LinkDiscovery {
     let inventory: Inventory
+    let stored: StoredInventory
     /// Unit: nanoseconds since the Unix epoch.
     let now: Int64
 
@@ -26,8 +27,8 @@ struct LinkDiscovery {
     /// Ordered by their ends.
     func links(reported: [PolledDevice]) -> [FabricLink] {
         var links: [FabricLink?] = [], linkAt: [Endpoint: Int] = [:]
-        let frames = FrameEvidence(self)
-        for proposals in (lldpLinks(reported) + [lacpLinks, lagLinks, frames.mirroredLinks, frames.adapterLinks]).map(withoutReplaced) {
+        func accept(_ all: [FabricLink]) {
+            let proposals = withoutReplaced(all)
             var peers = UniqueIndex<Endpoint, Endpoint>()
             for link in proposals {
                 peers.add(link.ends[0], link.ends[1])
@@ -48,6 +49,10 @@ struct LinkDiscovery {
                 links.append(link)
             }
         }
+        let frames = FrameEvidence(self)
+        for proposals in lldpLinks(reported) + [lacpLinks, lagLinks, frames.mirroredLinks, frames.adapterLinks] { accept(proposals) }
+        let isLinked = { (end: Endpoint) in linkAt[end] != nil }
+        accept(CounterMatching.links(of: frames.unresolvedPorts(isLinked: isLinked), self, isLinked: isLinked))
         return links.compactMap { $0 }.ordered { $0.ends[0] < $1.ends[0] }.map { link in
             FabricLink(name: FabricLink.name(link.ends.map(inventory.location)), ends: link.ends, evidence: link.evidence)
         }

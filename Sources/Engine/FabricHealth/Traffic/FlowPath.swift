@@ -3,32 +3,8 @@
 // Hops are ordered by TTL, and by the links where no router is between them. So a path needs no topology, and a switch that sends no
 // sFlow leaves a gap in the hop numbers.
 
-package import Bytes
+internal import Bytes
 package import JSON
-
-/// The samples with the same agent, ports, direction and TTL.
-package struct PathSamples: Sendable {
-    let agent: IPAddress
-    /// 0 if unknown.
-    let input: UInt32, output: UInt32
-    let isIngress: Bool
-    let ttl: Int?
-    let bitsPerSecond: Double
-    let samples: Int
-
-    package init(agent: IPAddress, input: UInt32, output: UInt32, isIngress: Bool, ttl: Int?, bitsPerSecond: Double, samples: Int) {
-        self.agent = agent
-        self.input = input
-        self.output = output
-        self.isIngress = isIngress
-        self.ttl = ttl
-        self.bitsPerSecond = bitsPerSecond
-        self.samples = samples
-    }
-
-    /// Number of routers that the packets have passed, assuming one of the usual initial TTLs.
-    var routers: Int? { ttl.flatMap { ttl in [32, 64, 128, 255].first { $0 >= ttl }.map { $0 - ttl } } }
-}
 
 package struct FlowPath: Sendable {
     private struct Ports: Hashable, Comparable {
@@ -55,7 +31,7 @@ package struct FlowPath: Sendable {
 
     package init(_ samples: [PathSamples], drops: [Drop], _ survey: FabricSurvey) {
         (self.survey, self.drops) = (survey, drops)
-        let groups = Dictionary(grouping: samples) { Ports(agent: $0.agent, input: $0.input, output: $0.output) }
+        let groups = Dictionary(grouping: PathSamples.joiningHalves(samples)) { Ports(agent: $0.agent, input: $0.input, output: $0.output) }
         branches = groups.ordered { $0.key < $1.key }.map { ports, all in
             // An agent that samples both directions sees each packet twice.
             let counted = all.contains(where: \.isIngress) ? all.filter(\.isIngress) : all
@@ -104,9 +80,12 @@ package struct FlowPath: Sendable {
         return .array(
             hops.ordered { ($0.key.number, $0.key.agent) < ($1.key.number, $1.key.agent) }.map { hop, branches in
                 let inputs = Set(branches.map(\.ports.input)), ports = inputs.union(branches.map(\.ports.output))
+                // Halves that could not be joined have the same packets.
+                let hasHalves = branches.contains { $0.ports.input != 0 && $0.ports.output == 0 && $0.samples > 0 }
+                let rate = branches.reduce(0) { $0 + (hasHalves && $1.ports.input == 0 ? 0 : $1.bitsPerSecond) }
                 return .members([
                     "hop": .count(hop.number), "node": .string(survey.inventory.location(agent: hop.agent, ifIndex: nil).node),
-                    "agent": .string(hop.agent.description), "bitsPerSecond": .number(branches.reduce(0) { $0 + $1.bitsPerSecond }),
+                    "agent": .string(hop.agent.description), "bitsPerSecond": .number(rate),
                     "branches": .array(branches.map(json(of:))),
                     "drops": drops[hop.agent, default: []].filter { inputs.contains($0.input) }.reasonsJSON,
                     "problems": .array(

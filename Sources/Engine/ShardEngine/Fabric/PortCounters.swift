@@ -32,8 +32,8 @@ package struct PacketSeries: Sendable {
     /// One ring per slot length; empty while the port has been idle.
     var slots: [Packets] = []
     /// The first poll of the uninterrupted series; 0 if the port does not count packets. Unit: nanoseconds since the Unix epoch.
-    var start: Int64 = 0
-    /// The longest recent time between two polls. Unit: seconds.
+    package internal(set) var start: Int64 = 0
+    /// The longest recent time between two polls; 0 until the port has counted a packet. Unit: seconds.
     package internal(set) var longestInterval: Float = 0
 
     package static let levelCount = 3
@@ -104,6 +104,7 @@ struct PortCounters: Sendable {
             let sent = growth(new.sentPackets &- totals.sentPackets, octets: (totals.sentOctets, new.sentOctets)),
             let received = growth(new.receivedPackets &- totals.receivedPackets, octets: (totals.receivedOctets, new.receivedOctets))
         else { return series = PacketSeries(start: arrival) }
+        guard new.sentPackets | new.receivedPackets != 0 || !series.slots.isEmpty else { return }
         series.add(PacketSeries.Packets(sent: sent, received: received), from: last.polled, to: arrival)
     }
 

@@ -79,6 +79,7 @@ extension Agent {
             sampledPlace = shard.names.place(of: self, found: place.found, node: place.node, isEdge: place.isEdge, linksOfLAGs: links)
         }
         if form == .third { (inspectionSchedule, fabric) = (try reader.value(), try FabricObservations(from: &reader, bounds)) }
+        for source in fabric.frames.indices { scheduleInspection(ofSource: source) }
     }
 
     private func readSources(_ reader: inout WireReader) throws(WireError) {

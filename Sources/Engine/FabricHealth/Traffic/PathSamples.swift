@@ -1,0 +1,71 @@
+// The samples from which a path is built. An agent that captures packets at each interface reports only the input port of a received
+// packet and only the output port of a sent one; these halves are joined here.
+
+package import Bytes
+
+/// The samples with the same agent, ports, direction and TTL.
+package struct PathSamples: Sendable {
+    let agent: IPAddress
+    /// 0 if unknown.
+    private(set) var input: UInt32, output: UInt32
+    private(set) var isIngress: Bool
+    private(set) var ttl: Int?
+    private(set) var bitsPerSecond: Double
+    let samples: Int
+
+    package init(agent: IPAddress, input: UInt32, output: UInt32, isIngress: Bool, ttl: Int?, bitsPerSecond: Double, samples: Int) {
+        self.agent = agent
+        self.input = input
+        self.output = output
+        self.isIngress = isIngress
+        self.ttl = ttl
+        self.bitsPerSecond = bitsPerSecond
+        self.samples = samples
+    }
+
+    /// Number of routers that the packets have passed, assuming one of the usual initial TTLs.
+    var routers: Int? { ttl.flatMap { ttl in [32, 64, 128, 255].first { $0 >= ttl }.map { $0 - ttl } } }
+
+    /// Gives sent packets the TTL with which they arrived, and joins the halves if there is only one input or one output port.
+    static func joiningHalves(_ all: [PathSamples]) -> [PathSamples] {
+        struct Arrival: Hashable { let agent: IPAddress, ttl: Int? }
+        let received = Dictionary(grouping: all.filter(\.isReceivedHalf)) { Arrival(agent: $0.agent, ttl: $0.ttl) }
+        var joined: [PathSamples] = [], sent: [Arrival: [PathSamples]] = [:]
+        for var one in all where !one.isReceivedHalf {
+            // After a router, or after a bridge.
+            let arrivals = [one.ttl.map { $0 + 1 }, one.ttl].map { Arrival(agent: one.agent, ttl: $0) }
+            guard !one.isIngress, one.input == 0, let arrival = arrivals.first(where: { received[$0] != nil }) else {
+                joined.append(one)
+                continue
+            }
+            one.ttl = arrival.ttl
+            sent[arrival, default: []].append(one)
+        }
+        for (arrival, inputs) in received.ordered(by: { ($0.key.agent, $0.key.ttl ?? 0) < ($1.key.agent, $1.key.ttl ?? 0) }) {
+            joined += join(inputs, sent[arrival] ?? [])
+        }
+        return joined
+    }
+
+    private var isReceivedHalf: Bool { isIngress && output == 0 }
+
+    /// The total rate is that of the inputs.
+    private static func join(_ inputs: [PathSamples], _ outputs: [PathSamples]) -> [PathSamples] {
+        if outputs.count == 1 {
+            return inputs.map { received in
+                var joined = received
+                joined.output = outputs[0].output
+                return joined
+            }
+        }
+        let total = outputs.reduce(0) { $0 + $1.bitsPerSecond }
+        guard inputs.count == 1, total > 0 else { return inputs + outputs }
+        return outputs.map { sent in
+            var joined = sent
+            joined.input = inputs[0].input
+            joined.isIngress = true
+            joined.bitsPerSecond *= inputs[0].bitsPerSecond / total
+            return joined
+        }
+    }
+}

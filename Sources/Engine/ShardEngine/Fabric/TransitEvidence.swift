@@ -1,0 +1,39 @@
+// Recognizes a router whose agent captures packets at each interface, as hsflowd's `pcap` module and pmacct do. Its samples look like
+// a server's: none has both an input and an output port. But only a router sends to or receives for an address that lies beyond
+// another of its ports. A TTL does not show that, because a server also forwards the packets of its containers.
+
+internal import Bytes
+
+struct TransitEvidence {
+    private struct Entry: Equatable {
+        let address: UInt64
+        let port: Int
+        /// Whether the address is the source of a received packet, or the destination of a sent one.
+        let isBeyondPort: Bool
+    }
+
+    /// The latest distinct ones.
+    private var entries: [Entry] = []
+    private var matchCount = 0
+
+    private static let entriesMax = 64
+    /// A single packet may have a forged source.
+    private static let matchesMin = 4
+
+    /// - Returns: whether the samples so far show transit traffic.
+    mutating func note(source: IPAddress, destination: IPAddress, port: Int, isIngress: Bool) -> Bool {
+        let new = [
+            Entry(address: source.stableHash, port: port, isBeyondPort: isIngress),
+            Entry(address: destination.stableHash, port: port, isBeyondPort: !isIngress),
+        ]
+        let opposite = entries.filter { old in new.contains { $0.address == old.address && $0.isBeyondPort != old.isBeyondPort } }
+        // An address on both sides of one port: the agent may report sent packets as received.
+        if opposite.contains(where: { $0.port == port }) {
+            matchCount = 0
+        } else if !opposite.isEmpty {
+            matchCount += 1
+        }
+        entries = (entries.filter { !new.contains($0) } + new).suffix(TransitEvidence.entriesMax)
+        return matchCount >= TransitEvidence.matchesMin
+    }
+}
