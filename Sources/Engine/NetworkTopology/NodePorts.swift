@@ -38,10 +38,12 @@ package struct NodePorts: Sendable {
         byName.merge(other.byName) { known, _ in known }
     }
 
+    package var hasUnnumberedPorts: Bool { !unnumbered.isEmpty }
+
     /// Finds the interfaces of the ports that the topology names differently from the agent. An interface is at most one port.
     /// - Returns: the ports that have neither an ifIndex nor an interface.
     @discardableResult package mutating func match(_ interfaces: @autoclosure () -> [NamedInterface]) -> [Place] {
-        guard !unnumbered.isEmpty else { return [] }
+        guard hasUnnumberedPorts else { return [] }
         let interfaces = interfaces(), names = Set(interfaces.compactMap(\.name))
         let missing = unnumbered.filter { !names.contains($0) }
         guard !missing.isEmpty else { return [] }

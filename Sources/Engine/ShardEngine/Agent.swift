@@ -47,6 +47,8 @@ package final class Agent {
     var thresholdStates = ThresholdStates()
     /// The agent's place in the topology as samples found it; nil until a sample needs it.
     var sampledPlace: SampledPlace?
+    /// A cache; not part of snapshots.
+    var portMatch: PortMatch?
     /// Hosts seen at the agent's edge ports.
     var hosts = HostSightings()
     /// Network adaptors of the machine and its guests.

@@ -10,7 +10,9 @@ extension WireWriter {
 
 extension WireReader {
     fileprivate mutating func float() throws(WireError) -> Float {
-        let value = Float(bitPattern: try integer())
+        // Not the generic `integer`, which is several times slower from another module: a survey has 80 of these per port.
+        guard let bits = UInt32(exactly: try unsigned()) else { throw fault(.badValue) }
+        let value = Float(bitPattern: bits)
         guard !value.isNaN || value.bitPattern == Float.nan.bitPattern else { throw fault(.badValue) }
         return value
     }

@@ -16,7 +16,7 @@ final class SampleNames: TopologyNames, HostDirectory, @unchecked Sendable {
     /// Owns this object, and outlives its use.
     private unowned let shard: Shard
     /// Number of the current topology; agents' places found in earlier ones are invalid.
-    private var topologyNumber = 0
+    private(set) var topologyNumber = 0
     /// The agent of the current datagram.
     private var agent: Agent?
     private var arrival: Int64 = 0
@@ -133,8 +133,7 @@ final class SampleNames: TopologyNames, HostDirectory, @unchecked Sendable {
         {
             return place
         }
-        let naming = AgentNaming(agent.address, hostName: view(of: agent).hostName, in: shard.topology)
-            .matching(view(of: agent).namedInterfaces)
+        let naming = view(of: agent).matched(AgentNaming(agent.address, hostName: view(of: agent).hostName, in: shard.topology))
         // Saturated: an arrival may be the largest possible number.
         let place = SampledPlace(
             topologyNumber: topologyNumber, found: min(arrival, .max - SampleNames.placeLifetime), naming: naming,

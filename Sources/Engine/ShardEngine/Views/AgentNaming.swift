@@ -16,6 +16,9 @@ package struct AgentNaming: Sendable {
         ports = topology.ports(of: agent, hostName: name)
     }
 
+    /// Whether the topology gives some of the agent's ports only by name.
+    var needsMatching: Bool { ports?.hasUnnumberedPorts ?? false }
+
     /// The same, but it also finds the ports that the topology names differently from the agent.
     package func matching(_ interfaces: @autoclosure () -> [NamedInterface]) -> AgentNaming {
         var naming = self

@@ -87,7 +87,7 @@ final class TopologyPlace {
 
     /// Reads the names of all interfaces, which finding the node does not need.
     func portNaming(of view: AgentView) -> AgentNaming {
-        let found = portNaming ?? naming(of: view).matching(view.namedInterfaces)
+        let found = portNaming ?? view.matched(naming(of: view))
         portNaming = found
         return found
     }
