@@ -186,6 +186,18 @@ func json(_ text: String) throws -> JSONValue { try RelaxedJSON.parse(Array(text
         #expect(bench.sent.map(\.alert.summary) == ["port 2 of 1", "port 1 of 1"])
     }
 
+    @Test func flappingDuringAMuteIsSentOnlyIfItContinues() throws {
+        var bench = Bench(), settled = condition(1, 1)
+        settled.isDormant = true
+        bench.mutes = [try MuteDefinition(json: json("{ports:['1:1']}"))]
+        bench.run([settled], seconds: 5)
+        bench.mutes = []
+        bench.run([settled], seconds: 60)
+        #expect(bench.log == [] && bench.incidents.count == 1)
+        bench.run([condition(1, 1)], seconds: 5)
+        #expect(bench.log == ["firing 1"])
+    }
+
     @Test func theEffectsOfMaintenanceElsewhereAreSent() throws {
         var bench = Bench(), cause = condition(1, 1), near = condition(1, 2), far = condition(2, 1)
         cause.subjects = ["switch"]
@@ -299,6 +311,15 @@ func json(_ text: String) throws -> JSONValue { try RelaxedJSON.parse(Array(text
         #expect(try text("{url:'udp://h'}").contains(#" port="a\nstatus=resolved" "#))
         #expect(
             try text("{url:'http://h',format:'slack'}").contains("&lt;!channel&gt; &amp; more \u{600}&lt;!here&gt;\u{301} \u{600}&amp;"))
+    }
+
+    @Test func anOutageOfWeirDoesNotResolveAlertsInAlertmanager() throws {
+        var bench = Bench()
+        bench.run([condition(1, 1)], seconds: 3)
+        let destination = try NotificationDefinition(json: json("{url:'http://h',format:'alertmanager'}"))
+        // 2023-11-14T22:13:20Z
+        let message = AlertMessage(bench.sent[0].alert, .firing, to: "noc", destination, at: 1_700_000_000 * second)
+        #expect(message.text.contains(#""endsAt":"2023-11-15T22:13:20"#))
     }
 
     @Test(arguments: [(0, "0"), (0.001, "0.001"), (0.5, "0.5"), (93.14, "93.1"), (999.6, "1k"), (1.254e9, "1.25G"), (-2500, "-2.5k")])

@@ -45,6 +45,8 @@ package struct AlertCondition: Equatable, Sendable {
     package var isStale = false
     /// Whether polls of its agent are missing, so that it may have ended unnoticed. A rule's duration then does not run out.
     package var isUnconfirmed = false
+    /// Whether it rests only on past events, like a flapping link that is up. The end of a mute does not make those news.
+    package var isDormant = false
     /// Conditions that have a subject in common have one cause.
     package var subjects: [String] = []
     /// Whether it is only an effect of another condition. It then neither opens an incident nor keeps one open.

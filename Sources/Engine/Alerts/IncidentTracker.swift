@@ -142,6 +142,8 @@ package struct IncidentTracker: Sendable {
             causes.isEmpty
             ? active[position].isMuted && !mutes.definitions.isEmpty : causes.allSatisfy { mutes.contains($0.condition, of: $0.rule) }
         guard isMuted != active[position].isMuted else { return }
+        let failing = causes.filter { $0.state == .failing }
+        if !isMuted, !failing.isEmpty, failing.allSatisfy(\.condition.isDormant) { return }
         active[position].isMuted = isMuted
         if isMuted { active[position].recipients = active[position].recipients.filter { $0.value.severity != nil } }
         changed.insert(active[position].id)
@@ -266,6 +268,7 @@ extension AlertCondition {
         if current.location.node != nil || location.node == nil && current.location.agent != nil { location = current.location }
         peer = current.peer ?? peer
         lags = current.lags
+        isDormant = current.isDormant
         if labels.count < current.labels.count { labels = current.labels }
         guard !current.summary.isEmpty else { return }
         summary = current.summary

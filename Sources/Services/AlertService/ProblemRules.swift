@@ -90,6 +90,7 @@ extension FabricProblem {
         condition.magnitude = magnitude
         condition.subjects = subjects
         condition.isSecondary = isSymptom
+        condition.isDormant = kind == .linkFlapping && evidence.contains { $0.name == "endsDown" && $0.value == 0 }
         return condition
     }
 }
