@@ -32,8 +32,8 @@ package struct FabricSurvey: Sendable {
     /// By the receiving port.
     private var losses: [FabricProblem.Location: LossHistory] = [:]
     package private(set) var groups: [LoadSharingGroup] = []
-    /// Number of links of each switch.
-    private(set) var linkCounts: [IPAddress: Int] = [:]
+    /// Indices in `links`.
+    private(set) var linksOfSwitch: [IPAddress: [Int]] = [:]
     private(set) var problems: [FabricProblem] = []
     package let portCount: Int
 
@@ -58,7 +58,7 @@ package struct FabricSurvey: Sendable {
         links = topology.links.isEmpty ? (confirmed + remembered).ordered { $0.ends[0] < $1.ends[0] } : inventory.configuredLinks(topology)
         for (index, link) in links.enumerated() {
             for end in link.ends { for port in [end] + (inventory.lags[end] ?? []) { linkAt[port] = index } }
-            for end in link.ends { linkCounts[devices[end.device].agent, default: 0] += 1 }
+            for end in link.ends { linksOfSwitch[devices[end.device].agent, default: []].append(index) }
             if link.ends.count == 2 { (peers[link.ends[0]], peers[link.ends[1]]) = (link.ends[1], link.ends[0]) }
         }
         portsDown = links.flatMap { $0.ends.flatMap(inventory.physicalPorts) }.filter {

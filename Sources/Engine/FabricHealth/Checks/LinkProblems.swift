@@ -9,8 +9,8 @@ struct LinkProblems {
         let subjects: [String]
         /// When the congestion that it causes may have begun.
         let effects: ClosedRange<Int64>?
-        /// Whether it is still down or flapping.
-        var lasts = false
+        /// When it was first polled up again; nil while it is down or flapping.
+        var recovery: Int64?
     }
 
     private let report: FabricReport
@@ -51,7 +51,7 @@ struct LinkProblems {
         guard let poll = report.port(end)?.counters, poll.status == .up, poll.hasChanged else { return }
         let peer = report.survey.link(at: end)?.peer.map { report.survey.inventory.devices[$0.device].agent }
         guard report.time - poll.statusSince < 4 * max(interval, peer.map(report.liveness.pollingInterval) ?? 0) else { return }
-        let failure = Failure(subjects: subjects([end]), effects: .min...poll.statusSince + 2 * interval)
+        let failure = Failure(subjects: subjects([end]), effects: .min...poll.statusSince + 2 * interval, recovery: poll.statusSince)
         failureAtPort[end] = failureAtPort[end] ?? failure
         failuresAtSwitch[agent, default: []].append(failure)
     }
@@ -108,32 +108,53 @@ struct LinkProblems {
         // A shard that has lost its state does not know since when a port is down.
         let isStartKnown = cable.down.allSatisfy(\.poll.hasChanged)
         let effects = earliest.map { (isStartKnown ? $0 - 2 * margin : .min)...max($0, latest) + 4 * margin }
-        let failure = Failure(subjects: subjects, effects: effects, lasts: true)
+        let failure = Failure(subjects: subjects, effects: effects)
         for end in ends { failureAtPort[end] = failure }
         if !isEdge { for agent in cable.agents { failuresAtSwitch[agent, default: []].append(failure) } }
     }
 
     /// The problem as a symptom, if a failed link explains it: its own, or for congestion another one of the same switch.
+    /// Congestion is a symptom without subjects while a poll that could show its cause is missing.
     func attributed(_ problem: FabricProblem) -> FabricProblem {
-        guard !failureAtPort.isEmpty, problem.kind != .miscabling else { return problem }
+        guard !failureAtPort.isEmpty || problem.kind.isCongestion, problem.kind != .miscabling else { return problem }
         let locations = [problem.location, problem.peer].compactMap(\.self)
         let ends = locations.compactMap { at in
             at.agent.flatMap { agent in at.ifIndex.flatMap { report.survey.inventory.endpoint(agent, $0) } }
         }
-        var causes = ends.compactMap { failureAtPort[$0] }
+        var causes = ends.compactMap { failureAtPort[$0] }, isCauseOpen = false
+        // Unlike congestion and loss, these show at the first poll. Later ones are new faults.
+        if [.errors, .opticalPower].contains(problem.kind), let agent = problem.location.agent {
+            causes.removeAll { $0.recovery.map { problem.start > $0 + report.liveness.pollingInterval(agent) / 2 } ?? false }
+        }
         if problem.kind.isCongestion, let end = ends.first, report.survey.linkAt[end] != nil {
             for agent in locations.compactMap(\.agent) {
-                let hasFewLinks = report.survey.linkCounts[agent] ?? 0 <= LinkProblems.fewLinks
+                let links = report.survey.linksOfSwitch[agent] ?? [], hasFewLinks = links.count <= LinkProblems.fewLinks
+                if hasFewLinks, links.contains(where: { mayHaveFailedUnseen(report.survey.links[$0], at: agent, before: problem) }) {
+                    isCauseOpen = true
+                }
                 causes += (failuresAtSwitch[agent] ?? []).filter { failure in
                     guard let effects = failure.effects, problem.start >= effects.lowerBound else { return false }
-                    return problem.start <= effects.upperBound || failure.lasts && hasFewLinks
+                    return problem.start <= effects.upperBound || failure.recovery == nil && hasFewLinks
                 }
             }
         }
-        guard !causes.isEmpty else { return problem }
+        guard !causes.isEmpty || isCauseOpen else { return problem }
         var symptom = problem
         symptom.subjects = causes.prefix(8).flatMap(\.subjects)
         symptom.isSymptom = true
         return symptom
+    }
+
+    /// Whether the poll that would have shown a link down before some congestion was lost. That delays a page by at most one poll.
+    private func mayHaveFailedUnseen(_ link: FabricLink, at agent: IPAddress, before congestion: FabricProblem) -> Bool {
+        let survey = report.survey, interval = report.liveness.pollingInterval(agent)
+        guard report.time - congestion.start < interval else { return false }
+        let oldestPolls = link.ends.map { end in
+            let polls = survey.inventory.physicalPorts(end).compactMap { report.port($0)?.counters }.filter { $0.status == .up }
+            return (agent: survey.inventory.devices[end.device].agent, time: polls.map(\.polled).min() ?? .max)
+        }
+        return oldestPolls.allSatisfy {
+            $0.time < ($0.agent == agent ? survey.time - interval - second : congestion.start - interval / 2)
+        }
     }
 }

@@ -102,6 +102,13 @@ extension FabricReport {
         return heard.upperBound - max(since, heard.lowerBound) > silenceLimit(liveness.pollingInterval(agent))
     }
 
+    /// Whether a port that is down has not been up since it, or its other end, was shut down lately.
+    func isDownSinceShutdown(_ end: Endpoint) -> Bool {
+        let agent = survey.inventory.devices[end.device].agent
+        guard let shutdown = shutdowns[FabricProblem.Location(agent: agent, node: "", ifIndex: end.ifIndex)] else { return false }
+        return port(end)?.faults?.transitions.last ?? .min <= shutdown + liveness.pollingInterval(agent)
+    }
+
     /// The latest that is known about a port.
     func port(_ end: Endpoint) -> PortState? {
         let agent = survey.inventory.devices[end.device].agent
@@ -170,8 +177,14 @@ extension FabricReport {
                 // A whole shutdown may have passed before the first poll after a gap.
                 let heard = liveness.contacts[agent]?.gapEnd ?? .min, first = survey.inventory.devices[end.device].firstArrival
                 let followsGap = heard > first + interval && poll.statusSince >= heard && poll.statusSince - heard < interval - second / 2
+                var counted = transitions.filter { $0 >= oldest }
+                // Coming up after a shutdown or a reboot is part of it, however long that takes.
+                let beginsWithRecovery = counted.count.isMultiple(of: 2) != (poll.status == .up)
+                if beginsWithRecovery, let fall = transitions.dropLast(counted.count).last, fall < excused + 2 * interval {
+                    counted = Array(counted.dropFirst())
+                }
                 return LinkStatus.Port(
-                    end: end, agent: agent, poll: poll, transitions: transitions.filter { $0 >= oldest },
+                    end: end, agent: agent, poll: poll, transitions: counted,
                     wasUp: transitions.last == poll.statusSince && !followsGap)
             }
         }

@@ -36,7 +36,9 @@ extension Inventory {
     private func isCertainly(_ end: Endpoint, not expected: Topology.LinkEnd) -> Bool {
         let device = devices[end.device]
         guard let node = self[end]?.node ?? device.node else { return devices.contains { $0.node == expected.node } }
-        return node != expected.node || device.ports.contains { $0.name == expected.port }
+        // Only a poll shows whether a port is a member of a LAG.
+        let isLAG = lags[end] != nil
+        return node != expected.node || device.ports.contains { $0.name == expected.port && !(isLAG && $0.counters.status == .unknown) }
     }
 
     /// The name by which the topology knows a port arrives with the port's first poll.

@@ -132,8 +132,12 @@ package struct FabricTracker: Sendable {
             for (near, far) in zip(link.ends, link.ends.reversed()) {
                 guard report.liveness.isReporting(inventory.devices[far.device].agent, at: report.time) else { continue }
                 let agent = inventory.devices[near.device].agent
-                let isDown = inventory.physicalPorts(far).allSatisfy { inventory.counters($0)?.status == .down }
-                if isDown { linksDown[agent, default: 0] += 1 } else { connected.insert(agent) }
+                let ports = inventory.physicalPorts(far)
+                if !ports.allSatisfy({ inventory.counters($0)?.status == .down }) {
+                    connected.insert(agent)
+                } else if !ports.contains(where: report.isDownSinceShutdown) {
+                    linksDown[agent, default: 0] += 1
+                }
             }
         }
         return Set(linksDown.filter { $0.value >= 2 }.keys).subtracting(connected)
@@ -154,6 +158,11 @@ package struct FabricTracker: Sendable {
             }
         }
         report.faulty = Inventory(faulty)
+        // A port that was shut down before its shard first saw it has no change of status.
+        for end in report.survey.portsDown {
+            guard let poll = report.survey.inventory.counters(end), poll.status == .disabled else { continue }
+            noteShutdown(of: report.survey.inventory.devices[end.device].agent, end.ifIndex, at: poll.polled)
+        }
         report.shutdowns = report.shutdowns.filter { abs(now - $0.value) < 2 * PortFaults.transitionLifetime }
     }
 
