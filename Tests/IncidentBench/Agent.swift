@@ -51,10 +51,14 @@ final class Agent {
             Timer(content: .counters($0), interval: settings.pollingInterval)
         }
         timers.append(Timer(content: .host, interval: settings.pollingInterval))
-        let uplinks = settings.ports.filter { fabric.ports[$0].speed == 100e9 }, interval = fabric.samplesTraffic ? 3.0 : 30
-        timers += groups(uplinks, of: 8).map { Timer(content: .frames($0), interval: fabric.ports.count > 1_000 ? 600 : interval) }
+        let host = fabric.quirks.contains(.routingHosts) ? settings.ports.filter { fabric.ports[$0].name.hasPrefix("host") }.prefix(1) : []
+        let sampled = settings.ports.filter { fabric.ports[$0].speed == Fabric.uplinkSpeed } + host
+        let interval = fabric.samplesTraffic ? 3.0 : 30
+        timers += groups(sampled, of: 8).map { Timer(content: .frames($0), interval: fabric.ports.count > 1_000 ? 600 : interval) }
         start(at: 0)
     }
+
+    private var capturesPackets: Bool { fabric.quirks.contains(.linuxRouters) && node % 2 == 0 }
 
     private func start(at time: Double) {
         sequence = 0
@@ -100,18 +104,23 @@ final class Agent {
     private func write(_ timer: inout Timer, at time: Double) -> Bool {
         var ports = [0]
         if case .counters(let polled) = timer.content { ports = polled }
-        if case .frames(let sampled) = timer.content { ports = sampled.filter { network.read($0, at: time).peer != nil } }
+        if case .frames(let sampled) = timer.content { ports = sampled.filter { network.read($0, at: time).status == .up } }
         guard !ports.isEmpty else { return false }
         timer.sequence += 1
         sequence += 1
         writer.reset()
         writer.add(5, 1, 0x0A00_0001 + UInt32(node), 0)
-        writer.add(sequence, UInt32(truncatingIfNeeded: Int((time - started) * 1_000)), UInt32(ports.count))
+        var sampleCount = ports.count
+        if case .frames = timer.content, capturesPackets { sampleCount *= 2 }
+        writer.add(sequence, UInt32(truncatingIfNeeded: Int((time - started) * 1_000)), UInt32(sampleCount))
         let cache = settings.cacheInterval, readTime = cache > 0 ? max(booted, (time / cache).rounded(.down) * cache) : time
         for port in ports {
             switch timer.content {
             case .counters: writeCounters(of: port, network.read(port, at: readTime), sequence: timer.sequence)
-            case .frames: writeFrame(at: port, from: network.read(port, at: time).peer ?? port, sequence: timer.sequence)
+            case .frames:
+                let peer = network.read(port, at: time).peer
+                writeFrame(at: port, peer: peer, isSent: false, sequence: capturesPackets ? 2 * timer.sequence - 1 : timer.sequence)
+                if capturesPackets { writeFrame(at: port, peer: peer, isSent: true, sequence: 2 * timer.sequence) }
             case .host: writeHost(sequence: timer.sequence)
             }
         }
@@ -121,11 +130,12 @@ final class Agent {
     // MARK: Samples
 
     private func writeCounters(of index: Int, _ reading: PortReading, sequence: UInt32) {
-        let port = fabric.ports[index], hasOptics = fabric.reportsOpticsAndPFC && port.speed == 100e9
+        let port = fabric.ports[index], hasOptics = fabric.reportsOpticsAndPFC && port.speed == Fabric.uplinkSpeed
         func total(_ counter: Int) -> UInt64 { UInt64(reading.totals[counter]) }
         func wrapped(_ counter: Int) -> UInt32 { UInt32(truncatingIfNeeded: total(counter)) }
         let sample = writer.begin(2)
-        writer.add(sequence, port.ifIndex, 2 + (hasOptics ? 2 : 0) + (port.isLAGMember ? 1 : 0))
+        let hasDarkLanes = fabric.quirks.contains(.darkLanes) && !hasOptics
+        writer.add(sequence, port.ifIndex, 2 + (hasOptics ? 2 : hasDarkLanes ? 1 : 0) + (port.isLAGMember ? 1 : 0))
         writer.record(1) { record in
             record.add(port.ifIndex, 6)
             record.add(wide: UInt64(port.speed))
@@ -143,26 +153,32 @@ final class Agent {
             writer.record(7) { record in
                 for system in [node, partner] { record.add(0x0200_0001, UInt32(system) << 16) }
                 record.add(Fabric.lagIndex + UInt32(node < fabric.spineCount ? partner : 0))
-                record.add(reading.status == .up ? 0x053D_053D : 0x0505_0505)
+                record.add(reading.status == .up && !port.isStandby ? 0x053D_053D : 0x0505_0505)
                 for _ in 0..<8 { record.add(0) }
             }
         }
         if hasOptics {
-            writer.record(10) { record in
-                record.add(port.ifIndex, 2, 3_300, 41_000)
-                record.add(2)
-                for lane: UInt32 in 1...2 {
-                    record.add(lane, 40_000, 1_100, 200)
-                    record.add(2_800, 1_310, reading.status != .up || reading.hasDarkLane && lane == 2 ? 1 : 700 + 40 * lane)
-                    record.add(100, 2_800, 1_310)
-                }
-            }
+            writeOptics(of: port, lanesLit: [reading.status == .up, reading.status == .up && !reading.hasDarkLane])
             writer.record(11) { record in
                 record.add(wrapped(PortReading.pausesSent), wrapped(PortReading.pausesReceived), wrapped(PortReading.pausesReceived) &* 100)
                 record.add(0, 0)
             }
         }
+        // Host sFlow reports the whole module for each leg.
+        if hasDarkLanes { writeOptics(of: port, lanesLit: [reading.status == .up, reading.status == .up, false, false]) }
         writer.end(sample)
+    }
+
+    private func writeOptics(of port: Fabric.Port, lanesLit: [Bool]) {
+        writer.record(10) { record in
+            record.add(port.ifIndex, UInt32(lanesLit.count), 3_300, 41_000)
+            record.add(UInt32(lanesLit.count))
+            for (lane, isLit) in zip(UInt32(1)..., lanesLit) {
+                record.add(lane, 40_000, 1_100, 200)
+                record.add(2_800, 1_310, isLit ? 700 + 40 * lane : 1)
+                record.add(100, 2_800, 1_310)
+            }
+        }
     }
 
     private func writeHost(sequence: UInt32) {
@@ -178,24 +194,30 @@ final class Agent {
     }
 
     /// A routed packet, or an LLDP frame.
-    private func writeFrame(at port: Int, from peer: Int, sequence: UInt32) {
-        func mac(_ index: Int) -> [UInt8] {
-            let port = fabric.ports[index]
-            return [2, 0, 0, UInt8(port.node), 0, port.isLAGMember ? 0 : UInt8(port.ifIndex)]
+    /// - Parameter peer: nil for a host.
+    private func writeFrame(at port: Int, peer: Int?, isSent: Bool, sequence: UInt32) {
+        func mac(_ index: Int?) -> [UInt8] {
+            guard let own = index.map({ fabric.ports[$0] }) else { return [2, 0, 1, UInt8(node), 0, 0] }
+            return [2, 0, 0, UInt8(own.node), 0, own.isLAGMember ? 0 : UInt8(own.ifIndex)]
         }
+        let sender = isSent ? port : peer, ifIndex = fabric.ports[port].ifIndex
         var frame: [UInt8]
-        if fabric.samplesTraffic {
-            frame = mac(port) + mac(peer)
-            frame += [8, 0, 0x45, 0, 4, 208, 0, 0, 0, 0, 62, 17, 0, 0, 10, 1, 0, 1, 10, 2, 0, 1, 15, 160, 19, 136, 4, 188, 0, 0]
-        } else {
-            let name = Array(fabric.ports[peer].name.utf8), system = Array(fabric.switches[fabric.ports[peer].node].name.utf8)
-            let fields: [(type: UInt8, value: [UInt8])] = [(1, [4] + mac(peer)), (2, [5] + name), (3, [0, 120]), (5, system), (0, [])]
-            frame = [1, 0x80, 0xC2, 0, 0, 0x0E] + mac(peer) + [0x88, 0xCC]
+        if let sender, !fabric.samplesTraffic || fabric.ports[port].isStandby {
+            let name = Array(fabric.ports[sender].name.utf8), system = Array(fabric.switches[fabric.ports[sender].node].name.utf8)
+            let fields: [(type: UInt8, value: [UInt8])] = [(1, [4] + mac(sender)), (2, [5] + name), (3, [0, 120]), (5, system), (0, [])]
+            frame = [1, 0x80, 0xC2, 0, 0, 0x0E] + mac(sender) + [0x88, 0xCC]
             for field in fields { frame += [field.type << 1, UInt8(field.value.count)] + field.value }
+        } else {
+            // An address of its own lies beyond each port. The ports exchange packets with their neighbors in the switch.
+            let beyond: [UInt8] = [10, 1, 0, UInt8(truncatingIfNeeded: ifIndex)], other: [UInt8] = [10, 1, 0, ((beyond[3] &- 1) ^ 1) &+ 1]
+            frame = mac(isSent ? peer : port) + mac(sender)
+            frame += [8, 0, 0x45, 0, 4, 208, 0, 0, 0, 0, sender == nil ? 63 : 62, 17, 0, 0]
+            frame += isSent ? other + beyond : beyond + other
+            frame += [15, 160, 19, 136, 4, 188, 0, 0]
         }
-        let sample = writer.begin(1), ifIndex = fabric.ports[port].ifIndex
+        let sample = writer.begin(1), device: UInt32 = 0x3FFF_FFFF
         writer.add(sequence, ifIndex, 1_000, sequence &* 1_000)
-        writer.add(0, ifIndex, 0, 1)
+        writer.add(0, isSent ? device : ifIndex, isSent ? ifIndex : capturesPackets ? device : 0, 1)
         writer.record(1) { record in
             record.add(1, UInt32(Network.frameBytes), 4)
             record.add(opaque: frame)

@@ -26,7 +26,8 @@ extension Scenario {
             fabric.isTopologyConfigured ? "configured topology" : "discovery",
             fabric.ports.contains(where: \.isLAGMember) ? "LAG" : "no LAG",
         ]
-        return [traits.joined(separator: ", ")] + switches + events.map(describe) + collectorEvents.map(describe)
+        return [(traits + fabric.quirks.map(\.rawValue)).joined(separator: ", ")] + switches + events.map(describe)
+            + collectorEvents.map(describe)
             + receiverEvents.map { "receiver \($0.kind) \(period($0.start, $0.end)) \(Int($0.seconds))" }
     }
 }

@@ -117,7 +117,10 @@ struct Expectations {
             var congestion = Expectation(
                 title: title, start: event.start, end: event.lastEffect, names: Expectations.congestion, places: detours(around: event))
             congestion.isAmbiguous = true
-            return congestion.places.isEmpty ? [] : [congestion]
+            var hidden = Expectation(
+                title: title, start: event.start, end: event.lastEffect, names: ["link_down"], places: places(of: cables))
+            hidden.isAmbiguous = true
+            return (congestion.places.isEmpty ? [] : [congestion]) + (isHidden(shutdown: event) ? [hidden] : [])
         case .recabling:
             // Weir may still believe in the old cabling when one of these switches fails.
             var moved = Expectation(title: title, start: event.start, end: .infinity, names: ["link_down"], places: places(of: cables))
@@ -138,6 +141,15 @@ struct Expectations {
         case .saturation, .ecmpImbalance, .lagImbalance:
             let threshold = fabric.cables[event.target].spinePort == nil ? [expect(["busy"], at: [place(event.port)])] : []
             return [expect(["saturation", "ecmp_imbalance", "lag_imbalance"], at: places(of: cables))] + threshold
+        }
+    }
+
+    /// Whether an outage of the path that is too short to notice may have swallowed all polls that show it.
+    private func isHidden(shutdown: FabricEvent) -> Bool {
+        let agent = fabric.switches[fabric.ports[shutdown.port].node], interval = agent.pollingInterval
+        return scenario.collectorEvents.contains {
+            $0.kind == .pathOutage && $0.end - $0.start < 2.5 * interval
+                && max($0.start - shutdown.start, shutdown.end - $0.end) < interval + agent.cacheInterval
         }
     }
 
@@ -174,7 +186,8 @@ struct Expectations {
             // An agent that returns from silence has a new uptime, as after a reboot.
             // If it returns during an outage, Weir cannot tell for how long it has been booting.
             let heard = outages(affecting: [other.target]).filter { $0.start <= other.end }.map(\.end).reduce(other.end, max)
-            gaps.append((other.start, heard + (other.kind == .agentRestart ? 0 : Expectations.boot)))
+            // Nor whether only the agent has restarted, because the counters to compare with have expired.
+            gaps.append((other.start, heard + (other.kind == .agentRestart && heard == other.end ? 0 : Expectations.boot)))
         }
         // A change of the traffic hides loss for a window.
         if event.kind == .silentLoss {
@@ -182,7 +195,11 @@ struct Expectations {
                 $0.kind == .linkFlap ? [($0.start, $0.end)] : [($0.start, $0.start), ($0.lastEffect, $0.lastEffect)]
             }
         }
+        // Congestion may be the effect of another link's failure, which a lost poll would hide.
+        let isCongestion = [.saturation, .discards, .pfc, .ecmpImbalance, .lagImbalance].contains(event.kind) && nodes.count == 2
+        let watched = isCongestion ? ports + switches.flatMap(\.ports).filter { fabric.ports[$0].speed == Fabric.uplinkSpeed } : ports
         let lost = lostPolls.filter { $0.ports.contains(where: ports.contains) }.map(\.time)
+        let lostNearby = lostPolls.filter { $0.ports.contains(where: watched.contains) && !$0.ports.contains(where: ports.contains) }
         func due(_ need: Double, from start: Double) -> Double {
             guard start.isFinite else { return .infinity }
             var need = need + allowance
@@ -190,13 +207,18 @@ struct Expectations {
             {
                 need += event.kind == .linkFlap ? 2 * event.delay : interval
             }
-            return finish(need, from: start, despite: gaps, interval: interval)
+            let end = finish(need, from: start, despite: gaps, interval: interval)
+            guard lostNearby.contains(where: { $0.time > start - interval && $0.time <= end }) else { return end }
+            return finish(need + interval, from: start, despite: gaps, interval: interval)
         }
         expectation.pollingInterval = interval
         expectation.due = due(needs.page, from: event.start)
         expectation.pageDeadline = delivery(of: expectation.due, since: event.start)
         expectation.isUndisturbed = expectation.pageDeadline == event.start + (needs.page + allowance) && needs.page == 2 * interval
-        expectation.resolveDeadline = delivery(of: due(needs.resolve, from: event.lastEffect), since: event.start)
+        // The congestion of several members of a LAG is one incident.
+        let isInLAG = event.kind == .saturation && fabric.ports[event.port].isLAGMember
+        let repair = scenario.events.filter { isInLAG && $0.kind == .lagImbalance }.map(\.end).reduce(event.lastEffect, max)
+        expectation.resolveDeadline = delivery(of: due(needs.resolve, from: repair), since: event.start)
         let escalated = max(expectation.due, due(needs.page, from: event.escalation))
         if escalated <= event.end { expectation.criticalDeadline = delivery(of: escalated, since: event.start) }
         expectation.isAmbiguous = isAmbiguous(event, nodes: nodes, interval: interval, lost: lost)

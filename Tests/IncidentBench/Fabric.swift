@@ -11,6 +11,18 @@ extension SeededGenerator {
 }
 
 struct Fabric {
+    /// What real networks have, and must cause no page and hide no fault.
+    enum Quirk: String, CaseIterable {
+        /// A second cable from a leaf to a spine that spanning tree blocks, and a LAG member that LACP keeps on standby.
+        case blockedUplink, standbyMember
+        /// A spare port has a module without a fibre, and host ports are legs of breakouts with unused lanes.
+        case darkLanes
+        /// Every other agent captures packets at each interface, so that no sample has both an input and an output port.
+        case linuxRouters
+        /// A host of each leaf forwards the packets of its containers.
+        case routingHosts
+    }
+
     struct Switch {
         let name: String
         var ports: [Int] = []
@@ -32,6 +44,8 @@ struct Fabric {
         var lagPartner: Int?
         /// Of a port without a cable.
         var isDisabled = false
+        /// Whether it is up, but carries no traffic.
+        var isStandby = false
 
         var isLAGMember: Bool { lagPartner != nil }
     }
@@ -49,8 +63,10 @@ struct Fabric {
     let samplesTraffic: Bool
     let reportsOpticsAndPFC: Bool
     let isTopologyConfigured: Bool
+    private(set) var quirks: [Quirk] = []
 
     static let lagIndex: UInt32 = 1_000
+    static let uplinkSpeed = 100e9
     /// A leaf with two uplinks of this utilization saturates one when the other fails.
     static let highUtilization = 0.47
 
@@ -88,12 +104,28 @@ struct Fabric {
         }
     }
 
+    /// Adds those that are possible in this fabric.
+    mutating func add(_ chosen: [Quirk]) {
+        let hasLAG = ports.contains(where: \.isLAGMember)
+        quirks = chosen.filter { quirk in
+            switch quirk {
+            case .blockedUplink: true
+            case .standbyMember: hasLAG
+            case .darkLanes: reportsOpticsAndPFC
+            case .linuxRouters, .routingHosts: samplesTraffic
+            }
+        }
+        if quirks.contains(.blockedUplink) { addStandbyCable(from: spineCount + 1, to: 1, isMember: false) }
+        if quirks.contains(.standbyMember) { addStandbyCable(from: spineCount, to: 0, isMember: true) }
+    }
+
     var longestInterval: Double { switches.map(\.pollingInterval).max() ?? 0 }
 
     func address(of node: Int) -> String { "10.0.0.\(node + 1)" }
     func name(ofPort port: Int) -> String { "\(switches[ports[port].node].name) \(ports[port].name)" }
     func leaf(of cable: Int) -> Int { ports[cables[cable].leafPort].node }
     func nodes(of cable: Int) -> [Int] { cables[cable].ports.map { ports[$0].node } }
+    func isStandby(_ cable: Int) -> Bool { ports[cables[cable].leafPort].isStandby }
     func isBusy(_ leaf: Int) -> Bool { switches[leaf].utilization.up == Fabric.highUtilization }
 
     private mutating func addSwitch(
@@ -111,11 +143,22 @@ struct Fabric {
         let range = 0.05...(hasLAG ? 0.15 : 0.25), isBusy = mayBeBusy && !hasLAG && random.chance(4)
         switches[leaf].utilization = (isBusy ? Fabric.highUtilization : random.number(range), random.number(range))
         for spine in (hasLAG ? [0] : []) + Array(0..<spineCount) {
-            let cable = Cable(leafPort: addPort(leaf, "swp", speed: 100e9), spinePort: addPort(spine, "swp", speed: 100e9))
+            let cable = Cable(
+                leafPort: addPort(leaf, "swp", speed: Fabric.uplinkSpeed), spinePort: addPort(spine, "swp", speed: Fabric.uplinkSpeed))
             if hasLAG, spine == 0 { for (port, partner) in zip(cable.ports, [spine, leaf]) { ports[port].lagPartner = partner } }
             cables.append(cable)
         }
         for _ in 0..<hostCount { cables.append(Cable(leafPort: addPort(leaf, "host", speed: 25e9), spinePort: nil)) }
+    }
+
+    private mutating func addStandbyCable(from leaf: Int, to spine: Int, isMember: Bool) {
+        let speed = Fabric.uplinkSpeed
+        let cable = Cable(leafPort: addPort(leaf, "swp", speed: speed), spinePort: addPort(spine, "swp", speed: speed))
+        for (port, partner) in zip(cable.ports, [spine, leaf]) {
+            ports[port].isStandby = true
+            ports[port].lagPartner = isMember ? partner : nil
+        }
+        cables.append(cable)
     }
 
     private mutating func addSparePort(_ node: Int, isDisabled: Bool) {

@@ -72,7 +72,7 @@ struct Judge {
             return current.filter { expectations[$0].names.contains(message.name) && expectations[$0].places.contains(place) }
                 .min { distance($0) < distance($1) }
         }
-        let places = message.conditions.map(place)
+        let places = message.conditions.filter { $0.hasDirection == message.conditions[0].hasDirection }.map(place)
         guard let headline = places.first else {
             report(.falsePage, "no location: \(message)")
             return []

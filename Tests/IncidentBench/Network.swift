@@ -109,6 +109,7 @@ final class Network {
 
     /// The uplinks of a leaf that are up share its traffic.
     private func setTraffic(_ ports: inout [PortReading], _ cables: [Fabric.Cable]) {
+        let cables = cables.filter { !fabric.ports[$0.leafPort].isStandby }
         var uplinks = fabric.switches.map { _ in (all: 0.0, up: 0.0) }
         for cable in cables where cable.spinePort != nil {
             uplinks[fabric.ports[cable.leafPort].node].all += 1

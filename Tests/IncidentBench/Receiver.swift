@@ -6,6 +6,8 @@ import Notifications
 struct Message {
     struct Condition {
         let agent: String?, node: String?, ifIndex: UInt32?
+        /// Problems of traffic have one, and those of a link's status do not.
+        let hasDirection: Bool
     }
 
     let time: Double
@@ -37,7 +39,7 @@ final class Receiver {
             conditions = listed.map { $0.object?["labels"]?.object }.map { labels in
                 Message.Condition(
                     agent: string(labels?["agent"]), node: string(labels?["node"]),
-                    ifIndex: string(labels?["dataSource"]).flatMap { UInt32($0) })
+                    ifIndex: string(labels?["dataSource"]).flatMap { UInt32($0) }, hasDirection: labels?["direction"] != nil)
             }
         }
         messages.append(

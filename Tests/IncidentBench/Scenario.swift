@@ -74,7 +74,10 @@ struct Scenario {
     init(seed: Int) {
         self.seed = seed
         random = SeededGenerator(seed: seed)
-        fabric = Fabric(&random)
+        var fabric = Fabric(&random), quirks = SeededGenerator(seed: seed ^ 0x2222_0000_0000)
+        fabric.add(Fabric.Quirk.allCases.filter { _ in quirks.chance(6) })
+        self.fabric = fabric
+        usedCables = Set(fabric.cables.indices.filter(fabric.isStandby))
         isCluster = random.chance(2)
         // Weir first learns the healthy fabric.
         let interval = fabric.longestInterval, first = 4 * interval + 20
