@@ -217,18 +217,27 @@ package actor FabricMonitor {
 
     /// Takes the agents in turn, so that its cost does not grow with the fabric.
     package nonisolated var samplingJob: Job {
-        var job = Job("sampling-check", every: .zero, [.leaderOnly, .followsData]) { await self.compareSamples(at: $0.dataTime()) }
+        var job = Job("sampling-check", every: .zero, [.leaderOnly, .followsData]) { try await self.compareSamples(at: $0.dataTime()) }
         // A new installation is the most likely to be misconfigured, so the first results come sooner.
         job.pause = { .seconds($0.runs < 4 ? 20 : 60) }
         return job
     }
 
-    private func compareSamples(at now: Int64) async {
+    private func compareSamples(at now: Int64) async throws {
         let agents = report.survey.agents(after: lastCompared, withPorts: FabricMonitor.comparedPorts)
         lastCompared = agents.last
-        // Without the history, or while a worker is away or runs an earlier release, nothing is known.
-        guard !agents.isEmpty, let verdicts = try? await queries.history.samplingVerdicts(of: Set(agents), at: now) else { return }
-        tracker.note(verdicts, at: now)
+        var verdicts: [SamplingVerdict] = []
+        // Earlier verdicts expire also while there are no new ones.
+        defer { tracker.note(verdicts, at: now) }
+        guard !agents.isEmpty else { return }
+        do {
+            verdicts = try await queries.history.samplingVerdicts(of: Set(agents), at: now)
+        } catch HistoryError.disabled, HistoryError.unsupported {
+            // Without the history, or while a worker runs an earlier release, nothing is known.
+        } catch {
+            try Task.checkCancellation()
+            throw JobError("failed to read the history: \(error)")
+        }
     }
 
     // MARK: The inventory

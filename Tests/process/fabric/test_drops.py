@@ -50,6 +50,7 @@ def test_drops(directory):
     with replayed(capture(directory / "drops.pcap", sent)) as server:
         during, after, both, one = (server.json(f"/fabric/drops/json?{query}") for query in (
             f"from={start + 500}&to={start + 60_500}", "from=-50s", f"from={start}", f"from={start}&agent=10.9.0.2"))
+        filtered = server.json(f"/fabric/drops/json?from={start}&source=10.1.0.5")
         equal("an invalid agent", server.ask("/fabric/drops/json?agent=leaf1").status, 400)
 
     def place(row):
@@ -64,4 +65,27 @@ def test_drops(directory):
         ("1", "3", "no_buffer_space"), ("2", "1", "acl"), ("1", "4", "no_buffer_space"), ("2", "3", "no_buffer_space"), ("1", "1", "ttl_exceeded")])
     equal("nothing afterwards", (after["reasons"], after["ports"]), ([], []))
     equal("counters are the mean of the range", round(both["ports"][0]["outputDiscardsPerSecond"]), 2000)
+    equal("counters locate filtered drops too", [place(row) for row in filtered["flows"]], [("2", "3")])
     equal("one agent", [place(row) for row in one["ports"]], [("2", "1"), ("2", "3")])
+
+
+def replayed_port(directory, seconds, events, *arguments):
+    """One port with 4,000 input discards per second."""
+    sent, sequence = [], 0
+    for second in range(seconds + 1):
+        for builds in [*events(second), *[[counters(1, 4000 * second)]] * (second % 10 == 0)]:
+            samples = [build(sequence := sequence + 1) for build in builds]
+            sent.append((second, "10.9.0.1", datagram("10.9.0.1", len(sent) + 1, *samples, uptime=10**6 + 1000 * second)))
+    return replayed(capture(directory / "port.pcap", sent), *arguments)
+
+
+def test_rare_notifications_do_not_explain_a_counter(directory):
+    with replayed_port(directory, 300, lambda second: [[notification(1, TTL_EXCEEDED, 1)]] * (second % 20 == 5)) as server:
+        [reason] = server.json(f"/fabric/drops/json?from={1000 * CAPTURE_START}")["reasons"]
+    equal("their own rate", (reason["notifications"], round(reason["packetsPerSecond"], 2)), (15, 0.05))
+
+
+def test_downsampled_notifications(directory):
+    with replayed_port(directory, 60, lambda _: [[notification(1, ACL, 1)] * 10] * 100, "--history-memory", "1M") as server:
+        drops = server.json("/fabric/drops/json?source=10.1.0.1")
+    check("the rate makes up for downsampling", drops["history"]["oneIn"] > 1 and 700 < drops["reasons"][0]["packetsPerSecond"] < 1300, drops)

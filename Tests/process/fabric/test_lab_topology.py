@@ -88,7 +88,7 @@ class Captures(Network):
 
 def test_routers_and_servers(directory):
     net = Captures()
-    routers, servers = ["one-way", "ingress-only", "mesh"], ["multihomed", "pods", "containers", "undirected", "link-local"]
+    routers, servers = ["one-way", "ingress-only", "mesh"], ["multihomed", "pods", "containers", "undirected", "link-local", "reversed-bond"]
     for seconds in (0, 20):
         net.switches(*routers, *servers, seconds=seconds)
     there, back = ("10.1.0.1", "10.2.0.1"), ("10.2.0.1", "10.1.0.1")
@@ -106,6 +106,10 @@ def test_routers_and_servers(directory):
             net.capture(device, port, frame(2, 1, ttl, back), sent=True)
         for addresses in (there, back):
             net.capture("undirected", port, frame(1, 2, 64, addresses), source=99)
+    for neighbor in (1, 3):
+        header = frame(neighbor, 2, 64, (f"10.2.0.{10 + neighbor}", "10.2.0.1"))
+        net.capture("reversed-bond", 1, header)
+        net.capture("reversed-bond", 2, header, sent=True)
     net.capture("link-local", 1, frame(1, 2, 64, ("169.254.0.1", "169.254.0.2")))
     net.capture("link-local", 2, frame(3, 4, 64, ("169.254.0.2", "169.254.0.1")))
     with replayed(net.write(pathlib.Path(directory, "network.pcap"))) as server:

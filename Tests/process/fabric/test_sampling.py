@@ -26,6 +26,7 @@ class Agent:
     loss: float = 0
     silence: range = range(0)
     wrong_during: range = range(SECONDS + 1)
+    restart: int = 0
 
 
 AGENTS = {
@@ -46,6 +47,7 @@ AGENTS = {
     "rate-limited": Agent(("in",), directions=("in",), samples_per_second=2),
     "reversed": Agent(("reversed",), is_reversed=True),
     "reversed, ingress only": Agent(("reversed",), directions=("in",), is_reversed=True),
+    "rate of one and a restart": Agent(("in",), directions=("in",), declared=1, restart=145),
 }
 
 
@@ -74,7 +76,7 @@ def datagrams(address, agent, generator):
                 samples.append(framed(1, struct.pack(">8I", sequence, 1, rate, 0, drops, *ports, 1) + header))
         samples += [counters(second, port) for port in (1, 2) if second % 10 == 0]
         if generator.random() >= agent.loss and second not in agent.silence:
-            yield second, address, datagram(address, second + 1, *samples, uptime=10**6 + 1000 * second)
+            yield second, address, datagram(address, second + 1 + 10**6 * (second < agent.restart), *samples, uptime=10**6 + 1000 * second)
 
 
 def test_samples_and_counters(directory):

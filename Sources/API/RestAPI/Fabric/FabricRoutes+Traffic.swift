@@ -67,15 +67,15 @@ extension FabricRoutes {
             let limit = try request.count("maxRows", default: 100, max: 10_000), filter = try await request.trafficFilter(context)
             let listed = try request.agentAddresses(), agents: AgentSelector = listed.isEmpty ? .all : .listed(addresses: listed, names: [])
             var traffic = RecordedTraffic(context, try request.interval(now: context.queries.now, default: 60))
-            // The counters of ports that are not listed still locate and weigh drops.
-            var counters = try await traffic.discardRates(of: agents, count: max(limit, 1_000))
+            var counters: [DiscardRates]? = []
+            if filter == nil { counters = try await traffic.discardRates(of: agents, count: max(limit, RecordedTraffic.discardingPorts)) }
             if counters == nil, request.text("to") == nil { counters = try await latestDiscardRates(of: agents, count: limit) }
             let drops = try await traffic.drops(filter: filter, agents: agents, counters: counters ?? [])
             let inventory = await monitor.current().survey.inventory
             return response(
                 .members([
                     "history": traffic.status, "reasons": drops.reasonsJSON,
-                    "ports": drops.portsJSON(inventory, counters: filter == nil ? counters ?? [] : [], count: limit),
+                    "ports": drops.portsJSON(inventory, counters: counters ?? [], count: limit),
                     "flows": drops.flowsJSON(inventory, count: limit),
                 ]))
         }

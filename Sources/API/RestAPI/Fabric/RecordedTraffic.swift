@@ -20,6 +20,8 @@ struct RecordedTraffic {
     private static let ports = ["null:inputifindex:0", "null:outputifindex:0"], ttl = "null:[or:ipttl:ip6ttl]:-"
     /// Bounds the queries for one host.
     private static let movesMax = 3
+    /// The number of ports whose counters locate and weigh drops, even if fewer are listed.
+    static let discardingPorts = 1_000
 
     init(_ context: APIContext, _ interval: Range<Int64>) { (history, self.interval) = (context.queries.history, interval) }
 
@@ -53,7 +55,9 @@ struct RecordedTraffic {
             return []
         }
         if result.isTruncated || count == nil && result.flows.count == query.count { isTruncated = true }
-        recorded = (result.seconds, !result.gaps.isEmpty, max(result.oneIn, recorded?.oneIn ?? 1))
+        // Later queries may cover only some agents, and so miss the gaps of others.
+        let earlier = recorded ?? (seconds: result.seconds, hasGaps: false, oneIn: 1)
+        recorded = (earlier.seconds, earlier.hasGaps || !result.gaps.isEmpty, max(earlier.oneIn, result.oneIn))
         return result.flows.compactMap { flow in
             let fields = flow.key.split(separator: ",", omittingEmptySubsequences: false).map(String.init)
             return fields.count == keys.count ? flow.place.map { (fields, $0, flow) } : nil
@@ -69,7 +73,7 @@ struct RecordedTraffic {
         }
     }
 
-    /// - Parameter counters: of the same interval.
+    /// - Parameter counters: of the same interval. With a filter they only locate drops, and are read here if any needs that.
     mutating func drops(filter: String?, agents: AgentSelector = .all, counters: [DiscardRates] = []) async throws -> [Drop] {
         var drops: [Drop] = []
         for isNotification in [true, false] {
@@ -79,11 +83,21 @@ struct RecordedTraffic {
                 var drop = Drop(
                     agent: place.agent, input: UInt32(fields[0]) ?? 0, output: output ?? 0, reason: fields[2],
                     flow: FlowTuple(fields.dropFirst(4)))
-                if isNotification { drop.notifications = flow.samples } else { drop.packetsPerSecond = flow.rate ?? 0 }
+                if isNotification {
+                    // Unlike the number of samples, the total makes up for downsampling.
+                    drop.notifications = Int(UInt32(exactly: flow.total.rounded()) ?? .max)
+                } else {
+                    drop.packetsPerSecond = flow.rate ?? 0
+                }
                 drops.append(drop)
             }
         }
-        let outputs = try await outputs(at: Set(drops.filter(\.lacksOutput).map(\.agent)), filter: filter)
+        let unlocated = Set(drops.filter(\.lacksOutput).map(\.agent))
+        let outputs = try await outputs(at: unlocated, filter: filter)
+        var counters = counters
+        if filter != nil, !unlocated.isEmpty {
+            counters = try await discardRates(of: .listed(addresses: unlocated, names: []), count: RecordedTraffic.discardingPorts) ?? []
+        }
         return drops.located(outputs: outputs, counters: counters)
             .estimated(seconds: recorded?.seconds ?? 0, counters: filter == nil ? counters : [])
     }
@@ -163,8 +177,15 @@ struct RecordedTraffic {
         let agents = AgentSelector.listed(addresses: Set(observations.map(\.agent)), names: [])
         let inputs = Set(observations.map(\.input)).ordered().map(String.init).joined(separator: ",")
         let filter = "direction=ingress" + (observations.contains { $0.input == 0 } ? "" : "&inputifindex=\(inputs)")
-        let senders = try await rows(["macsource", RecordedTraffic.ports[0]], value: "frames", filter: filter, agents: agents)
-        return search.withoutTrunks(observations, senders: senders.compactMap { HostObservation($0.fields, $0.place, $0.flow) })
+        let crowded = search.crowdedPorts(observations, senders: try await senders(filter, agents: agents))
+        let macs = Set(crowded.map(\.mac.description)).ordered().prefix(256).joined(separator: ",")
+        guard !macs.isEmpty else { return observations }
+        return search.withoutTrunks(observations, crowded: crowded, sightings: try await senders("direction=ingress&macsource=\(macs)"))
+    }
+
+    private mutating func senders(_ filter: String, agents: AgentSelector = .all) async throws -> [HostObservation] {
+        try await rows(["macsource", RecordedTraffic.ports[0]], value: "frames", filter: filter, agents: agents)
+            .compactMap { HostObservation($0.fields, $0.place, $0.flow) }
     }
 
     private mutating func observations(of address: HostAddress) async throws -> [HostObservation] {

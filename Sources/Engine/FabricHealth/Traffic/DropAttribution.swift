@@ -23,7 +23,7 @@ private struct FlowAtSwitch: Hashable {
 
 extension [Drop] {
     /// With fewer notifications, a port has not reached a rate limit, and its other discards have other reasons.
-    private static let limitedNotificationsMin = 10.0
+    private static let limited = (count: 10.0, perSecond: 0.5)
 
     /// Finds the output port of egress drops: where the flow's other packets were dropped or sent, or else the port that has nearly
     /// all output discards of the switch.
@@ -57,6 +57,7 @@ extension [Drop] {
         let rates = Dictionary(counters.map { ($0.place, $0) }) { first, _ in first }
         func sampled(_ entries: [Int]) -> Double { entries.reduce(0) { $0 + self[$1].packetsPerSecond } }
         func notified(_ entries: [Int]) -> Double { Double(entries.reduce(0) { $0 + self[$1].notifications }) }
+        let limitedMin = Swift.max(Self.limited.count, Self.limited.perSecond * seconds)
         var drops = self
         for (place, atPort) in Dictionary(grouping: indices, by: { self[$0].place }) {
             for (isEgress, entries) in Dictionary(grouping: atPort, by: { self[$0].isEgress }) {
@@ -64,7 +65,7 @@ extension [Drop] {
                 let counted = (isEgress ? rates[place]?.output : rates[place]?.input) ?? 0, unexplained = counted - sampled(entries)
                 let unsampled = notified(reasons.filter { sampled($0) == 0 }.flatMap(\.self))
                 // A smaller remainder may be the error of the samples.
-                let isLimited = unsampled >= Self.limitedNotificationsMin && unexplained > counted / 2
+                let isLimited = unsampled >= limitedMin && unexplained > counted / 2
                 for same in reasons {
                     let share = isLimited && sampled(same) == 0 ? unexplained / unsampled : 0
                     let perNotification = Swift.max(1 / Swift.max(seconds, 1), share)

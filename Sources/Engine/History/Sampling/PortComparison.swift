@@ -105,6 +105,8 @@ struct PortComparison {
 
     /// With fewer in any window, the direction is not sampled all the time, or too rarely to tell.
     private static let samplesMin = 20
+    /// With more loss, or after a restart of the agent, the tolerance is so wide that a mismatch would pass for agreement.
+    private static let agreementLossFactorMax = 1.25
     private static let columns = ["in", "out"].map { direction in
         ["pkts", "octets", "errors", "discards"].compactMap { PortReading.metrics.firstIndex(of: "if\(direction)\($0)") }
     }
@@ -159,7 +161,8 @@ struct PortComparison {
         }
         // Agreement takes more than a lack of proof, or a marginal mismatch would come and go.
         let recent = mismatches(in: [last]) { test(tolerance: 1.1, significance: 0).deviations($0, in: last) }
-        guard lasting?.isEmpty == false || recent?.isEmpty == true else { return nil }
+        let agrees = recent?.isEmpty == true && lossFactor <= PortComparison.agreementLossFactorMax
+        guard lasting?.isEmpty == false || agrees else { return nil }
         return SamplingVerdict(agent: port.agent, ifIndex: port.ifIndex, start: sum.start, end: sum.end, mismatches: lasting ?? [])
     }
 

@@ -7,7 +7,7 @@ package import ShardEngine
 internal import Wire
 
 extension HistoryCoordinator {
-    /// Long enough for three windows at a polling interval of two minutes. Unit: nanoseconds.
+    /// Each of its three windows has a complete poll at polling intervals of up to 80 seconds. Unit: nanoseconds.
     private static let comparedLength = 360 * second
 
     /// Compares the last minutes of some agents. The cost is bounded: more datagrams are downsampled.
@@ -58,7 +58,7 @@ extension SamplingRequest {
     init(from reader: inout WireReader) throws(WireError) { self.init(selection: try reader.value()) }
 }
 
-/// The datagrams of a sub-agent. A restart looks like a loss, which only widens the tolerance.
+/// The datagrams of a sub-agent. A restart looks like a heavy loss.
 private struct DatagramStream {
     var lowest = UInt32.max, highest: UInt32 = 0
     var received = 0.0

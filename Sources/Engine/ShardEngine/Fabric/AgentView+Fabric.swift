@@ -140,7 +140,7 @@ extension AgentView {
         case .unknown: agent.reports(.load) && agent.fabric.counters.count { $0.last.polled > 0 } <= 4
         case .absent: true
         // A server forwards between its adapters and those of its containers or virtual machines.
-        case .inferred: agent.reports(.guestName)
+        case .inferred: agent.hasGuests
         case .reported: false
         }
     }
@@ -159,6 +159,11 @@ extension AgentView {
         // Collecting and Distributing (IEEE 802.1AX, Actor_State).
         return PortState.Aggregation(ifIndex: lag, actor: system(.actor), partner: system(.partner), isDistributing: state & 0x30 == 0x30)
     }
+}
+
+extension Agent {
+    /// Whether it reports containers or virtual machines.
+    var hasGuests: Bool { reports(.guestName) }
 }
 
 extension MetricName {

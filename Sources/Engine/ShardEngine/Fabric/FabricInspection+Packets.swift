@@ -27,7 +27,10 @@ extension FabricInspection {
 
     mutating func endFlowSample(in datagram: RawSpan) {
         guard let sample = self.sample.take(), !packet.isEmpty else { return }
-        if agent.fabric.forwarding == .unknown { agent.fabric.forwarding = .absent }
+        // Earlier releases read `inferred` as `reported`, which would make a server a switch for good.
+        if agent.fabric.forwarding == .unknown || agent.fabric.forwarding == .inferred && agent.hasGuests {
+            agent.fabric.forwarding = .absent
+        }
         if sample.input.kind == .single, sample.output.kind != .internal { agent.fabric.forwarding = .reported }
         // A sample that names a subinterface or a LAG instead of its port may be an egress sample. Its addresses then alternate
         // with those of ingress samples, which prevents a link instead of causing a false one.
@@ -103,9 +106,10 @@ extension FabricInspection {
         let isIPv4 = type == 0x0800
         // Link-local addresses may repeat on every link.
         guard isIPv4 || type == 0x86DD, try frame.uint16(at: offset + (isIPv4 ? 12 : 8)) != (isIPv4 ? 0xA9FE : 0xFE80) else { return }
-        let source = try isIPv4 ? frame.ipv4(at: offset + 12) : frame.ipv6(at: offset + 8)
-        let destination = try isIPv4 ? frame.ipv4(at: offset + 16) : frame.ipv6(at: offset + 24)
-        guard agent.fabric.transit.note(source: source, destination: destination, port: port, isIngress: isIngress) else { return }
+        let source = try (ip: isIPv4 ? frame.ipv4(at: offset + 12) : frame.ipv6(at: offset + 8), mac: frame.mac(at: 6))
+        let destination = try (ip: isIPv4 ? frame.ipv4(at: offset + 16) : frame.ipv6(at: offset + 24), mac: frame.mac(at: 0))
+        guard !agent.hasGuests, agent.fabric.transit.note(source: source, destination: destination, port: port, isIngress: isIngress)
+        else { return }
         agent.fabric.forwarding = .inferred
         agent.fabric.transit = TransitEvidence()
     }

@@ -5,8 +5,12 @@
 internal import Bytes
 
 struct TransitEvidence {
+    typealias Station = (ip: IPAddress, mac: MACAddress)
+
     private struct Entry: Equatable {
         let address: UInt64
+        /// The source MAC address for a source, and the destination MAC address for a destination.
+        let mac: MACAddress
         let port: Int
         /// Whether the address is the source of a received packet, or the destination of a sent one.
         let isBeyondPort: Bool
@@ -21,16 +25,17 @@ struct TransitEvidence {
     private static let matchesMin = 4
 
     /// - Returns: whether the samples so far show transit traffic.
-    mutating func note(source: IPAddress, destination: IPAddress, port: Int, isIngress: Bool) -> Bool {
+    mutating func note(source: Station, destination: Station, port: Int, isIngress: Bool) -> Bool {
         let new = [
-            Entry(address: source.stableHash, port: port, isBeyondPort: isIngress),
-            Entry(address: destination.stableHash, port: port, isBeyondPort: !isIngress),
+            Entry(address: source.ip.stableHash, mac: source.mac, port: port, isBeyondPort: isIngress),
+            Entry(address: destination.ip.stableHash, mac: destination.mac, port: port, isBeyondPort: !isIngress),
         ]
         let opposite = entries.filter { old in new.contains { $0.address == old.address && $0.isBeyondPort != old.isBeyondPort } }
         // An address on both sides of one port: the agent may report sent packets as received.
         if opposite.contains(where: { $0.port == port }) {
             matchCount = 0
-        } else if !opposite.isEmpty {
+        } else if opposite.contains(where: { old in !new.contains { $0.address == old.address && $0.mac == old.mac } }) {
+            // A router rewrites MAC addresses. A server's bond or VLAN interface with reversed directions repeats those of its port.
             matchCount += 1
         }
         entries = (entries.filter { !new.contains($0) } + new).suffix(TransitEvidence.entriesMax)

@@ -26,6 +26,7 @@ function verdict({imbalanced, members, membersUp, membersTotal}) {
   // The status of members is the current one.
   if (range.isLive && membersUp < membersTotal) return [`${membersUp} of ${membersTotal} up${imbalanced ? ', imbalanced' : ''}`, 'warn'];
   if (members.some(member => member.utilization === null)) return ['no data', ''];
+  if (members.length < 2) return ['one member', ''];
   if (imbalanced) return ['imbalanced', 'warn'];
   // At a low load, a few flows make any group uneven.
   return members.every(member => Number(member.utilization) < 10) ? ['low load', ''] : ['balanced', 'good'];
