@@ -203,6 +203,70 @@ def test_a_flood_does_not_make_a_transit_port_an_edge_port(directory):
         near("the flood is counted once", total(server, query="value=frames")[0], net.truth["net"])
 
 
+def configure(server, net, case, *links):
+    """A topology with all of the case's switches. A link is a switch, its port, and those of the other end."""
+    ports = {str(port): {"ifindex": str(port)} for port in range(1, 10)}
+    nodes = {name: {"agent": net.agent(name), "ports": ports} for name in net.names[case]}
+    server.ask("/topology/json", "PUT", body=json.dumps({"nodes": nodes, "links": {
+        f"{a}-{b}": {"node1": f"{case}-{a}", "port1": str(i), "node2": f"{case}-{b}", "port2": str(j)} for a, i, b, j in links}}))
+
+
+def test_short_flows_that_enter_at_two_ports(directory):
+    """No flow is sampled twice, and the second border has a lower TTL."""
+    net, ports = Traffic(), iter(range(1, 65536))
+    # The difference in TTL, and the switch after the second border.
+    cases = {"two-isps": (4, "other"), "anycast": (1, "other"), "next-ttl": (2, "core"), "one-entry": None}
+    for case, second in cases.items():
+        paths = [[("a", 1, 57), ("core", 1, 56)]] + ([[("b", 1, 57 - second[0]), (second[1], 2, 56 - second[0])]] if second else [])
+        for number, path in enumerate(paths):
+            for hop, (switch, port, ttl) in enumerate(path):
+                for _ in range(150):
+                    frame = mac(1) + mac(10 * number + hop) + packet("192.0.2.1", "10.2.0.1", next(ports), ttl)
+                    net.send(case, 1, (switch, port, 0, frame), entry=0 if hop == 0 else None)
+    with replayed(net.write(pathlib.Path(directory, "net.pcap"))) as server:
+        equal("one entry is certain", total(server, net.agents_of("one-entry"), "value=frames"), (net.truth["one-entry"], 0))
+        del cases["one-entry"]
+        for case in cases:
+            found, unknown = total(server, net.agents_of(case), "value=frames")
+            check(f"{case}: the truth is within the bounds", found <= net.truth[case] <= found / (1 - unknown), (found, unknown))
+        for case, (_, after) in cases.items():
+            configure(server, net, case, ("a", 3, "core", 1), ("b", 3, after, 2))
+            equal(f"{case}: a complete topology decides", total(server, net.agents_of(case), "value=frames"), (net.truth[case], 0))
+
+
+def test_ports_with_both_kinds_of_traffic(directory):
+    net = Traffic()
+
+    def bridged(host):
+        return mac(99) + mac(host) + packet(f"10.1.0.{host}", "10.2.0.1", 1, 64)
+
+    # Only one of a hypervisor's VMs uses the trunk.
+    for case, local, remote, host in [("light", 60, 40, 50), ("heavy", 25, 2000, 51)]:
+        for vm in range(6):
+            net.send(case, local, ("a", 1, 0, bridged(100 + 10 * (host - 50) + vm)))
+        net.send(case, remote, ("a", 1, 0, bridged(host)), ("b", 6, 0, bridged(host)))
+    # The leaf does not sample the port of 10.1.0.9.
+    net.send("unsampled", 600, ("leaf", 1, 0, bridged(1)), ("spine", 1, 0, mac(2) + mac(99) + packet("10.1.0.1", "10.2.0.1", 1, 63)))
+    net.send("unsampled", 40, ("spine", 1, 0, mac(2) + mac(99) + packet("10.1.0.9", "10.2.0.1", 1, 63)))
+    # The leaf reports the TTL after routing, and the spine before it.
+    for host in (2, 3, 4):
+        header = packet(f"10.3.0.{host}", "10.2.0.1", 1, 63)
+        net.send("same-ttl", 60, ("leaf", host, 0, mac(99) + mac(host) + header), ("spine", 1, 0, mac(2) + mac(99) + header))
+        net.send("same-ttl", 40, ("leaf", host, 0, mac(99) + mac(host) + packet(f"10.3.0.{host}", "10.1.1.1", 1, 63)))
+    for seconds in (0, 30, 60):
+        net.switches("light-a", "light-b", seconds=seconds)
+    with replayed(net.write(pathlib.Path(directory, "net.pcap"))) as server:
+        for case in ("light", "heavy"):
+            equal(f"a {case} VM", total(server, net.agents_of(case), "value=frames"), (net.truth[case], 0))
+        found, unknown = total(server, net.agents_of("same-ttl"), "value=frames")
+        check("equal TTLs give a lower bound", found <= net.truth["same-ttl"] and unknown > 0.05, (found, unknown, net.truth))
+        response = server.json(f"/history/flows/{net.agents_of('unsampled')}/json?aggMode=dedup&keys=ipsource&value=frames")
+        equal("a small source is listed", [flow["key"] for flow in response["flows"]], ["10.1.0.1", "10.1.0.9"])
+        check("and the result is uncertain", response["unknownShare"] > 0.05, response)
+        located = [one["location"] for one in server.json("/fabric/host/json?address=10.1.0.50")["locations"]]
+        check("the VM is at its hypervisor", (net.agent("light-a"), "swp1") in [(one["agent"], one["port"]) for one in located], located)
+
+
 def test_live_values_with_a_function(server):
     for function in ("avg", "count", "last", "max", "min"):
         server.ask(f"/flow/{function}/json", "PUT", body=json.dumps({"keys": "ipsource", "value": f"{function}:bytes"}))

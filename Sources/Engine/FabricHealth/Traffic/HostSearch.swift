@@ -11,7 +11,7 @@ package struct HostObservation: Sendable {
     let source: UInt32
     /// 0 if unknown.
     package let input: UInt32
-    let mac: MACAddress
+    package let mac: MACAddress
     /// Unit: nanoseconds since the Unix epoch.
     package let seen: Int64
     package var vlan: UInt16?, isTagged = false
@@ -73,9 +73,9 @@ package struct HostSearch {
 
     package func portCount(_ observations: [HostObservation]) -> Int { Set(observations.map(port)).count }
 
-    /// A trunk receives the frames of the host's port, and those of other ports.
+    /// For each port with many more source MAC addresses than another of the host's ports, some of those addresses.
     /// - Parameter senders: the source MAC addresses at these ports.
-    package func withoutTrunks(_ observations: [HostObservation], senders: [HostObservation]) -> [HostObservation] {
+    package func crowdedPorts(_ observations: [HostObservation], senders: [HostObservation]) -> [HostObservation] {
         let senders = Dictionary(grouping: senders, by: port), own = Dictionary(grouping: observations, by: port)
         var counts: [Endpoint?: Int] = [:]
         for (port, here) in own {
@@ -86,7 +86,24 @@ package struct HostSearch {
         }
         // The ports of a multihomed hypervisor have about the same number.
         let fewest = counts.values.min() ?? 1
-        return observations.filter { counts[port($0)] ?? 1 < 2 * fewest }
+        let hostMACs = Set(observations.map(\.mac))
+        return counts.filter { $0.value >= 2 * fewest }.flatMap { port, _ in
+            senders[port, default: []].filter { !hostMACs.contains($0.mac) }.ordered { $0.mac.bits < $1.mac.bits }.prefix(8)
+        }
+    }
+
+    /// A trunk receives the frames of other ports. Most addresses of a hypervisor with local traffic are at no other port.
+    /// - Parameters:
+    ///   - crowded: see ``crowdedPorts(_:senders:)``.
+    ///   - sightings: their MAC addresses at all ports.
+    package func withoutTrunks(_ observations: [HostObservation], crowded: [HostObservation], sightings: [HostObservation])
+        -> [HostObservation]
+    {
+        let sightings = Dictionary(grouping: sightings, by: \.mac)
+        let trunks = Dictionary(grouping: crowded, by: port).filter { here, senders in
+            2 * senders.count { sightings[$0.mac, default: []].contains { distance($0) != nil && port($0) != here } } >= senders.count
+        }
+        return observations.filter { trunks[port($0)] == nil }
     }
 
     /// Those that have so many samples that the former ports would have had some too.

@@ -9,19 +9,6 @@ internal import Queries
 internal import SFlow
 
 struct RoleInference {
-    private enum Vote {
-        case edge, transit
-        /// Its source has the same TTL at an earlier point, of another agent or of the same one: a bridge before it, or a parallel link.
-        case tie, localTie
-        /// Its source has too few samples for their absence upstream to mean anything.
-        case rare
-    }
-
-    private struct Votes {
-        var edge = 0, transit = 0, ties = 0, localTies = 0, rare = 0
-        var hasOnlyInitialTTLs = true
-    }
-
     /// A point on a path.
     private struct Stop {
         let position: UInt32, point: Int, mac: UInt32
@@ -38,7 +25,11 @@ struct RoleInference {
     /// By flow: the first point in any slot, and its number of samples.
     private var firstOfFlow: [UInt64: (stop: Stop, count: Int)] = [:]
     /// By source and point.
-    private var sources: [UInt64: (position: UInt32, count: Int)] = [:]
+    private var sources: [UInt64: SourceSighting] = [:]
+    /// The keys of `sources` whose packets may all have passed the earlier points of their source.
+    private var onPath: Set<UInt64> = []
+    /// By point.
+    private var votes: [RoleVotes] = []
     /// For the samples of rare sources, by destination and position: the first point, and its number of them.
     private var firstOfDestination: [UInt64: (point: Int, count: Int)] = [:]
 
@@ -57,17 +48,50 @@ struct RoleInference {
             if macs.insert(pair(observation.mac, observation.point)).inserted { macCounts[Int(observation.point)] += 1 }
         }
         packets = zip(samples, points).map { Double($0) * Double($1.scale) }
-        for (rank, point) in points.indices.ordered(by: ranksBefore).enumerated() { ranks[point] = rank }
-        findFirstPoints()
+        tally(preferring: [])
+        improveRanking()
     }
 
-    /// A host's port has fewer MAC addresses than a trunk, and all of the host's packets.
-    private func ranksBefore(_ a: Int, _ b: Int) -> Bool {
-        func key(_ point: Int) -> (Int, Int, Double, ObservationPoint) {
-            let id = evidence.points[point].id
-            return (isLinked[point] ? 2 : id.isIngress ? 0 : 1, macCounts[point], -packets[point], id)
+    /// A hypervisor's port has more MAC addresses than a trunk that few of its VMs use, but only it has their local traffic.
+    private mutating func improveRanking() {
+        let mixed = Set(votes.indices.filter { votes[$0].isSignificant(votes[$0].certainlyFirst) && votes[$0].bridged > 0 })
+        guard !mixed.isEmpty else { return }
+        var alternative = self
+        alternative.tally(preferring: mixed)
+        if 2 * alternative.misfit < misfit { self = alternative }
+    }
+
+    /// The number of packets that do not fit the role of their point.
+    private var misfit: Double {
+        zip(votes, evidence.points).map { Double($0.misfit) * Double($1.scale) }.ordered().reduce(0, +)
+    }
+
+    /// Ranks the points, and lets all samples vote. A host's port has fewer MAC addresses than a trunk, and all of the host's packets.
+    private mutating func tally(preferring preferred: Set<Int>) {
+        let points = evidence.points
+        func key(_ point: Int) -> (Int, Int, Int, Double, ObservationPoint) {
+            let id = points[point].id
+            return (isLinked[point] ? 2 : id.isIngress ? 0 : 1, preferred.contains(point) ? 0 : 1, macCounts[point], -packets[point], id)
         }
-        return key(a) < key(b)
+        for (rank, point) in points.indices.ordered(by: { key($0) < key($1) }).enumerated() { ranks[point] = rank }
+        findFirstPoints()
+        // Paths do not depend on the ranking.
+        if votes.isEmpty { findPaths() }
+        votes = Array(repeating: RoleVotes(), count: points.count)
+        for (observation, samples) in evidence.observations {
+            let point = Int(observation.point), count = Int(samples), vote = vote(observation, count: count)
+            // Only evidence overrides a configured link: its other end may not sample all of its ports.
+            votes[point].add(isLinked[point] && vote != .first && vote != .certainlyFirst ? .repeated : vote, count: count)
+            if !observation.hasInitialTTL { votes[point].hasOnlyInitialTTLs = false }
+        }
+    }
+
+    private mutating func findPaths() {
+        var bySource: [UInt32: [SourceSighting]] = [:]
+        for (key, sighting) in sources { bySource[UInt32(key >> 32), default: []].append(sighting) }
+        for (source, sightings) in bySource where sightings.count > 1 {
+            for point in SourceSighting.pointsOnPath(sightings, evidence.points) { onPath.insert(pair(source, UInt32(point))) }
+        }
     }
 
     private func precedes(_ a: Stop, _ b: Stop) -> Bool { (b.position, ranks[a.point], a.mac) < (a.position, ranks[b.point], b.mac) }
@@ -80,15 +104,19 @@ struct RoleInference {
     }
 
     private mutating func findFirstPoints() {
+        firstInSlot = [:]
+        firstOfSource = [:]
+        firstOfFlow = [:]
+        firstOfDestination = [:]
+        sources = [:]
         let comparable = evidence.observations.lazy.filter { $0.key.flow != 0 }
         for (observation, count) in comparable where !repeatsIngress(observation) {
             let stop = Stop(position: observation.position, point: Int(observation.point), mac: observation.mac)
-            let flow = pair(observation.source, observation.flow), key = pair(observation.source, observation.point),
-                known = sources[key] ?? (0, 0)
+            let flow = pair(observation.source, observation.flow), key = pair(observation.source, observation.point)
             if firstInSlot[observation.flowInSlot].map({ precedes(stop, $0) }) ?? true { firstInSlot[observation.flowInSlot] = stop }
             if firstOfFlow[flow].map({ precedes(stop, $0.stop) }) ?? true { firstOfFlow[flow] = (stop, 0) }
             if firstOfSource[observation.source].map({ precedes(stop, $0) }) ?? true { firstOfSource[observation.source] = stop }
-            sources[key] = (max(known.position, observation.position), known.count + Int(count))
+            sources[key, default: SourceSighting(point: stop.point)].add(observation, count: Int(count))
         }
         for (observation, count) in comparable where !repeatsIngress(observation) {
             let flow = pair(observation.source, observation.flow)
@@ -105,22 +133,29 @@ struct RoleInference {
         }
     }
 
-    private func vote(_ observation: FlowObservation, count: Int) -> Vote {
-        if repeatsIngress(observation) { return .transit }
-        let point = Int(observation.point)
-        guard let flow = firstInSlot[observation.flowInSlot], let first = firstOfSource[observation.source],
-            let own = sources[pair(observation.source, observation.point)]
+    private func vote(_ observation: FlowObservation, count: Int) -> RoleVotes.Vote {
+        if repeatsIngress(observation) { return .repeated }
+        let point = Int(observation.point), key = pair(observation.source, observation.point)
+        guard let flow = firstInSlot[observation.flowInSlot], let first = firstOfSource[observation.source], let own = sources[key]
         else { return .rare }
-        // A bridge changes neither the TTL nor the addresses. If only these differ, the flow may be spread over parallel links.
-        if flow.point != point { return flow.position > observation.position || flow.mac == observation.mac ? .transit : .tie }
-        if first.point == point { return own.count >= RoleInference.sourceSamplesMin || entersWithOthers(observation) ? .edge : .rare }
+        if flow.point != point {
+            // A bridge changes neither the TTL nor the addresses. If only these differ, the flow may be spread over parallel links.
+            return flow.position > observation.position ? .repeated : flow.mac == observation.mac ? .bridged : .flowTie
+        }
+        if first.point == point {
+            if own.count >= RoleVotes.certainSamplesMin { return .certainlyFirst }
+            return own.count >= RoleInference.sourceSamplesMin || entersWithOthers(observation) ? .first : .rare
+        }
         // A source may enter at several points: a multihomed host, an anycast address, or the same address of two tenants.
         let earlier = evidence.points[first.point], here = evidence.points[point]
         let unmatched = firstOfFlow[pair(observation.source, observation.flow)].flatMap { $0.stop.point == point ? $0.count : nil } ?? count
-        if Double(unmatched) * Double(here.scale) >= RoleInference.flowSamplesMin * Double(max(here.scale, earlier.scale)) { return .edge }
-        if first.position > own.position || macCounts[point] >= 3 * macCounts[first.point] { return .transit }
+        if Double(unmatched) * Double(here.scale) >= RoleInference.flowSamplesMin * Double(max(here.scale, earlier.scale)) {
+            return unmatched >= RoleVotes.certainSamplesMin ? .certainlyFirst : .first
+        }
+        if first.position > own.position { return onPath.contains(key) ? .downstream : .offPath }
+        if macCounts[point] >= 3 * macCounts[first.point] { return .bridged }
         // A server sends what its switch receives.
-        if !here.id.isIngress, earlier.id.isIngress, first.mac == observation.mac { return .transit }
+        if !here.id.isIngress, earlier.id.isIngress, first.mac == observation.mac { return .repeated }
         return earlier.id.agent == here.id.agent && earlier.id.isIngress == here.id.isIngress ? .localTie : .tie
     }
 
@@ -136,44 +171,21 @@ struct RoleInference {
 
     /// By point.
     var roles: [PortRole] {
-        let points = evidence.points
-        var votes = Array(repeating: Votes(), count: points.count)
-        for (observation, samples) in evidence.observations {
-            let point = Int(observation.point), count = Int(samples), vote = vote(observation, count: count)
-            // Only evidence overrides a configured link: its other end may not sample all of its ports.
-            switch isLinked[point] && vote != .edge ? .transit : vote {
-            case .edge: votes[point].edge += count
-            case .transit: votes[point].transit += count
-            case .tie: votes[point].ties += count
-            case .localTie: votes[point].localTies += count
-            case .rare: votes[point].rare += count
-            }
-            if !observation.hasInitialTTL { votes[point].hasOnlyInitialTTLs = false }
-        }
-        let found = votes.map(role)
+        let points = evidence.points, unlinked = points.indices.filter { !isLinked[$0] && points[$0].id.isIngress }
+        let coversAgents = isLinked.contains(true) && points.allSatisfy { $0.node != nil }
         // A port without a link is an edge port only in a topology that shows no sign of being partial.
-        let isComplete =
-            isLinked.contains(true)
-            && points.indices.allSatisfy { points[$0].node != nil && (isLinked[$0] || !points[$0].id.isIngress || votes[$0].transit == 0) }
-        let isAlone = points.allSatisfy { $0.id.agent == points[0].id.agent } && votes.allSatisfy { $0.transit == 0 }
+        let isComplete = coversAgents && !unlinked.contains { votes[$0].showsTransit }
+        // TTLs alone do not prove a topology partial: a source may enter at two ports.
+        let mayBeComplete = coversAgents && !unlinked.contains { votes[$0].showsTransitDirectly }
+        let isAlone = points.allSatisfy { $0.id.agent == points[0].id.agent } && votes.allSatisfy { $0.transit + $0.offPath == 0 }
         let samplesIngress = points.contains(where: \.id.isIngress)
-        return points.indices.map { point in
-            let isFirstByDefault = points[point].id.isIngress ? isComplete || isAlone : isAlone && !samplesIngress
-            return found[point] ?? (isFirstByDefault ? .edge : .unknown)
+        return points.indices.map { index in
+            let point = points[index], role = votes[index].role
+            guard point.id.isIngress else { return role ?? (isAlone && !samplesIngress ? .edge : .unknown) }
+            if role == .transit, mayBeComplete, point.peer == nil { return .unknown }
+            // A router without sFlow at the other end of the link would explain a gap in the TTLs.
+            return role ?? (isAlone || isComplete && (point.peer == nil || votes[index].offPath == 0) ? .edge : .unknown)
         }
-    }
-
-    /// nil if there are too few votes.
-    private func role(_ votes: Votes) -> PortRole? {
-        // A packet enters an agent twice only if that has several bridges, and then some flow shows it.
-        let edge = votes.edge + (votes.transit == 0 ? votes.localTies : 0), ties = votes.ties + (votes.transit == 0 ? 0 : votes.localTies)
-        let cast = edge + votes.transit
-        guard cast > 0 else {
-            return ties == 0 && votes.hasOnlyInitialTTLs && votes.rare < 2 * RoleInference.sourceSamplesMin ? .edge : nil
-        }
-        if 10 * edge >= 9 * cast { return 8 * cast >= ties + votes.rare ? .edge : nil }
-        if 10 * votes.transit >= 9 * cast { return 32 * cast >= ties + 4 * votes.rare ? .transit : nil }
-        return .unknown
     }
 }
 
