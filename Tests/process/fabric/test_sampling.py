@@ -1,5 +1,6 @@
 """Samples are compared with counters. Each agent of one capture has another habit or fault."""
 
+import collections.abc
 import dataclasses
 import random
 import struct
@@ -25,7 +26,7 @@ class Agent:
     packets_per_sample: int = 1
     loss: float = 0
     silence: range = range(0)
-    wrong_during: range = range(SECONDS + 1)
+    wrong_during: collections.abc.Container = range(SECONDS + 1)
     restart: int = 0
 
 
@@ -39,7 +40,6 @@ AGENTS = {
     "samples name the LAG": Agent(directions=("out",), names_a_lag=True),
     "segmentation offload": Agent(directions=("in",), packets_per_sample=3),
     "briefly wrong": Agent(declared=1000, wrong_during=range(80, 120)),
-    "corrected": Agent(declared=400, wrong_during=range(110)),
     "rate too high": Agent(("in", "out"), declared=200),
     "rate of one": Agent(("in",), directions=("in",), declared=1),
     "wrong rate and lost datagrams": Agent(("out",), directions=("out",), declared=400, loss=0.2),
@@ -57,9 +57,9 @@ def counters(second, port):
     return counters_sample(second // 10 + 1, 0, port, framed(1, record))
 
 
-def datagrams(address, agent, generator):
+def datagrams(address, agent, generator, seconds=SECONDS):
     sequence = drops = 0
-    for second in range(SECONDS + 1):
+    for second in range(seconds + 1):
         samples = []
         for direction in agent.directions:
             packets, size = TRAFFIC[direction]
@@ -93,7 +93,17 @@ def test_samples_and_counters(directory):
     check("the factor", all(180 < problem["evidence"]["sampledPercent"] < 220 for problem in of["rate too high"]), of["rate too high"])
     check("the cause", all("drops samples" in problem["summary"] for problem in of["rate-limited"]), of["rate-limited"])
     states = {(names[one["location"]["agent"]], one["state"]) for one in symptoms if one["kind"] == "sampling_mismatch"}
-    equal("nothing else was reported earlier, and a corrected rate has resolved", states,
-          {(name, "failing") for name, agent in AGENTS.items() if agent.expected} | {("corrected", "resolved")})
+    equal("nothing else was reported earlier", states, {(name, "failing") for name, agent in AGENTS.items() if agent.expected})
     with replayed(path, "--history-memory", 0) as server:
         equal("nothing is known without the history", server.json("/fabric/problems/json?kind=sampling_mismatch")["problems"], [])
+
+
+def test_only_lasting_agreement_resolves(directory):
+    generator = random.Random(1)
+    peaks = [second for second in range(601) if not 150 <= second < 330]
+    agents = {"10.9.0.1": Agent(declared=400, wrong_during=range(150)), "10.9.0.2": Agent(declared=400, wrong_during=peaks)}
+    sent = sorted(one for address, agent in agents.items() for one in datagrams(address, agent, generator, seconds=600))
+    with replayed(capture(directory / "sampling.pcap", sent)) as server:
+        incidents = [one for one in server.json("/incidents/json")["incidents"] if one["kind"] == "sampling_mismatch"]
+    equal("a corrected rate resolves, and a pause of three minutes does not",
+          sorted((one["location"]["agent"], one["state"]) for one in incidents), [("10.9.0.1", "resolved"), ("10.9.0.2", "failing")])

@@ -161,7 +161,11 @@ struct PortComparison {
         }
         // Agreement takes more than a lack of proof, or a marginal mismatch would come and go.
         let recent = mismatches(in: [last]) { test(tolerance: 1.1, significance: 0).deviations($0, in: last) }
-        let agrees = recent?.isEmpty == true && lossFactor <= PortComparison.agreementLossFactorMax
+        // A limit on the rate of samples may apply only at peaks.
+        let isSteady = windows.allSatisfy { window in
+            mismatches(in: [window]) { test(significance: 3).deviations($0, in: window) }?.isEmpty != false
+        }
+        let agrees = recent?.isEmpty == true && isSteady && lossFactor <= PortComparison.agreementLossFactorMax
         guard lasting?.isEmpty == false || agrees else { return nil }
         return SamplingVerdict(agent: port.agent, ifIndex: port.ifIndex, start: sum.start, end: sum.end, mismatches: lasting ?? [])
     }
