@@ -89,7 +89,9 @@ extension FabricInspection {
                 agent.fabric.frames[port].noteTTL(isInitial: !traits.contains(.decrementedTTL))
             }
             agent.scheduleInspection(ofSource: port)
-            if agent.fabric.forwarding == .absent { try findTransit(frame, type: type, at: offset, port: port, isIngress: isIngress) }
+            guard agent.fabric.forwarding == .absent else { return }
+            let isOriginated = !isIngress && !traits.contains(.sentDecrementedTTL)
+            try findTransit(frame, type: type, at: offset, port: port, isIngress: isIngress, isOriginated: isOriginated)
         } else if isIngress, type == 0x88CC, destination.bits == 0x0180_C200_000E {
             // Only this destination address is never forwarded by bridges.
             if let neighbor = LLDPNeighbor(frame, at: offset, seen: arrival) { agent.fabric.lldp[port] = neighbor }
@@ -102,13 +104,17 @@ extension FabricInspection {
         }
     }
 
-    private func findTransit(_ frame: RawSpan, type: UInt16, at offset: Int, port: Int, isIngress: Bool) throws(OutOfBounds) {
+    private func findTransit(_ frame: RawSpan, type: UInt16, at offset: Int, port: Int, isIngress: Bool, isOriginated: Bool)
+        throws(OutOfBounds)
+    {
         let isIPv4 = type == 0x0800
         // Link-local addresses may repeat on every link.
         guard isIPv4 || type == 0x86DD, try frame.uint16(at: offset + (isIPv4 ? 12 : 8)) != (isIPv4 ? 0xA9FE : 0xFE80) else { return }
         let source = try (ip: isIPv4 ? frame.ipv4(at: offset + 12) : frame.ipv6(at: offset + 8), mac: frame.mac(at: 6))
         let destination = try (ip: isIPv4 ? frame.ipv4(at: offset + 16) : frame.ipv6(at: offset + 24), mac: frame.mac(at: 0))
-        guard !agent.hasGuests, agent.fabric.transit.note(source: source, destination: destination, port: port, isIngress: isIngress)
+        guard !agent.hasGuests,
+            agent.fabric.transit.note(
+                source: source, destination: destination, port: port, isIngress: isIngress, isOriginated: isOriginated)
         else { return }
         agent.fabric.forwarding = .inferred
         agent.fabric.transit = TransitEvidence()

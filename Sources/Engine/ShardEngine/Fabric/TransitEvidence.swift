@@ -19,17 +19,25 @@ struct TransitEvidence {
     /// The latest distinct ones.
     private var entries: [Entry] = []
     private var matchCount = 0
+    /// The latest sources of packets that it sent with an initial TTL. A server may reach one of its ports from another.
+    private var ownAddresses: [UInt64] = []
 
-    private static let entriesMax = 64
+    private static let entriesMax = 64, ownAddressesMax = 16
     /// A single packet may have a forged source.
     private static let matchesMin = 4
 
+    /// - Parameter isOriginated: whether the device sent the packet with an initial TTL.
     /// - Returns: whether the samples so far show transit traffic.
-    mutating func note(source: Station, destination: Station, port: Int, isIngress: Bool) -> Bool {
+    mutating func note(source: Station, destination: Station, port: Int, isIngress: Bool, isOriginated: Bool) -> Bool {
+        if isOriginated {
+            let address = source.ip.stableHash
+            if !ownAddresses.contains(address) { ownAddresses = ownAddresses.suffix(TransitEvidence.ownAddressesMax - 1) + [address] }
+            return false
+        }
         let new = [
             Entry(address: source.ip.stableHash, mac: source.mac, port: port, isBeyondPort: isIngress),
             Entry(address: destination.ip.stableHash, mac: destination.mac, port: port, isBeyondPort: !isIngress),
-        ]
+        ].filter { !ownAddresses.contains($0.address) }
         let opposite = entries.filter { old in new.contains { $0.address == old.address && $0.isBeyondPort != old.isBeyondPort } }
         // An address on both sides of one port: the agent may report sent packets as received.
         if opposite.contains(where: { $0.port == port }) {
