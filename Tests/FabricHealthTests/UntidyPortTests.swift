@@ -22,10 +22,12 @@ private let polls = stride(from: 0 as UInt64, through: 100, by: 20)
         #expect(network.report().problems.map(\.kind) == (isImbalanced ? [.lagImbalance] : []))
     }
 
-    /// Packets per second on the second of two parallel links: idle, flooding towards a blocked port, lightly used, and idle
-    /// while the first one is routed.
-    @Test(arguments: [(1, 1, false, false), (5_000, 0, false, false), (5_000, 5_000, false, true), (0, 0, true, true)])
-    func anIdleLinkCountsIfTheSwitchRoutes(sent: Int, received: Int, isRouted: Bool, isImbalanced: Bool) throws {
+    /// Packets per second on the second of two parallel links, and the port at which routed packets were sampled: idle, flooding
+    /// towards a blocked port, lightly used, a backup route, and a next hop to which no flow is hashed now.
+    @Test(
+        arguments: [(1, 1, nil, false), (5_000, 0, nil, false), (5_000, 5_000, nil, true), (0, 0, 1, false), (0, 0, 2, true)]
+            as [(Int, Int, UInt32?, Bool)])
+    func anIdleLinkCountsIfPacketsWereRoutedOverIt(sent: Int, received: Int, routed: UInt32?, isImbalanced: Bool) throws {
         var network = Network()
         for time in polls {
             for device in ["a", "b"] { network.describe(Double(time), device) }
@@ -33,7 +35,7 @@ private let polls = stride(from: 0 as UInt64, through: 100, by: 20)
             network.poll(Double(time), "a", 2, .init(received: UInt64(received) * time, sent: UInt64(sent) * time))
             for port: UInt32 in 1...2 { network.poll(Double(time), "b", port) }
         }
-        if isRouted { network.receive("b", 1, routedFrame(1, 2)) }
+        if let routed { network.receive("b", routed, routedFrame(1, 2)) }
         let report = network.report(topology: try Topology(links: ["one": "a:swp1 b:swp1", "two": "a:swp2 b:swp2"]))
         #expect(report.problems.map(\.kind) == (isImbalanced ? [.ecmpImbalance] : []))
     }

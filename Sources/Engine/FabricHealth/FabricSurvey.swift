@@ -50,8 +50,10 @@ package struct FabricSurvey: Sendable {
         portCount = devices.reduce(0) { $0 + $1.ports.count }
         agentOfNode = Dictionary(stored.switches.compactMap { agent, record in record.node.map { ($0, agent) } }, uniquingKeysWith: min)
         confirmed = LinkDiscovery(inventory: inventory, stored: stored, now: now).links(reported: reported).filter { link in
-            !link.ends.contains { end in inventory.physicalPorts(end).allSatisfy { stored.isRetired(devices[end.device].agent, $0.ifIndex) }
-            }
+            !stored.hasLAGLink(containing: link, inventory)
+                && !link.ends.contains { end in
+                    inventory.physicalPorts(end).allSatisfy { stored.isRetired(devices[end.device].agent, $0.ifIndex) }
+                }
         }
         differences = inventory.differences(confirmed, from: topology)
         addRememberedLinks(of: stored)

@@ -88,7 +88,7 @@ class Captures(Network):
 
 def test_routers_and_servers(directory):
     net = Captures()
-    routers, servers = ["one-way", "ingress-only", "mesh"], ["multihomed", "pods", "containers", "undirected", "link-local", "reversed-bond"]
+    routers, servers = ["one-way", "ingress-only", "mesh"], ["multihomed", "pods", "containers", "undirected", "link-local", "reversed-bond", "self-test"]
     for seconds in (0, 20):
         net.switches(*routers, *servers, seconds=seconds)
     there, back = ("10.1.0.1", "10.2.0.1"), ("10.2.0.1", "10.1.0.1")
@@ -110,6 +110,9 @@ def test_routers_and_servers(directory):
         header = frame(neighbor, 2, 64, (f"10.2.0.{10 + neighbor}", "10.2.0.1"))
         net.capture("reversed-bond", 1, header)
         net.capture("reversed-bond", 2, header, sent=True)
+    for port, addresses in [(1, there), (2, back)]:
+        net.capture("self-test", port, frame(port, 9, 64, addresses), sent=True)
+        net.capture("self-test", 3 - port, frame(9, 3 - port, 62, addresses))
     net.capture("link-local", 1, frame(1, 2, 64, ("169.254.0.1", "169.254.0.2")))
     net.capture("link-local", 2, frame(3, 4, 64, ("169.254.0.2", "169.254.0.1")))
     with replayed(net.write(pathlib.Path(directory, "network.pcap"))) as server:
@@ -151,7 +154,7 @@ def test_one_way_traffic(directory):
     """Each leaf sends through its ports 2 and 3 to port 1 of two spines, which send nothing back."""
     net = Network()
     # Packets per second: sent at the two ports, and received by the two spines.
-    cases = {"a": (1000, 300, 1000, 300), "b": (1000, 1000, 1000, 1000), "c": (1000, 600, 550, 600)}
+    cases = {"a": (1000, 300, 1000, 300), "b": (1000, 1000, 1000, 1000), "c": (1000, 600, 550, 600), "d": (1000, 0, 970, 300)}
     for number, (leaf, rates) in enumerate(cases.items(), 1):
         net.receive(leaf, 1, frame(100 + number, number, 64), output=2)
         for seconds in range(0, 241, 20):
@@ -163,7 +166,7 @@ def test_one_way_traffic(directory):
         for side in (0, 1):
             net.receive(f"{leaf}{side}", 1, frame(number, 10 * number + side, 63), times=[100] if leaf == "a" else range(1, 20, 2))
     with replayed(net.write(pathlib.Path(directory, "network.pcap"))) as server:
-        equal("only distinct counters give links, also beside a loss", discovered(server), {"a0:swp1 a:swp2", "a1:swp1 a:swp3"})
+        equal("only distinct counters give links, also beside a loss", discovered(server), {"a0:swp1 a:swp2", "a1:swp1 a:swp3", "c1:swp1 c:swp3"})
         coverage = server.json("/topology/discovered/json")["coverage"]
         check("discovery is partial, and says so", 0 < coverage["linkedPorts"] < coverage["transitPorts"], coverage)
         adoption = server.ask("/topology/discovered/json", "POST")

@@ -9,8 +9,8 @@ struct LinkProblems {
         let subjects: [String]
         /// When the congestion that it causes may have begun.
         let effects: ClosedRange<Int64>?
-        /// When it was first polled up again; nil while it is down or flapping.
-        var recovery: Int64?
+        /// False while it is down or flapping.
+        var isOver = false
     }
 
     private let report: FabricReport
@@ -51,7 +51,7 @@ struct LinkProblems {
         guard let poll = report.port(end)?.counters, poll.status == .up, poll.hasChanged else { return }
         let peer = report.survey.link(at: end)?.peer.map { report.survey.inventory.devices[$0.device].agent }
         guard report.time - poll.statusSince < 4 * max(interval, peer.map(report.liveness.pollingInterval) ?? 0) else { return }
-        let failure = Failure(subjects: subjects([end]), effects: .min...poll.statusSince + 2 * interval, recovery: poll.statusSince)
+        let failure = Failure(subjects: subjects([end]), effects: .min...poll.statusSince + 2 * interval, isOver: true)
         failureAtPort[end] = failureAtPort[end] ?? failure
         failuresAtSwitch[agent, default: []].append(failure)
     }
@@ -122,9 +122,12 @@ struct LinkProblems {
             at.agent.flatMap { agent in at.ifIndex.flatMap { report.survey.inventory.endpoint(agent, $0) } }
         }
         var causes = ends.compactMap { failureAtPort[$0] }, isCauseOpen = false
-        // Unlike congestion and loss, these show at the first poll. Later ones are new faults.
-        if [.errors, .opticalPower].contains(problem.kind), let agent = problem.location.agent {
-            causes.removeAll { $0.recovery.map { problem.start > $0 + report.liveness.pollingInterval(agent) / 2 } ?? false }
+        // Errors and low power that a later poll still shows are not left over from the failure.
+        if [.errors, .opticalPower].contains(problem.kind), let port = ends.first.flatMap(report.port),
+            port.counters.polled > port.counters.statusSince,
+            port.faults?.active.contains(where: { $0.kind.problemKind == problem.kind && !$0.isFading }) == true
+        {
+            causes.removeAll(where: \.isOver)
         }
         if problem.kind.isCongestion, let end = ends.first, report.survey.linkAt[end] != nil {
             for agent in locations.compactMap(\.agent) {
@@ -134,7 +137,7 @@ struct LinkProblems {
                 }
                 causes += (failuresAtSwitch[agent] ?? []).filter { failure in
                     guard let effects = failure.effects, problem.start >= effects.lowerBound else { return false }
-                    return problem.start <= effects.upperBound || failure.recovery == nil && hasFewLinks
+                    return problem.start <= effects.upperBound || !failure.isOver && hasFewLinks
                 }
             }
         }

@@ -25,8 +25,8 @@ package struct LoadSharingGroup: Sendable {
         /// Whether it carries only control traffic while the busiest member is in use. The forwarding end of a link that spanning tree
         /// has blocked still sends broadcasts, but receives nothing.
         fileprivate func isStandby(beside busiest: Member) -> Bool {
-            let control = max(1e4, 1e-5 * speed), sent = max(rate, previousRate)
-            guard isSettled, busiest.rate > control, sent < busiest.rate / 100 else { return false }
+            let control = max(1e4, 1e-5 * speed), sent = Double.maximum(rate, previousRate)
+            guard busiest.rate > control, sent < busiest.rate / 100 else { return false }
             return sent < control || inputRate < min(control, busiest.inputRate / 100)
         }
     }
@@ -116,11 +116,12 @@ extension Inventory {
             guard ends.count > 1, !devices[ends[0].device].isSilent(at: now) else { return }
             let hasLACP = isLAG && ends.contains(where: isDistributing), ends = ends.ordered()
             let up = (hasLACP ? ends.filter(isDistributing) : ends).filter { !upPorts($0).isEmpty }
-            // LACP has said which members are in use, and a router's next hops are idle whenever no flow is hashed to them.
-            let isActive = isLAG ? hasLACP : ends.contains { routes(over: $0, to: peers[$0], at: now) }
-            let measured = up.compactMap { member($0, peer: peers[$0]) }
-            guard let busiest = measured.max(by: { $0.rate < $1.rate }) else { return }
-            let members = measured.filter { isActive || !$0.isStandby(beside: busiest) }
+            let measured = up.compactMap { end in member(end, peer: peers[end]).map { (end: end, member: $0) } }
+            guard let busiest = measured.map(\.member).max(by: { $0.rate < $1.rate }) else { return }
+            // LACP has said which members are in use, and a router's next hop is idle whenever no flow is hashed to it.
+            let members = measured.filter { end, member in
+                !member.isStandby(beside: busiest) || (isLAG ? hasLACP : routes(over: end, to: peers[end], at: now))
+            }.map(\.member)
             let down = ends.filter { physicalPorts($0).allSatisfy { [.down, .disabled].contains(counters($0)?.status) } }
             guard members.count + down.count > 1 else { return }
             let upCount = up.count - (measured.count - members.count)

@@ -89,8 +89,9 @@ struct CounterMatching {
 
     /// A link that was found earlier remains while it is idle.
     private func isConvincing(_ own: PacketCounts, _ other: PacketCounts) -> Bool {
-        storedPeers[own.end] == other.end || own.hasTotal(of: other)
-            || own.packetsMatched(by: other, slack: LossWindow.stalenessSeconds) ?? 0 >= CounterMatching.packetsMin
+        if storedPeers[own.end] == other.end || own.hasTotal(of: other) { return true }
+        guard own.hasRates(of: other) else { return false }
+        return own.packetsMatched(by: other, slack: LossWindow.stalenessSeconds) ?? 0 >= CounterMatching.packetsMin
             || own.packetsMatched(by: other, slack: PacketCounts.noSlack) ?? 0 >= CounterMatching.packetsMin
     }
 }
@@ -161,6 +162,20 @@ private struct PacketCounts {
             total += count
         }
         return total
+    }
+
+    /// Polls at different times explain a difference only as far as the traffic varies, so steady rates must be nearly equal.
+    func hasRates(of other: PacketCounts) -> Bool {
+        let slots = series.slotNumbers(level: 0, polled: polled).clamped(to: other.series.slotNumbers(level: 0, polled: other.polled))
+        let seconds = Double(max(series.longestInterval, other.series.longestInterval)) + LossWindow.stalenessSeconds
+        let uncertainSlots = 2 * seconds * 1e9 / Double(PacketSeries.slotLength(level: 0))
+        return slots.count >= 3
+            && [true, false].allSatisfy { isSent in
+                let here = slots.map { packets(inSlot: $0, level: 0, isSent: isSent) }
+                let there = slots.map { other.packets(inSlot: $0, level: 0, isSent: !isSent) }
+                let spread = [here, there].map { ($0.max() ?? 0) - ($0.min() ?? 0) }.max() ?? 0, sum = here.reduce(0, +)
+                return abs(sum - there.reduce(0, +)) <= uncertainSlots * spread + 0.002 * sum + 2
+            }
     }
 
     /// True for a link that was idle at the first and the last polls of its ends. It covers slots that are too new to be compared.

@@ -103,7 +103,9 @@ package struct StoredInventory: Sendable {
                 retired[device.agent] = nil
                 changed.insert(device.agent)
             }
-            if !device.isSilent(at: now) || switches[device.agent]?.hostName == nil { change(device.agent) { $0.describe(device) } }
+            if !device.isSilent(at: now) || switches[device.agent]?.hostName == nil {
+                change(device.agent) { $0.describe(device, at: now) }
+            }
             guard let name = device.hostName, !StoredInventory.defaultNames.contains(name.lowercased()) else { continue }
             appeared[name] = max(appeared[name] ?? .min, min(switches[device.agent]?.firstSeen ?? .max, device.firstArrival))
         }
@@ -125,6 +127,21 @@ package struct StoredInventory: Sendable {
     }
 
     // MARK: Links
+
+    /// Whether a link is one cable of a stored link between LAGs, some of whose members have no LAG record now. It must not replace that.
+    func hasLAGLink(containing link: FabricLink, _ inventory: Inventory) -> Bool {
+        let lags = link.ends.compactMap { end in
+            switches[inventory.devices[end.device].agent].flatMap { record in
+                record.lagOfMember[end.ifIndex].map { (end: Endpoint(device: end.device, ifIndex: $0), record: record) }
+            }
+        }
+        guard lags.count == 2, let stored = lags[0].record.links[lags[0].end.ifIndex],
+            inventory.endpoint(stored.peer, stored.peerIfIndex) == lags[1].end
+        else { return false }
+        return lags.contains { lag, record in
+            record.lagOfMember.contains { $1 == lag.ifIndex && inventory[Endpoint(device: lag.device, ifIndex: $0)]?.aggregation == nil }
+        }
+    }
 
     /// Stores the links that a survey has confirmed, and removes those that they replace or that have expired.
     mutating func remember(linksOf survey: FabricSurvey) {
@@ -195,13 +212,15 @@ package struct StoredInventory: Sendable {
 }
 
 extension StoredInventory.Switch {
-    fileprivate mutating func describe(_ device: DeviceState) {
+    fileprivate mutating func describe(_ device: DeviceState, at now: Int64) {
         hostName = device.hostName ?? hostName
         if device.node != nil || device.hostName != nil { node = device.node }
         for index in device.ports.indices where device.ports[index].counters.status == .up {
             let ifIndex = device.ports[index].ifIndex, lag = device.ports[index].aggregation?.ifIndex
             if !retiredPorts.isEmpty { retiredPorts.remove(ifIndex) }
             guard lag != ifIndex, lag != nil || !lagOfMember.isEmpty, lag != lagOfMember[ifIndex] else { continue }
+            // The LAG record of a port that misses its polls expires before its status does.
+            guard lag != nil || now - device.ports[index].counters.polled <= pollingInterval else { continue }
             if lag == nil || lagOfMember.count < StoredInventory.portsMax { lagOfMember[ifIndex] = lag }
         }
         if !device.isHost { noteUsedPorts(of: device) }
