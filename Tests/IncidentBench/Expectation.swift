@@ -197,9 +197,9 @@ struct Expectations {
         }
         // Congestion may be the effect of another link's failure, which a lost poll would hide.
         let isCongestion = [.saturation, .discards, .pfc, .ecmpImbalance, .lagImbalance].contains(event.kind) && nodes.count == 2
-        let watched = isCongestion ? ports + switches.flatMap(\.ports).filter { fabric.ports[$0].speed == Fabric.uplinkSpeed } : ports
+        let nearby = isCongestion ? ports + switches.flatMap(\.ports).filter { fabric.ports[$0].speed == Fabric.uplinkSpeed } : ports
         let lost = lostPolls.filter { $0.ports.contains(where: ports.contains) }.map(\.time)
-        let lostNearby = lostPolls.filter { $0.ports.contains(where: watched.contains) && !$0.ports.contains(where: ports.contains) }
+        let lostNearby = lostPolls.filter { $0.ports.contains(where: nearby.contains) && !$0.ports.contains(where: ports.contains) }
         func due(_ need: Double, from start: Double) -> Double {
             guard start.isFinite else { return .infinity }
             var need = need + allowance

@@ -177,13 +177,13 @@ struct RecordedTraffic {
         let agents = AgentSelector.listed(addresses: Set(observations.map(\.agent)), names: [])
         let inputs = Set(observations.map(\.input)).ordered().map(String.init).joined(separator: ",")
         let filter = "direction=ingress" + (observations.contains { $0.input == 0 } ? "" : "&inputifindex=\(inputs)")
-        let crowded = search.crowdedPorts(observations, senders: try await senders(filter, agents: agents))
+        let crowded = search.crowdedPorts(observations, sourceMACs: try await sourceMACs(filter, agents: agents))
         let macs = Set(crowded.map(\.mac.description)).ordered().prefix(256).joined(separator: ",")
         guard !macs.isEmpty else { return observations }
-        return search.withoutTrunks(observations, crowded: crowded, sightings: try await senders("direction=ingress&macsource=\(macs)"))
+        return search.withoutTrunks(observations, crowded: crowded, receivers: try await sourceMACs("direction=ingress&macsource=\(macs)"))
     }
 
-    private mutating func senders(_ filter: String, agents: AgentSelector = .all) async throws -> [HostObservation] {
+    private mutating func sourceMACs(_ filter: String, agents: AgentSelector = .all) async throws -> [HostObservation] {
         try await rows(["macsource", RecordedTraffic.ports[0]], value: "frames", filter: filter, agents: agents)
             .compactMap { HostObservation($0.fields, $0.place, $0.flow) }
     }

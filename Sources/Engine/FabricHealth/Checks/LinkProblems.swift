@@ -9,8 +9,8 @@ struct LinkProblems {
         let subjects: [String]
         /// When the congestion that it causes may have begun.
         let effects: ClosedRange<Int64>?
-        /// False while it is down or flapping.
-        var isOver = false
+        /// When it was first polled up again; nil while it is down or flapping.
+        var recovery: Int64?
     }
 
     private let report: FabricReport
@@ -51,7 +51,7 @@ struct LinkProblems {
         guard let poll = report.port(end)?.counters, poll.status == .up, poll.hasChanged else { return }
         let peer = report.survey.link(at: end)?.peer.map { report.survey.inventory.devices[$0.device].agent }
         guard report.time - poll.statusSince < 4 * max(interval, peer.map(report.liveness.pollingInterval) ?? 0) else { return }
-        let failure = Failure(subjects: subjects([end]), effects: .min...poll.statusSince + 2 * interval, isOver: true)
+        let failure = Failure(subjects: subjects([end]), effects: .min...poll.statusSince + 2 * interval, recovery: poll.statusSince)
         failureAtPort[end] = failureAtPort[end] ?? failure
         failuresAtSwitch[agent, default: []].append(failure)
     }
@@ -123,11 +123,11 @@ struct LinkProblems {
         }
         var causes = ends.compactMap { failureAtPort[$0] }, isCauseOpen = false
         // Errors and low power that a later poll still shows are not left over from the failure.
-        if [.errors, .opticalPower].contains(problem.kind), let port = ends.first.flatMap(report.port),
-            port.counters.polled > port.counters.statusSince,
+        if [.errors, .opticalPower].contains(problem.kind), let port = ends.first.flatMap(report.port), let agent = problem.location.agent,
             port.faults?.active.contains(where: { $0.kind.problemKind == problem.kind && !$0.isFading }) == true
         {
-            causes.removeAll(where: \.isOver)
+            let measured = port.counters.polled - report.liveness.pollingInterval(agent) / 2
+            causes.removeAll { $0.recovery ?? .max < measured }
         }
         if problem.kind.isCongestion, let end = ends.first, report.survey.linkAt[end] != nil {
             for agent in locations.compactMap(\.agent) {
@@ -137,7 +137,7 @@ struct LinkProblems {
                 }
                 causes += (failuresAtSwitch[agent] ?? []).filter { failure in
                     guard let effects = failure.effects, problem.start >= effects.lowerBound else { return false }
-                    return problem.start <= effects.upperBound || !failure.isOver && hasFewLinks
+                    return problem.start <= effects.upperBound || failure.recovery == nil && hasFewLinks
                 }
             }
         }

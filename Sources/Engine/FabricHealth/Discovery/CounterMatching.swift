@@ -1,5 +1,5 @@
 // Finds a link whose traffic was sampled in one direction only, or too rarely. The source MAC address names the neighbor, and packet
-// counters tell which of its ports is the other end: the only one that has sent what this port has received, and the reverse.
+// counters show which of its ports is the other end: the only one that has sent what this port has received, and the reverse.
 
 internal import Bytes
 internal import ShardEngine

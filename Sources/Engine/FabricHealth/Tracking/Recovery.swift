@@ -62,18 +62,18 @@ extension FabricReport {
             return .ok(since: polled, reason: "the port was shut down")
         }
         let interval = liveness.pollingInterval(agent), up = polls.filter { $0.status == .up }
-        // Time in which the agent was not heard proves nothing.
-        let watchedSince = max(lastFailing, liveness.heard(agent)?.lowerBound ?? time)
+        // Time in which the agent did not report proves nothing.
+        let observedSince = max(lastFailing, liveness.heard(agent)?.lowerBound ?? time)
         // Two polls with rates, and a long wait if the agent does not count octets.
         let hasRates = up.allSatisfy {
             !$0.outputRate.isNaN && !$0.previousOutputRate.isNaN && $0.polled - $0.statusSince > interval / 2 * 3
         }
-        guard !up.isEmpty, hasRates || interval > 0 && up.allSatisfy({ $0.polled - max($0.statusSince, watchedSince) > 10 * interval }),
+        guard !up.isEmpty, hasRates || interval > 0 && up.allSatisfy({ $0.polled - max($0.statusSince, observedSince) > 10 * interval }),
             showsRecovery(from: kind, at: end, value: value)
         else { return .unknown }
         // Cached counters make a saturated port seem less so at some polls.
         let isNearlySaturated = up.contains { max($0.outputRate + $0.previousOutputRate, 2 * $0.inputRate) > 2 * 0.75 * $0.speed }
-        if kind == .saturation, isNearlySaturated, polled - watchedSince < 10 * interval { return .unknown }
+        if kind == .saturation, isNearlySaturated, polled - observedSince < 10 * interval { return .unknown }
         return .ok(since: polled - 2 * interval)
     }
 

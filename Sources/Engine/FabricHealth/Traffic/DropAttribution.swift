@@ -35,7 +35,7 @@ extension [Drop] {
             let total = ports.reduce(0) { $0 + ($1.output ?? 0) }
             return ports.first { $0.output ?? 0 >= 0.9 * total }?.ifIndex ?? 0
         }
-        let discardingInputs = Set(counters.filter { $0.input ?? 0 > 0 }.map(\.place))
+        let discardingInputs = Set(counters.filter { $0.input ?? 0 > 0 }.map(\.dropPort))
         return map { drop in
             guard drop.lacksOutput else { return drop }
             var drop = drop
@@ -54,15 +54,15 @@ extension [Drop] {
     ///   - seconds: the time in which the notifications were received.
     ///   - counters: empty if the drops are only a selection.
     package func estimated(seconds: Double, counters: [DiscardRates]) -> [Drop] {
-        let rates = Dictionary(counters.map { ($0.place, $0) }) { first, _ in first }
+        let rates = Dictionary(counters.map { ($0.dropPort, $0) }) { first, _ in first }
         func sampled(_ entries: [Int]) -> Double { entries.reduce(0) { $0 + self[$1].packetsPerSecond } }
         func notified(_ entries: [Int]) -> Double { Double(entries.reduce(0) { $0 + self[$1].notifications }) }
         let limitedMin = Swift.max(Self.limited.count, Self.limited.perSecond * seconds)
         var drops = self
-        for (place, atPort) in Dictionary(grouping: indices, by: { self[$0].place }) {
+        for (port, atPort) in Dictionary(grouping: indices, by: { self[$0].dropPort }) {
             for (isEgress, entries) in Dictionary(grouping: atPort, by: { self[$0].isEgress }) {
                 let reasons = Dictionary(grouping: entries, by: { self[$0].reason }).values
-                let counted = (isEgress ? rates[place]?.output : rates[place]?.input) ?? 0, unexplained = counted - sampled(entries)
+                let counted = (isEgress ? rates[port]?.output : rates[port]?.input) ?? 0, unexplained = counted - sampled(entries)
                 let unsampled = notified(reasons.filter { sampled($0) == 0 }.flatMap(\.self))
                 // A smaller remainder may be the error of the samples.
                 let isLimited = unsampled >= limitedMin && unexplained > counted / 2

@@ -22,7 +22,7 @@ package struct FlowTuple: Hashable, Sendable {
     }
 }
 
-/// The drops of one flow at one place, for one reason.
+/// The drops of one flow at one port, for one reason.
 package struct Drop: Sendable {
     package let agent: IPAddress
     /// 0 if unknown.
@@ -68,7 +68,7 @@ package struct DiscardRates: Sendable {
     }
 
     var total: Double { (input ?? 0) + (output ?? 0) }
-    var place: DropPort { DropPort(agent: agent, ifIndex: ifIndex) }
+    var dropPort: DropPort { DropPort(agent: agent, ifIndex: ifIndex) }
 }
 
 struct DropPort: Hashable {
@@ -118,11 +118,11 @@ extension [Drop] {
 
     /// Ranked by their counters, or by the estimate for their reasons if that is higher.
     package func portsJSON(_ inventory: Inventory, counters: [DiscardRates], count: Int) -> JSONValue {
-        let groups = groups(by: \.place), counters = counters.filter { $0.total > 0 }
-        let drops = Dictionary(groups.map { ($0[0].place, $0) }, uniquingKeysWith: +)
-        let rates = Dictionary(counters.map { ($0.place, $0) }) { first, _ in first }
+        let groups = groups(by: \.dropPort), counters = counters.filter { $0.total > 0 }
+        let drops = Dictionary(groups.map { ($0[0].dropPort, $0) }, uniquingKeysWith: +)
+        let rates = Dictionary(counters.map { ($0.dropPort, $0) }) { first, _ in first }
         var seen: Set<DropPort> = []
-        let keys = (counters.map(\.place) + groups.map { $0[0].place }).filter { seen.insert($0).inserted }
+        let keys = (counters.map(\.dropPort) + groups.map { $0[0].dropPort }).filter { seen.insert($0).inserted }
         let weights = keys.map { Swift.max(rates[$0]?.total ?? 0, drops[$0]?.estimate ?? 0) }
         return .array(
             keys.indices.ordered { weights[$0] > weights[$1] }.prefix(count).map { index in
@@ -137,5 +137,5 @@ extension [Drop] {
 }
 
 extension Drop {
-    var place: DropPort { DropPort(agent: agent, ifIndex: port) }
+    var dropPort: DropPort { DropPort(agent: agent, ifIndex: port) }
 }

@@ -74,13 +74,13 @@ package struct HostSearch {
     package func portCount(_ observations: [HostObservation]) -> Int { Set(observations.map(port)).count }
 
     /// For each port with many more source MAC addresses than another of the host's ports, some of those addresses.
-    /// - Parameter senders: the source MAC addresses at these ports.
-    package func crowdedPorts(_ observations: [HostObservation], senders: [HostObservation]) -> [HostObservation] {
-        let senders = Dictionary(grouping: senders, by: port), own = Dictionary(grouping: observations, by: port)
+    /// - Parameter sourceMACs: the source MAC addresses at these ports.
+    package func crowdedPorts(_ observations: [HostObservation], sourceMACs: [HostObservation]) -> [HostObservation] {
+        let sourceMACs = Dictionary(grouping: sourceMACs, by: port), own = Dictionary(grouping: observations, by: port)
         var counts: [Endpoint?: Int] = [:]
         for (port, here) in own {
             let macs = Set(here.map(\.mac)), seen = here.map(\.seen).max() ?? 0
-            let others = senders[port, default: []].filter { !macs.contains($0.mac) }, count = Set(others.map(\.mac)).count
+            let others = sourceMACs[port, default: []].filter { !macs.contains($0.mac) }, count = Set(others.map(\.mac)).count
             // A single host that has long been quiet was plugged in before this one.
             counts[port] = count == 1 && others.allSatisfy { $0.seen < seen - 60 * second } ? 1 : 1 + count
         }
@@ -88,20 +88,20 @@ package struct HostSearch {
         let fewest = counts.values.min() ?? 1
         let hostMACs = Set(observations.map(\.mac))
         return counts.filter { $0.value >= 2 * fewest }.flatMap { port, _ in
-            senders[port, default: []].filter { !hostMACs.contains($0.mac) }.ordered { $0.mac.bits < $1.mac.bits }.prefix(8)
+            sourceMACs[port, default: []].filter { !hostMACs.contains($0.mac) }.ordered { $0.mac.bits < $1.mac.bits }.prefix(8)
         }
     }
 
     /// A trunk receives the frames of other ports. Most addresses of a hypervisor with local traffic are at no other port.
     /// - Parameters:
-    ///   - crowded: see ``crowdedPorts(_:senders:)``.
-    ///   - sightings: their MAC addresses at all ports.
-    package func withoutTrunks(_ observations: [HostObservation], crowded: [HostObservation], sightings: [HostObservation])
+    ///   - crowded: see ``crowdedPorts(_:sourceMACs:)``.
+    ///   - receivers: their MAC addresses at all ports.
+    package func withoutTrunks(_ observations: [HostObservation], crowded: [HostObservation], receivers: [HostObservation])
         -> [HostObservation]
     {
-        let sightings = Dictionary(grouping: sightings, by: \.mac)
-        let trunks = Dictionary(grouping: crowded, by: port).filter { here, senders in
-            2 * senders.count { sightings[$0.mac, default: []].contains { distance($0) != nil && port($0) != here } } >= senders.count
+        let receivers = Dictionary(grouping: receivers, by: \.mac)
+        let trunks = Dictionary(grouping: crowded, by: port).filter { here, sourceMACs in
+            2 * sourceMACs.count { receivers[$0.mac, default: []].contains { distance($0) != nil && port($0) != here } } >= sourceMACs.count
         }
         return observations.filter { trunks[port($0)] == nil }
     }

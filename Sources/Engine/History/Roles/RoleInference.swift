@@ -25,7 +25,7 @@ struct RoleInference {
     /// By flow: the first point in any slot, and its number of samples.
     private var firstOfFlow: [UInt64: (stop: Stop, count: Int)] = [:]
     /// By source and point.
-    private var sources: [UInt64: SourceSighting] = [:]
+    private var sources: [UInt64: SourceObservation] = [:]
     /// The keys of `sources` whose packets may all have passed the earlier points of their source.
     private var onPath: Set<UInt64> = []
     /// By point.
@@ -87,10 +87,10 @@ struct RoleInference {
     }
 
     private mutating func findPaths() {
-        var bySource: [UInt32: [SourceSighting]] = [:]
-        for (key, sighting) in sources { bySource[UInt32(key >> 32), default: []].append(sighting) }
-        for (source, sightings) in bySource where sightings.count > 1 {
-            for point in SourceSighting.pointsOnPath(sightings, evidence.points) { onPath.insert(pair(source, UInt32(point))) }
+        var bySource: [UInt32: [SourceObservation]] = [:]
+        for (key, atPoint) in sources { bySource[UInt32(key >> 32), default: []].append(atPoint) }
+        for (source, atPoints) in bySource where atPoints.count > 1 {
+            for point in SourceObservation.pointsOnPath(atPoints, evidence.points) { onPath.insert(pair(source, UInt32(point))) }
         }
     }
 
@@ -116,7 +116,7 @@ struct RoleInference {
             if firstInSlot[observation.flowInSlot].map({ precedes(stop, $0) }) ?? true { firstInSlot[observation.flowInSlot] = stop }
             if firstOfFlow[flow].map({ precedes(stop, $0.stop) }) ?? true { firstOfFlow[flow] = (stop, 0) }
             if firstOfSource[observation.source].map({ precedes(stop, $0) }) ?? true { firstOfSource[observation.source] = stop }
-            sources[key, default: SourceSighting(point: stop.point)].add(observation, count: Int(count))
+            sources[key, default: SourceObservation(point: stop.point)].add(observation, count: Int(count))
         }
         for (observation, count) in comparable where !repeatsIngress(observation) {
             let flow = pair(observation.source, observation.flow)

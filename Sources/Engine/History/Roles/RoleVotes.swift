@@ -61,7 +61,9 @@ struct RoleVotes {
         guard cast > 0 else { return ties + offPath == 0 && hasOnlyInitialTTLs && rare < 8 ? .edge : nil }
         if isSignificant(certainlyFirst), isSignificant(direct) { return .unknown }
         if 10 * edge >= 9 * cast { return 8 * cast >= ties + rare && cast >= 9 * (offPath + flowTies) ? .edge : nil }
-        guard showsTransit else { return nil }
+        // A second border port: some of its sources fit the first one's path by chance.
+        let isMostlyOffPath = isSignificant(offPath) && offPath > downstream && 32 * direct < offPath
+        guard showsTransit, !isMostlyOffPath else { return nil }
         if 10 * transit < 9 * cast || isSignificant(certainlyFirst) { return .unknown }
         return 32 * cast >= ties + 4 * rare ? .transit : nil
     }

@@ -4,7 +4,7 @@
 internal import Bytes
 
 /// The samples of one source at one point.
-struct SourceSighting {
+struct SourceObservation {
     let point: Int
     /// The highest and the lowest ``FlowObservation/position``.
     private(set) var position: UInt32 = 0
@@ -25,21 +25,21 @@ struct SourceSighting {
     private var ttls: ClosedRange<UInt32> { lowest / FlowObservation.hop...position / FlowObservation.hop }
 
     /// The points that are at most one router after other points, which have enough packets to account for theirs.
-    /// - Parameter sightings: all of one source.
-    static func pointsOnPath(_ sightings: [SourceSighting], _ points: [RoleEvidence.Point]) -> [Int] {
-        let sightings = sightings.ordered { ($1.position, $0.mac, points[$0.point].id) < ($0.position, $1.mac, points[$1.point].id) }
-        guard !converge(sightings, points) else { return [] }
-        var found: [Int] = [], rest = sightings[...], upstream: (ttl: UInt32, packets: Double, scale: Double)?
+    /// - Parameter atPoints: all of one source.
+    static func pointsOnPath(_ atPoints: [SourceObservation], _ points: [RoleEvidence.Point]) -> [Int] {
+        let atPoints = atPoints.ordered { ($1.position, $0.mac, points[$0.point].id) < ($0.position, $1.mac, points[$1.point].id) }
+        guard !converge(atPoints, points) else { return [] }
+        var found: [Int] = [], rest = atPoints[...], upstream: (ttl: UInt32, packets: Double, scale: Double)?
         while let head = rest.first {
             let level = rest.prefix { $0.position == head.position }
             rest = rest.dropFirst(level.count)
             // Points with the same MAC address may have the same packets, so their sum is an upper bound and their maximum a lower one.
             var most = 0.0, scale = 1.0, byMAC: [UInt32: Double] = [:]
-            for sighting in level {
-                let own = Double(points[sighting.point].scale), packets = Double(sighting.count) * own
+            for atPoint in level {
+                let own = Double(points[atPoint.point].scale), packets = Double(atPoint.count) * own
                 most += packets
                 scale = max(scale, own)
-                byMAC[sighting.mac] = max(byMAC[sighting.mac] ?? 0, packets)
+                byMAC[atPoint.mac] = max(byMAC[atPoint.mac] ?? 0, packets)
             }
             let least = byMAC.values.ordered().reduce(0, +)
             // The tolerance is three standard deviations of the difference.
@@ -54,12 +54,12 @@ struct SourceSighting {
     }
 
     /// Whether the source arrives at some agent with a wider range of TTLs than it has at its first point.
-    private static func converge(_ sightings: [SourceSighting], _ points: [RoleEvidence.Point]) -> Bool {
+    private static func converge(_ atPoints: [SourceObservation], _ points: [RoleEvidence.Point]) -> Bool {
         var byAgent: [IPAddress: ClosedRange<UInt32>] = [:]
-        for sighting in sightings where points[sighting.point].id.isIngress {
-            let agent = points[sighting.point].id.agent, ttls = sighting.ttls, known = byAgent[agent] ?? ttls
+        for atPoint in atPoints where points[atPoint.point].id.isIngress {
+            let agent = points[atPoint.point].id.agent, ttls = atPoint.ttls, known = byAgent[agent] ?? ttls
             byAgent[agent] = min(known.lowerBound, ttls.lowerBound)...max(known.upperBound, ttls.upperBound)
         }
-        return byAgent.values.contains { $0.count > sightings[0].ttls.count }
+        return byAgent.values.contains { $0.count > atPoints[0].ttls.count }
     }
 }
