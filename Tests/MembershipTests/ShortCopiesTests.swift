@@ -152,6 +152,7 @@ import Testing
         #expect(members.shortCopies(now: 0).shards == short.shards)
         Self.hear(&members, short, epoch: members.map.epoch - 1)
         #expect(members.nextMap(now: 0) == nil, "said by a map before, it may be mended already")
+        #expect(members.shortShardCount(now: 0) == short.shards.count, "nothing has confirmed the repair")
         Self.hear(&members, short)
         #expect(members.nextMap(now: 0) != nil)
     }

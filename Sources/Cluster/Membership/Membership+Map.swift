@@ -90,6 +90,12 @@ extension Membership {
         return report
     }
 
+    /// Number of shards with an incomplete replica. A report under an older map stands until the ingest node has replaced it:
+    /// otherwise each new map would show all replicas as complete for a moment.
+    package func shortShardCount(now: Int64) -> Int {
+        alive(.ingest, now: now).reduce(ShardSet()) { $0.union($1.heartbeat.short.shards) }.count
+    }
+
     private func isReplaced(_ worker: ShardMap.Worker, _ now: Int64) -> Bool {
         members[worker.name].map { $0.join.incarnation != worker.incarnation && isAlive($0, now) } ?? false
     }

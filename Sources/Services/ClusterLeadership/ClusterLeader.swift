@@ -338,7 +338,7 @@ package actor ClusterLeader {
             freeze: membership.freeze.map {
                 ClusterSnapshot.Freeze(awaited: $0.awaited, secondsLeft: Int(max(0, $0.end - now) / 1_000_000_000))
             },
-            shortShards: membership.shortCopies(now: now).shards.count, copiesMended: membership.copiesMended,
+            shortShards: membership.shortShardCount(now: now), copiesMended: membership.copiesMended,
             definitionsVersion: definitions?.version ?? 0,
             members: membership.members.values.ordered { $0.join.name < $1.join.name }.map { member in
                 ClusterSnapshot.Member(
