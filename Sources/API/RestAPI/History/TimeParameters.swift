@@ -35,6 +35,10 @@ extension RouteRequest {
                 "\(name)=\(text): expected epoch milliseconds, an RFC 3339 time such as 2026-01-31T12:00:00Z, or a relative time such as -15m"
             )
         }
+        // Not an error, because captures may have such times. As seconds, these are the years 1973 to 2286.
+        if Double(text) != nil, (100_000_000..<10_000_000_000).contains(time) {
+            warnings.add("\(name)=\(text) is a time in 1970: the unit is milliseconds, not seconds; did you mean \(name)=\(time * 1000)?")
+        }
         return time
     }
 }
