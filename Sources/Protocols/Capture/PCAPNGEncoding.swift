@@ -3,14 +3,16 @@
 internal import Bytes
 
 package enum PCAPNGEncoding {
-    /// A section header and one Ethernet interface.
-    package static var fileHeader: [UInt8] {
+    /// A section header and one Ethernet interface. A file has one or more sections.
+    /// - Parameter comment: shorter than 64 KiB.
+    package static func sectionHeader(comment: String?) -> [UInt8] {
         var bytes: [UInt8] = []
         appendBlock(0x0A0D_0D0A, to: &bytes) { bytes in
             bytes.append32(0x1A2B_3C4D)
             // Version 1.0, and a section of unknown length.
             bytes.append32(0x0001_0000)
             bytes.append64(.max)
+            if let comment { appendLastOption(1, Array(comment.utf8), to: &bytes) }
         }
         appendBlock(1, to: &bytes) { bytes in
             bytes.append16(UInt16(LinkType.ethernet.rawValue))

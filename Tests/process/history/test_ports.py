@@ -73,19 +73,26 @@ def test_rollups_in_partitions(directory):
         equal("they have every port once", server.json(query)["series"][0]["points"][1], agents * ports * 1e6)
 
 
-@pytest.mark.skipif(not shutil.which("promtool"), reason="Prometheus is not installed")
-def test_prometheus(directory):
-    lines = [f'sflow_ifinoctets{{agent="10.0.0.1",datasource="{port}",ifname="swp{port}"}} {port * 500} {CAPTURE_START + second}'
-             for port in (1, 2, 7) for second in range(-1200, 0, 30)]
+needs_prometheus = pytest.mark.skipif(not shutil.which("promtool"), reason="Prometheus is not installed")
+
+
+def prometheus_command(directory, url, scrapes):
+    """A server that has these (ifIndex, name, value, second)."""
+    lines = [f'sflow_ifinoctets{{agent="10.0.0.1",datasource="{port}",ifname="{name}"}} {value} {CAPTURE_START + second}' for port, name, value, second in scrapes]
     (directory / "old.txt").write_text("\n".join([*lines, "# EOF\n"]))
     subprocess.run(["promtool", "tsdb", "create-blocks-from", "openmetrics", directory / "old.txt", directory / "tsdb"], check=True, capture_output=True)
     (directory / "prometheus.yml").write_text("{}")
+    return ["prometheus", f"--config.file={directory}/prometheus.yml", f"--storage.tsdb.path={directory}/tsdb", f"--web.listen-address={url}"]
+
+
+@needs_prometheus
+def test_prometheus(directory):
     url = f"127.0.0.1:{free_port()}"
     hashed = subprocess.run(["htpasswd", "-nbB", "weir", "hunter2/@"], check=True, capture_output=True, text=True).stdout.strip()
     (directory / "web.yml").write_text(f"basic_auth_users:\n  {hashed.replace(':', ': ')}\n")
     option = ["--history-prometheus", f"weir:hunter2%2F%40@{url}"]
-    command = ["prometheus", f"--web.config.file={directory}/web.yml",
-               f"--config.file={directory}/prometheus.yml", f"--storage.tsdb.path={directory}/tsdb", f"--web.listen-address={url}"]
+    scrapes = [(port, f"swp{port}", port * 500, second) for port in (1, 2, 7) for second in range(-1200, 0, 30)]
+    command = [*prometheus_command(directory, url, scrapes), f"--web.config.file={directory}/web.yml"]
     query = f"/history/metric/10.0.0.1/ifinoctets,sum:ifinoctets/json?from={START - 400_000}&to={START + 400_000}&step=200s"
     with replayed(capture(directory / "a.pcap", polls(500, 2)), *option) as server:
         response = server.get(query)
@@ -101,3 +108,30 @@ def test_prometheus(directory):
     equal("older steps come from Prometheus", {one.get("dataSource"): one["points"] for one in result["series"]}, {
         "1": [500, 500, 1e6, 1e6], "2": [1000, 1000, 2e6, 2e6], "7": [3500, 3500, None, None], None: [5000, 5000, 3e6, 3e6]})
     equal("and close the gap", (result["prometheusUntil"], result["gaps"]), (START, []))
+
+
+@needs_prometheus
+def test_prometheus_renames_ranking_and_gaps(directory):
+    """Prometheus has the first and the last of three older steps. In the last, port 1 has a peak, port 2 a dip, and port 7 gets a new name."""
+    url, seconds = f"127.0.0.1:{free_port()}", [*range(-590, -400, 20), *range(-190, 0, 20)]
+    levels, exceptions = {1: 100, 2: 200, 3: 300, 4: 50, 7: 1000}, {(1, -110): 5e6 + 100, (2, -110): 0}
+    scrapes = [(port, "zebra" if port == 7 and second < -100 else f"swp{port}", exceptions.get((port, second), level), second)
+               for port, level in levels.items() for second in seconds]
+    with (replayed(capture(directory / "a.pcap", polls(300, 3)), "--history-prometheus", url) as server,
+          subprocess.Popen(prometheus_command(directory, url, scrapes), stderr=subprocess.DEVNULL) as prometheus):
+        def query(metrics, parameters=""):
+            return server.get(f"/history/metric/ALL/{metrics}/json?from={START - 600_000}&to={START + 200_000}&step=200s&{parameters}")
+
+        try:
+            result = wait_until("Prometheus responds", lambda: (found := query("sum:ifinoctets,7.ifinoctets").json).get("prometheusUntil") and found, 30)
+            total, renamed = result["series"]
+            equal("a renamed port counts once", total["points"], [1650, None, 1650 + 500_000 - 20, 6e6])
+            equal("under its latest name", (renamed["ifname"], renamed["points"]), ("swp7", [1000, None, 1000, None]))
+            equal("a step without data remains a gap", [(gap["from"], gap["to"]) for gap in result["gaps"]], [(START - 400_000, START - 200_000)])
+            for sort, port, points in [("mean", "3", [300, None, 300, 3e6]), ("max", "1", [100, None, 500_100, 1e6]), ("min", "2", [200, None, 180, 2e6])]:
+                equal(f"sort={sort}", [(one["dataSource"], one["points"]) for one in query("ifinoctets", f"n=1&sort={sort}").json["series"]], [(port, points)])
+            empty = query("ifinpkts")
+            equal("an empty result leaves the gap", [(gap["from"], gap["to"]) for gap in empty.json["gaps"]], [(START - 600_000, START)])
+            check("with a warning", "no port counters" in empty.headers["warning"] and "prometheusUntil" not in empty.json, empty.headers)
+        finally:
+            prometheus.kill()

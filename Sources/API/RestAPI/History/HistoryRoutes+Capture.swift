@@ -15,7 +15,8 @@ extension HistoryRoutes {
             .get, "/history/capture/{agents}/pcapng", needs: .admin, group: group, summary: "Download the datagrams of a past interval",
             details: """
                 A pcapng file with the original arrival times and source addresses, for Wireshark or `--replay`. Sampled headers may contain \
-                payload. In downsampled intervals each packet has a comment such as `weight=16`, and the response has a `Warning` header.
+                payload. In downsampled intervals each packet has a comment such as `weight=16`, and the response has a `Warning` header. \
+                Gaps are listed in the comments of the file's sections.
                 """,
             pathParameters: [RestAPI.agents], queryParameters: interval, answer: .file, problems: problems
         ) { request in
@@ -23,8 +24,9 @@ extension HistoryRoutes {
             return try await readingHistory {
                 let pages = try await context.queries.history.datagrams(of: agents, in: interval)
                 // The oldest datagrams are the most downsampled ones.
-                let body = CaptureBody(pages, first: try await pages.next() ?? [])
-                request.warn(gaps: pages.gaps, oneIn: await pages.oneIn)
+                let first = try await pages.next() ?? [], gaps = await pages.gaps
+                let body = CaptureBody(pages, first: first, gaps: gaps, unreadable: await pages.unreadable)
+                request.warn(gaps: gaps, oneIn: await pages.oneIn)
                 let headers: HTTPHeaderFields = [
                     "content-type": "application/x-pcapng", "cache-control": "no-cache, no-store",
                     "content-disposition": "attachment; filename=\"sflow-\(interval.lowerBound / 1_000_000).pcapng\"",
@@ -38,14 +40,34 @@ extension HistoryRoutes {
 private actor CaptureBody {
     private let pages: DatagramPages
     private var page: ArraySlice<PastDatagram>
-    private var bytes = PCAPNGEncoding.fileHeader
+    private var bytes: [UInt8]
+    /// The unreadable times that the file mentions already.
+    private var reported: Intervals
 
     private static let pieceBytes = 64 << 10
+    private static let gapsPerCommentMax = 100
 
-    init(_ pages: DatagramPages, first: [PastDatagram]) { (self.pages, page) = (pages, first[...]) }
+    init(_ pages: DatagramPages, first: [PastDatagram], gaps: [HistoryGap], unreadable: Intervals) {
+        self.pages = pages
+        page = first[...]
+        reported = unreadable
+        bytes = CaptureBody.section(gaps: gaps.map(\.text))
+    }
+
+    private static func section(gaps: [String]) -> [UInt8] {
+        let lines = gaps.prefix(gapsPerCommentMax).map { "gap \($0)" }, rest = gaps.count - lines.count
+        return PCAPNGEncoding.sectionHeader(
+            comment: lines.isEmpty ? nil : lines.joined(separator: "\n") + (rest > 0 ? "\nand \(rest) more gaps" : ""))
+    }
 
     func next() async throws -> ByteBuffer? {
-        if page.isEmpty { page = try await pages.next()?[...] ?? [] }
+        if page.isEmpty {
+            page = try await pages.next()?[...] ?? []
+            // The response's headers have been sent, so only the file can report damage that is found now.
+            let found = await pages.unreadable.subtracting(reported)
+            if !found.isEmpty { bytes += CaptureBody.section(gaps: found.ranges.map(TimeText.text)) }
+            reported.formUnion(found)
+        }
         while bytes.count < CaptureBody.pieceBytes, let datagram = page.popFirst() {
             // The collector's address and the source port are not recorded.
             let destination = datagram.udpSource.isIPv6 ? IPAddress(v6High: 0, low: 1) : IPAddress(v4: 0x7F00_0001)

@@ -64,7 +64,7 @@ extension HistoryRoutes {
             }
             query.step = try request.step(for: interval, seriesCount: min(max(0, query.count), HistoryMetricsQuery.countMax) * terms.count)
             var result = try await context.queries.history.metrics(query)
-            await context.prometheusHistory?.complete(&result, query, warnings: request.warnings)
+            await context.prometheusHistory?.complete(&result, query, context.queries.history, warnings: request.warnings)
             return (query, result)
         }
     }

@@ -36,6 +36,7 @@ extension HistoryRoutes {
             return try await readingHistory {
                 let pages = try await context.queries.history.datagrams(of: .all, in: interval, bytesMax: isExact ? nil : trialBytesMax)
                 let trial = try await ProtectionTrial.run(policy, topology: set.topology, over: pages), oneIn = await pages.oneIn
+                let gaps = await pages.gaps
                 return .json(indent: context.indent) { json in
                     json.object { json in
                         json.members(interval: interval)
@@ -48,7 +49,7 @@ extension HistoryRoutes {
                             if let reason = finding.reason { json.member("reason", reason) }
                         }
                         json.member("truncated", trial.isTruncated)
-                        json.member(gaps: pages.gaps)
+                        json.member(gaps: gaps)
                     }
                 }
             }

@@ -90,10 +90,16 @@ extension RouteRequest {
 
     /// For formats that cannot say it themselves.
     func warn(gaps: [HistoryGap], oneIn: Int = 1, isTruncated: Bool = false) {
-        if !gaps.isEmpty { warnings.add("the history has gaps in this interval; see /history/json") }
+        if let last = gaps.last {
+            warnings.add("the history has gaps in this interval: \(gaps.count > 1 ? "\(gaps.count), the last one " : "")\(last.text)")
+        }
         if oneIn > 1 { warnings.add("the result is based on downsampled datagrams, down to 1 in \(oneIn)") }
         if isTruncated { warnings.add("there were too many keys or ports to rank them all; use a filter or a shorter interval") }
     }
+}
+
+extension HistoryGap {
+    var text: String { TimeText.text(interval) + (shardCount < neededCount ? " (\(shardCount) of \(neededCount) shards)" : "") }
 }
 
 extension JSONWriter {

@@ -18,6 +18,9 @@ package struct PrometheusHistory: Sendable {
     /// Limit for all requests of one query.
     private static let timeout = Duration.seconds(10)
 
+    /// Limit for the ports that a query names: VictoriaMetrics accepts 16 KiB by default.
+    private static let namedPortsMax = 100
+
     private struct Failure: Error, CustomStringConvertible { let description: String }
 
     /// One result of a range query, with a value for each step.
@@ -25,6 +28,9 @@ package struct PrometheusHistory: Sendable {
         let port: (agent: IPAddress, ifIndex: UInt32)?
         let name: String?
         let values: [Double?]
+
+        /// Orders the series that a port has under different names.
+        var recency: (Int, Int) { (values.lastIndex { $0 != nil } ?? 0, values.firstIndex { $0 != nil } ?? 0) }
     }
 
     package init(url: String, metricPrefix: String) throws {
@@ -33,8 +39,10 @@ package struct PrometheusHistory: Sendable {
         client = try OutboundHTTPClient(isDirect: true)
     }
 
-    /// Leaves the result as it is if Prometheus fails.
-    func complete(_ result: inout HistoryMetrics, _ query: HistoryMetricsQuery, warnings: ResponseWarnings) async {
+    /// Leaves the result as it is if Prometheus fails or has no data.
+    func complete(_ result: inout HistoryMetrics, _ query: HistoryMetricsQuery, _ history: HistoryCoordinator, warnings: ResponseWarnings)
+        async
+    {
         guard let gap = result.firstUnrecorded, gap.interval.lowerBound == query.interval.lowerBound, gap.shardCount == gap.neededCount
         else {
             return
@@ -42,49 +50,106 @@ package struct PrometheusHistory: Sendable {
         let stepCount = (query.interval.count - 1) / Int(query.step) + 1
         let older = gap.interval == query.interval ? stepCount : gap.interval.count / Int(query.step)
         guard older > 0 else { return }
-        var series = result.series
+        var found: [PortSeries] = []
         do {
             let deadline = ContinuousClock.now + PrometheusHistory.timeout
-            for term in query.terms.indices { try await fill(&series, term, query, older: older, of: stepCount, deadline) }
+            for term in query.terms.indices {
+                let listed = result.series.filter { $0.term == term }.compactMap(\.port)
+                found += try await series(term, query, including: listed, older: older, of: stepCount, deadline)
+            }
         } catch {
             return warnings.add("failed to read older port counters from Prometheus: \(error)")
         }
-        result.replace(
-            series, until: min(query.interval.lowerBound + Int64(older) * query.step, query.interval.upperBound), count: query.count)
+        func start(_ step: Int) -> Int64 { min(query.interval.lowerBound + Int64(step) * query.step, query.interval.upperBound) }
+        var filled = Intervals()
+        for step in 0..<older where found.contains(where: { $0.points[step] != nil }) { filled.insert(start(step)..<start(step + 1)) }
+        guard !filled.isEmpty else { return warnings.add("Prometheus has no port counters for the time before the history") }
+
+        // A port that ranks first only in Prometheus needs its recent steps, too.
+        var wider = query, recent = result.series
+        let listed = Set(recent.map(key))
+        for one in found where !listed.contains(key(one)) {
+            if let port = one.port { wider.extraPorts[one.term, default: []].append(port) }
+        }
+        if older < stepCount, wider.extraPorts.keys.contains(where: { term in recent.count { $0.term == term } >= query.count }) {
+            do { recent = try await history.metrics(wider).series } catch {
+                warnings.add("failed to read the recent counters of ports that were ranked by Prometheus: \(error)")
+            }
+        }
+        result.replace(joined(found, recent, at: older), at: filled, until: start(older), query)
     }
 
-    private func fill(
-        _ all: inout [PortSeries], _ term: Int, _ query: HistoryMetricsQuery, older: Int, of stepCount: Int,
-        _ deadline: ContinuousClock.Instant
-    ) async throws {
-        let selector = try selector(query.terms[term], query.agents), step = query.step / 1_000_000
-        // Shorter windows could miss all scrapes. Several coordinators may have been scraped for the same port.
-        func perPort(_ function: String, _ window: Int64 = step, _ modifier: String = "") -> String {
-            "max by (agent, datasource, ifname) (\(function)_over_time(\(selector)[\(max(window, 60_000))ms]\(modifier)))"
+    /// - Parameter step: the first one that comes from the history.
+    private func joined(_ older: [PortSeries], _ recent: [PortSeries], at step: Int) -> [PortSeries] {
+        var all = recent
+        let indices = Dictionary(all.indices.map { (key(all[$0]), $0) }) { first, _ in first }
+        for one in older {
+            guard let index = indices[key(one)] else {
+                all.append(one)
+                continue
+            }
+            all[index].interfaceName = all[index].interfaceName ?? one.interfaceName
+            all[index].minimum = [all[index].minimum, one.minimum].compactMap(\.self).min()
+            all[index].points[..<step] = one.points[..<step]
+            if one.port != nil { all[index].maxima[..<step] = one.maxima[..<step] }
         }
+        return all
+    }
+
+    /// The aggregate of a term, or its first ports in Prometheus together with the listed ones.
+    private func series(
+        _ index: Int, _ query: HistoryMetricsQuery, including listed: [(agent: IPAddress, ifIndex: UInt32)], older: Int, of stepCount: Int,
+        _ deadline: ContinuousClock.Instant
+    ) async throws -> [PortSeries] {
+        let term = query.terms[index], selector = try selector(term, query.agents), step = query.step / 1_000_000
+        // Shorter windows could miss all scrapes.
+        let each = "[\(max(step, 60_000))ms]", all = "[\(max(step * Int64(older), 60_000))ms] @ end()"
+        // A port has several series if it was renamed, or if several coordinators were scraped.
+        func perPort(_ aggregation: String, _ function: String, _ window: String, by labels: String = "") -> String {
+            "\(aggregation) by (agent, datasource\(labels)) (\(function)_over_time(\(selector)\(window)))"
+        }
+        func mean(_ window: String) -> String { "(\(perPort("sum", "sum", window)) / \(perPort("sum", "count", window)))" }
         func fetch(_ expression: String) async throws -> [Series] {
             try await range(expression, start: query.interval.lowerBound / 1_000_000 + step, step: step, count: older, deadline)
         }
-        func update(_ found: [Series], _ values: WritableKeyPath<PortSeries, [Double?]>) {
-            var indices = Dictionary(all.indices.filter { all[$0].term == term }.map { (key(all[$0].port), $0) }) { first, _ in first }
-            for one in found where (one.port == nil) == (query.terms[term].aggregation != nil) {
-                if indices[key(one.port)] == nil {
-                    indices[key(one.port)] = all.count
-                    all.append(PortSeries(term: term, port: one.port, stepCount: stepCount))
-                }
-                guard let index = indices[key(one.port)] else { continue }
-                all[index].interfaceName = all[index].interfaceName ?? one.name
-                for case (let step, let value?) in one.values.enumerated() { all[index][keyPath: values][step] = value }
+        func padded(_ found: Series) -> PortSeries {
+            var series = PortSeries(term: index, port: found.port, stepCount: stepCount)
+            series.points[..<older] = found.values[...]
+            return series
+        }
+        if let name = term.aggregation?.rawValue {
+            let ports = term.aggregation == .max || term.aggregation == .min ? perPort(name, name, each) : mean(each)
+            return try await fetch("\(name)(\(ports))").filter { $0.port == nil }.prefix(1).map(padded)
+        }
+        // The tiny share of the mean only breaks ties.
+        let top =
+            switch query.ranking {
+            case .mean: "topk(\(query.count), \(mean(all)))"
+            case .max: "topk(\(query.count), \(perPort("max", "max", all)) + 1e-12 * \(mean(all)))"
+            case .min: "bottomk(\(query.count), \(perPort("min", "min", all)) - 1e-12 * \(mean(all)))"
+            }
+        let named = Dictionary(grouping: listed.prefix(PrometheusHistory.namedPortsMax), by: \.agent).map { agent, ports in
+            let labels = "agent=\"\(agent)\",datasource=~\"\(ports.map { "\($0.ifIndex)" }.joined(separator: "|"))\""
+            return "count_over_time(\(metricPrefix)\(term.metricName){\(labels)}\(each))"
+        }
+        let wanted = " and on (agent, datasource) (\(([top] + named).joined(separator: " or ")))"
+        var series = try await fetch(mean(each) + wanted).filter { $0.port != nil }.prefix(query.count + listed.count).map(padded)
+        let indices = Dictionary(series.indices.map { (key(series[$0].port), $0) }) { first, _ in first }
+        for one in try await fetch(perPort("max", "max", each, by: ", ifname") + wanted).ordered(by: { $0.recency < $1.recency }) {
+            guard let index = indices[key(one.port)] else { continue }
+            series[index].interfaceName = one.name ?? series[index].interfaceName
+            for case (let step, let value?) in one.values.enumerated() {
+                series[index].maxima[step] = max(value, series[index].maxima[step] ?? value)
             }
         }
-        if let aggregation = query.terms[term].aggregation {
-            let function = aggregation == .sum ? "avg" : aggregation.rawValue
-            return update(try await fetch("\(aggregation.rawValue)(\(perPort(function)))"), \.points)
+        guard query.ranking == .min else { return series }
+        for one in try await fetch(perPort("min", "min", each) + wanted) {
+            if let index = indices[key(one.port)] { series[index].minimum = one.values.compactMap(\.self).min() }
         }
-        let top = "topk(\(query.count), \(perPort("avg", step * Int64(older), " @ end()")))"
-        update(Array(try await fetch("\(perPort("avg")) and \(top)").prefix(query.count)), \.points)
-        update(Array(try await fetch("\(perPort("max")) and \(top)").prefix(query.count)), \.maxima)
+        return series
     }
+
+    private func key(_ series: PortSeries) -> String { "\(series.term) \(key(series.port))" }
 
     private func key(_ port: (agent: IPAddress, ifIndex: UInt32)?) -> String { port.map { "\($0.agent) \($0.ifIndex)" } ?? "" }
 

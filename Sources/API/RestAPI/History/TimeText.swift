@@ -1,4 +1,4 @@
-// Parses times and durations: epoch milliseconds, RFC 3339, or relative to now.
+// Parses and formats times and durations: epoch milliseconds, RFC 3339, or relative to now.
 
 internal import History
 internal import Timestamps
@@ -15,6 +15,11 @@ enum TimeText {
             return duration(text.dropFirst(relative.count)).map { max(0, now - $0) }
         }
         return text.allSatisfy { $0.isASCII && ($0.isNumber || $0 == ".") } ? duration(text[...]) : Timestamp.milliseconds(rfc3339: text)
+    }
+
+    /// - Parameter interval: in nanoseconds.
+    static func text(_ interval: Range<Int64>) -> String {
+        "from \(Timestamp.text(interval.lowerBound)) to \(Timestamp.text(interval.upperBound + 999_999))"
     }
 
     static func duration(_ text: Substring) -> Int64? {

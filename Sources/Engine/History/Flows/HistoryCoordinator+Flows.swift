@@ -50,6 +50,7 @@ private struct FlowQueryRun {
             guard part.tallies.function == function else { throw HistoryError.invalidResponse }
             if cells == nil { cells = part } else { cells?.merge(part) }
         }
+        if let readable = plan.excluding(report.unreadable) { return try await result(readable) }
         let ranking = FlowRanking(cells ?? FlowCells(function), mode: mode, count: query.count)
         let points: Tallies
         if query.step != nil || ranking.cells.isTruncated || mode == .avg {
@@ -57,23 +58,37 @@ private struct FlowQueryRun {
         } else {
             points = totals(ranking)
         }
+        let combinable = plan.combinable(in: steps.interval)
+        let combined = combinable == plan.held ? nil : try await recount(ranking, plan.restricted(to: combinable))
+        if let combined { report.merge(combined.1) }
+        if let readable = plan.excluding(report.unreadable) { return try await result(readable) }
 
         let coverage = plan.coverage(steps, unreadable: report.unreadable)
+        // The total has all samples. Rates leave out the times at which a shard that they depend on is missing.
+        func measured(_ series: Int, divisor: Double, at agent: IPAddress? = nil) -> HistoryFlow {
+            var all = flow(series, of: points, divisor: divisor, agent.map { coverage.limited(to: plan.held(of: $0), steps) } ?? coverage)
+            guard agent == nil, let combined else { return all }
+            let complete = flow(series, of: combined.0, divisor: divisor, coverage.limited(to: combinable, steps))
+            all.points = complete.points
+            all.rate = complete.samples > 0 || all.samples == 0 ? complete.rate : nil
+            return all
+        }
         var result = HistoryFlows(
             oneIn: max(1, report.coarsest), isTruncated: ranking.cells.isTruncated, gaps: coverage.gaps, seconds: coverage.seconds)
         if query.mode == .dedup { result.unknownShare = unknownShare(of: ranking.cells) }
         for (series, row) in ranking.top.enumerated() {
-            var flow = flow(series, of: points, divisor: mode == .avg ? Double(row.cellCount) : 1, coverage)
+            let place = mode == .avg ? nil : ranking.cells.index.place(row.cell)
+            var flow = measured(series, divisor: mode == .avg ? Double(row.cellCount) : 1, at: place?.agent)
             flow.key = ActiveFlow.keyText(Array(ranking.cells.index.key(row.cell)), separator: query.definition.fs)
-            flow.place = mode == .avg ? nil : ranking.cells.index.place(row.cell)
+            flow.place = place
             if flow.samples > 0 { result.flows.append(flow) }
         }
         result.flows = result.flows.ordered { $0.total > $1.total }
         guard function == .rate else { return result }
         // The other flows have different numbers of data sources: scale their sum to the sum of their means.
         let means = ranking.rest.reduce(into: FixedSum()) { $0.add($1.value) }.value
-        let sum = flow(ranking.top.count, of: points, divisor: 1, coverage)
-        result.other = mode == .avg && means != 0 ? flow(ranking.top.count, of: points, divisor: sum.total / means, coverage) : sum
+        let sum = measured(ranking.top.count, divisor: 1)
+        result.other = mode == .avg && means != 0 ? measured(ranking.top.count, divisor: sum.total / means) : sum
         return result
     }
 

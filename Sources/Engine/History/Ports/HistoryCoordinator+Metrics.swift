@@ -29,12 +29,18 @@ private struct MetricQueryRun {
 
     /// The end of an outage is known only roughly, so polls that arrive this shortly before it may follow the outage.
     private static let outageEndError = 5 * second
+    /// Limit for the additional scans of an interval with gaps.
+    private static let runsMax = 32
 
     func result(_ plan: ScanPlan) async throws -> HistoryMetrics {
-        let (all, report) = try await scan(plan, ports: nil), coverage = plan.coverage(steps, unreadable: report.unreadable)
+        var (all, report) = try await scan(plan, ports: nil)
+        if let readable = plan.excluding(report.unreadable) { return try await result(readable) }
         let top = query.terms.indices.map { query.terms[$0].aggregation == nil ? topPorts(of: $0, all.totals) : [] }
         try steps.check(seriesCount: top.joined().count)
-        let single = top.joined().isEmpty ? PortScan(points: []) : try await scan(plan, ports: top).0
+        let single = top.joined().isEmpty ? PortScan(points: []) : try await scan(plan, ports: top, &report)
+        let aggregates = try await aggregates(plan, all, &report)
+        if let readable = plan.excluding(report.unreadable) { return try await result(readable) }
+        let coverage = plan.coverage(steps, unreadable: report.unreadable)
         let unpolledOfAll = query.terms.contains { $0.aggregation != nil } ? try await unpolled(plan, ports: nil) : []
         let unpolledOfSingle = top.joined().isEmpty ? [] : try await unpolled(plan, ports: top)
 
@@ -44,8 +50,9 @@ private struct MetricQueryRun {
         result.gaps = coverage.gaps
         result.firstUnrecorded = plan.unrecorded(in: steps.interval, unreadable: report.unreadable).first
         for (index, term) in query.terms.enumerated() {
-            if let aggregation = term.aggregation {
-                var series = aggregate(index, aggregation, all, held: plan.held)
+            if term.aggregation != nil {
+                var series = PortSeries(term: index)
+                series.points = aggregates[index]
                 for step in series.points.indices where unpolledOfAll.contains(index * steps.count + step) { series.points[step] = nil }
                 series.summarize()
                 result.series.append(series)
@@ -57,8 +64,11 @@ private struct MetricQueryRun {
                 series.interfaceName = single.names[number]
                 series.mean = total.value
                 series.maximum = total.isEmpty ? nil : total.maximum
+                series.minimum = total.isEmpty ? nil : total.minimum
                 (series.points, series.maxima) = (means.map(\.value), means.map { $0.isEmpty ? nil : $0.maximum })
-                for step in series.points.indices where unpolledOfSingle.contains(number * steps.count + step) {
+                // The first poll after a gap reaches back into it.
+                let recorded = coverage.limited(to: plan.held(of: port.agent), steps).steps
+                for step in recorded.indices where recorded[step].seconds == 0 || unpolledOfSingle.contains(number * steps.count + step) {
                     series.points[step] = nil
                     series.maxima[step] = nil
                 }
@@ -111,6 +121,12 @@ private struct MetricQueryRun {
         return (all, report)
     }
 
+    private func scan(_ plan: ScanPlan, ports: [[PortID]]?, _ report: inout ScanReport) async throws -> PortScan {
+        let (found, own) = try await scan(plan, ports: ports)
+        report.merge(own)
+        return found
+    }
+
     private func topPorts(of term: Int, _ totals: PortTotals) -> [PortID] {
         let ranks = totals.ports.enumerated().compactMap { index, port -> (rank: Double, mean: Double, port: PortID)? in
             let values = totals.cells[index * totals.termCount + term].mean
@@ -121,31 +137,55 @@ private struct MetricQueryRun {
             case .min: return (-values.minimum, mean, port)
             }
         }
-        return ranks.ordered { ($1.rank, $1.mean, $0.port) < ($0.rank, $0.mean, $1.port) }.prefix(query.count).map(\.port)
+        let ranked = ranks.ordered { ($1.rank, $1.mean, $0.port) < ($0.rank, $0.mean, $1.port) }.map(\.port)
+        let extra = Set(query.extraPorts[term, default: []].map { PortID(agent: $0.agent, ifIndex: $0.ifIndex) })
+        return ranked.prefix(query.count) + ranked.dropFirst(query.count).filter(extra.contains)
     }
 
-    private func aggregate(_ term: Int, _ aggregation: HistoryMetricsQuery.Aggregation, _ scan: PortScan, held: Intervals) -> PortSeries {
-        var series = PortSeries(term: term)
-        let means = Array(scan.points[(term * steps.count)...].prefix(steps.count))
-        switch aggregation {
-        case .max: series.points = means.map { $0.isEmpty ? nil : $0.maximum }
-        case .min: series.points = means.map { $0.isEmpty ? nil : $0.minimum }
-        case .avg: series.points = means.map(\.value)
-        case .sum:
-            let ports = stride(from: term, to: scan.totals.cells.count, by: scan.totals.termCount).map { scan.totals.cells[$0] }
-            series.points = sums(means, ports.filter { !$0.mean.isEmpty }, held: held)
+    /// The points of each term that has an aggregation. Each run of times between two gaps is scanned on its own, because sums need
+    /// the first and the last poll of each port in it.
+    private func aggregates(_ plan: ScanPlan, _ all: PortScan, _ report: inout ScanReport) async throws -> [[Double?]] {
+        guard query.terms.contains(where: { $0.aggregation != nil }) else { return [] }
+        let times = plan.combinable(in: steps.interval), runsPerScan = times.ranges.count / MetricQueryRun.runsMax + 1
+        var means = Array(repeating: Mean(), count: all.points.count), seconds = Array(repeating: 0.0, count: all.points.count)
+        for first in stride(from: 0, to: times.ranges.count, by: runsPerScan) {
+            let run = times.ranges[first...].prefix(runsPerScan).reduce(into: Intervals()) { $0.insert($1) }
+            let part = run == plan.held ? all : try await scan(plan.restricted(to: run), ports: nil, &report)
+            for (index, term) in query.terms.enumerated() {
+                let offset = index * steps.count
+                var points = Array(part.points[offset...].prefix(steps.count))
+                if term.aggregation == .sum {
+                    guard let known = extend(&points, part.totals.polled(index), in: run, of: all.totals.polled(index).count) else {
+                        continue
+                    }
+                    for step in points.indices { seconds[offset + step] += Double(known.clamped(to: steps[step]).duration) / 1e9 }
+                }
+                for step in points.indices { means[offset + step].merge(points[step]) }
+            }
         }
-        return series
+        return query.terms.enumerated().map { index, term in
+            (0..<steps.count).map { step in
+                let mean = means[index * steps.count + step], seconds = seconds[index * steps.count + step]
+                guard !mean.isEmpty, times.overlaps(steps[step]) else { return nil }
+                switch term.aggregation {
+                case .max: return mean.maximum
+                case .min: return mean.minimum
+                case .avg: return mean.value
+                case .sum: return seconds > 0 ? Double(Float(mean.sum.value / seconds)) : nil
+                case nil: return nil
+                }
+            }
+        }
     }
 
-    /// Ports are polled at different times, so the sum would fall towards the present. Like the live tables, it therefore assumes that
-    /// a port continues at its last rate until its next poll is due; likewise before its first poll.
-    private func sums(_ means: [Mean], _ ports: [PortTotal], held: Intervals) -> [Double?] {
-        guard let start = ports.map(\.first.time).min(), let end = ports.map(\.last.time).max(), start < end else {
-            return means.map { _ in nil }
-        }
+    /// Ports are polled at different times, so the sum would fall towards the present, and towards a gap. Like the live tables, it
+    /// therefore assumes that a port continues at its last rate until its next poll is due; likewise before its first poll.
+    /// - Returns: the times that the means then cover; nil if the run is too short for all ports to have been polled.
+    private func extend(_ means: inout [Mean], _ ports: [PortTotal], in run: Intervals, of portCount: Int) -> Intervals? {
+        guard let start = ports.map(\.first.time).min(), let end = ports.map(\.last.time).max(), start < end, let bounds = run.bounds,
+            ports.count == portCount || run.duration >= 2 * min(ports.map(\.last.pollLength).max() ?? 0, HistorySnapshot.pollingMax)
+        else { return nil }
         let known = (start..<end).clamped(to: steps.interval)
-        var means = means
         func extend(_ edge: PortTotal.Edge, over interval: Range<Int64>) {
             guard Double(interval.count) <= 1.25 * Double(edge.pollLength) else { return }
             steps.forEach(overlapping: interval.clamped(to: known)) { means[$0].add(edge.value, maximum: edge.value, for: $1) }
@@ -154,9 +194,13 @@ private struct MetricQueryRun {
             extend(port.first, over: start..<port.first.time)
             extend(port.last, over: port.last.time..<end)
         }
-        return means.indices.map { step in
-            let seconds = Double(held.clamped(to: steps[step].clamped(to: known)).duration) / 1e9
-            return means[step].isEmpty || seconds == 0 ? nil : Double(Float(means[step].sum.value / seconds))
-        }
+        return Intervals(known).subtracting(Intervals(bounds).subtracting(run))
+    }
+}
+
+extension PortTotals {
+    /// The ports that have a value of a term.
+    fileprivate func polled(_ term: Int) -> [PortTotal] {
+        stride(from: term, to: cells.count, by: termCount).map { cells[$0] }.filter { !$0.mean.isEmpty }
     }
 }

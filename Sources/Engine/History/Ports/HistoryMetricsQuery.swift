@@ -46,6 +46,8 @@ package struct HistoryMetricsQuery: Sendable {
     /// Number of ports for each term without an aggregation.
     package var count = 100
     package var ranking = Ranking.mean
+    /// By term: ports that are listed even if they do not rank among the first `count`.
+    package var extraPorts: [Int: [(agent: IPAddress, ifIndex: UInt32)]] = [:]
     package var isExact = false
 
     /// Which ports are listed first: those with the largest mean, the largest maximum or the smallest minimum. Ties go to the larger
@@ -69,7 +71,7 @@ package struct PortSeries: Sendable {
     package var port: (agent: IPAddress, ifIndex: UInt32)?
     package var interfaceName: String?
     /// Over the whole interval.
-    package var mean: Double?, maximum: Double?
+    package var mean: Double?, maximum: Double?, minimum: Double?
     /// The mean of each step, or its aggregate; nil where nothing is known.
     package var points: [Double?] = []
     /// The largest poll of each step; empty for an aggregation.
@@ -87,10 +89,16 @@ package struct PortSeries: Sendable {
         let known = points.compactMap(\.self)
         (mean, maximum) = (known.isEmpty ? nil : known.reduce(0, +) / Double(known.count), (known + maxima.compactMap(\.self)).max())
     }
+
+    /// Larger ones are listed first.
+    fileprivate func rank(by ranking: HistoryMetricsQuery.Ranking) -> (Double, Double) {
+        let value = ranking == .min ? minimum.map { -$0 } : ranking == .max ? maximum : mean
+        return (value ?? -.infinity, mean ?? 0)
+    }
 }
 
 package struct HistoryMetrics: Sendable {
-    /// By term, then by descending mean.
+    /// By term, then by rank.
     package var series: [PortSeries] = []
     /// The longest step of the rollups that were read; 0 if only single polls were. Unit: nanoseconds.
     package var resolution: Int64 = 0
@@ -102,15 +110,19 @@ package struct HistoryMetrics: Sendable {
     /// The time up to which the series come from another source. Unit: nanoseconds since the Unix epoch.
     package private(set) var externalUntil: Int64?
 
-    /// Takes series whose steps before a time were filled from another source, and ranks the ports again.
-    package mutating func replace(_ filled: [PortSeries], until: Int64, count: Int) {
+    /// Takes series that were filled from another source, and ranks the ports again.
+    /// - Parameter times: for which that source had data; they are no longer gaps.
+    package mutating func replace(_ filled: [PortSeries], at times: Intervals, until: Int64, _ query: HistoryMetricsQuery) {
         var all = filled
         for index in all.indices { all[index].summarize() }
-        series = Dictionary(grouping: all, by: \.term).ordered { $0.key < $1.key }.flatMap { _, ofTerm in
-            ofTerm.ordered { $0.mean ?? 0 > $1.mean ?? 0 }.prefix(max(1, count))
+        series = Dictionary(grouping: all, by: \.term).ordered { $0.key < $1.key }.flatMap { term, ofTerm in
+            ofTerm.ordered { $0.rank(by: query.ranking) > $1.rank(by: query.ranking) }
+                .prefix(query.terms[term].aggregation == nil ? query.count : 1)
         }
-        gaps = gaps.filter { $0.interval.upperBound > until }.map {
-            HistoryGap(interval: $0.interval.clamped(to: until..<Int64.max), shardCount: $0.shardCount, neededCount: $0.neededCount)
+        gaps = gaps.flatMap { gap in
+            Intervals(gap.interval).subtracting(times).ranges.map {
+                HistoryGap(interval: $0, shardCount: gap.shardCount, neededCount: gap.neededCount)
+            }
         }
         externalUntil = until
     }

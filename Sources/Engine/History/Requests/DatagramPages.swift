@@ -17,18 +17,22 @@ package struct PastDatagram: Sendable {
 }
 
 package actor DatagramPages {
-    package nonisolated let gaps: [HistoryGap]
+    /// The gaps that are known so far: damage is found only by reading.
+    package var gaps: [HistoryGap] { plan.coverage(steps, unreadable: unreadable).gaps }
+    /// The times in the pages so far that could not be read completely.
+    package private(set) var unreadable = Intervals()
     /// The coarsest downsampling so far.
     package private(set) var oneIn = 1
     private let plan: ScanPlan
+    private let steps: Steps
     private let admission: HistoryCoordinator.Admission
     private var left: Intervals
     /// The length of the next page; it adapts to the rate of datagrams.
     private var window = second
 
-    fileprivate init(_ plan: ScanPlan, gaps: [HistoryGap], _ admission: HistoryCoordinator.Admission) {
+    fileprivate init(_ plan: ScanPlan, _ steps: Steps, _ admission: HistoryCoordinator.Admission) {
         self.plan = plan
-        self.gaps = gaps
+        self.steps = steps
         self.admission = admission
         left = plan.held
     }
@@ -41,6 +45,7 @@ package actor DatagramPages {
             let (page, report) = try await DatagramPages.read(interval, plan)
             left = left.clamped(to: page.until..<historyTimeMax)
             oneIn = max(oneIn, report.coarsest)
+            unreadable.formUnion(report.unreadable.clamped(to: interval.lowerBound..<page.until))
             if page.until < interval.upperBound {
                 window = page.until - interval.lowerBound
             } else if page.byteCount < DatagramPage.bytesMax / 4, window < historyTimeMax / 4 {
@@ -72,7 +77,7 @@ extension HistoryCoordinator {
         let steps = try Steps(interval, step: nil), admission = try admit()
         let survey = SurveyRequest(agents: agents, interval: interval, reading: .datagrams)
         let plan = try await plan(survey, isExact: bytesMax == nil, costMax: bytesMax ?? 0)
-        return DatagramPages(plan, gaps: plan.coverage(steps, unreadable: Intervals()).gaps, admission)
+        return DatagramPages(plan, steps, admission)
     }
 }
 

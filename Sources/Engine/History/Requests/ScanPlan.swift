@@ -19,6 +19,13 @@ struct Coverage {
     let seconds: Double
     /// The same for each step, and whether it overlaps a gap.
     let steps: [(seconds: Double, hasGap: Bool)]
+
+    /// For a series that was recorded only at these times.
+    func limited(to times: Intervals, _ division: Steps) -> Coverage {
+        func seconds(_ interval: Range<Int64>) -> Double { Double(times.clamped(to: interval).duration) / 1e9 }
+        return Coverage(
+            gaps: gaps, seconds: seconds(division.interval), steps: steps.indices.map { (seconds(division[$0]), steps[$0].hasGap) })
+    }
 }
 
 struct ScanPlan: Sendable {
@@ -26,13 +33,16 @@ struct ScanPlan: Sendable {
     /// The times that any host holds of any needed shard.
     private(set) var held = Intervals()
     /// For each needed shard, the times that no host holds.
-    private var missing: [Intervals] = []
+    private var missing: [Int: Intervals] = [:]
+    /// The times that are left out because scans could not read them, and the number of such scans.
+    private var excluded = Intervals(), exclusionCount = 0
     /// The times at which datagrams of any shard may have been lost before they reached a host. Those that did arrive are read.
     private(set) var outages = Intervals()
     private let shardCount: Int
 
     /// The work of one scan, as a number of bytes in memory. A query has two scans and should take less than a second.
     static let costMax = 96 << 20
+    private static let exclusionsMax = 4
 
     /// - Parameters:
     ///   - interval: ends at the present or earlier.
@@ -62,7 +72,7 @@ struct ScanPlan: Sendable {
             shares[host].read += Double(taken.duration)
             shares[host].held += Double(holding.interval.clamped(to: interval).count)
         }
-        missing = needed.map { left[$0] }
+        for shard in needed { missing[shard] = left[shard] }
         func cost(_ level: Int) -> Double {
             zip(surveys, shares).reduce(0) { $0 + Double($1.0.survey.costs.prefix(level + 1).last ?? 0) * $1.1.read / max(1, $1.1.held) }
         }
@@ -93,6 +103,32 @@ struct ScanPlan: Sendable {
         for index in parts.indices { plan.parts[index].selection.times = parts[index].selection.times.map { $0.intersection(times) } }
         plan.parts.removeAll { $0.selection.bounds == nil }
         return plan
+    }
+
+    /// The plan with which to run a query again if a scan could not read some of its times. What is left of them is an unknown share
+    /// of the traffic, so they count as not recorded.
+    /// - Returns: nil if everything was readable.
+    func excluding(_ unreadable: Intervals) -> ScanPlan? {
+        var lost = held.intersection(unreadable)
+        guard !lost.isEmpty else { return nil }
+        // The query must end even if each attempt finds more damage.
+        if exclusionCount == ScanPlan.exclusionsMax { lost = held }
+        var plan = restricted(to: held.subtracting(lost))
+        plan.held = held.subtracting(lost)
+        for shard in missing.keys { plan.missing[shard]?.formUnion(lost) }
+        plan.excluded.formUnion(lost)
+        plan.exclusionCount += 1
+        return plan
+    }
+
+    /// The times at which an agent's shard is held.
+    func held(of agent: IPAddress) -> Intervals { held.subtracting(missing[Selection.shard(of: agent, count: shardCount)] ?? Intervals()) }
+
+    /// The times from which to combine several agents: those at which no needed shard is missing. If the interval has none, all
+    /// that are held, which gives lower bounds.
+    func combinable(in interval: Range<Int64>) -> Intervals {
+        let complete = missing.values.reduce(held) { $0.subtracting($1) }
+        return complete.overlaps(interval) ? complete : held
     }
 
     /// Sends a request to each host, and merges the results as they arrive.
@@ -126,7 +162,7 @@ struct ScanPlan: Sendable {
 
     private func gaps(in interval: Range<Int64>, ofAllShards common: Intervals) -> [HistoryGap] {
         var changes: [Int64: Int] = [:]
-        for var times in missing {
+        for var times in missing.values {
             times.formUnion(common)
             for range in times.clamped(to: interval).ranges {
                 changes[range.lowerBound, default: 0] += 1
@@ -144,10 +180,9 @@ struct ScanPlan: Sendable {
     /// Also reports the shards that are missing while others are not, for the response's header.
     func coverage(_ steps: Steps, unreadable: Intervals) -> Coverage {
         let gaps = gaps(in: steps.interval, unreadable: unreadable)
-        let partial = gaps.filter { held.overlaps($0.interval) }, all = partial.reduce(into: Intervals()) { $0.insert($1.interval) }
+        let partial = gaps.filter { held.overlaps($0.interval) || excluded.overlaps($0.interval) }
+        let all = partial.reduce(into: Intervals()) { $0.insert($1.interval) }
         Completeness.current?.note(answered: shardCount - (partial.map(\.shardCount).max() ?? 0), of: shardCount, warming: 0)
-        func seconds(_ interval: Range<Int64>) -> Double { Double(held.clamped(to: interval).duration) / 1e9 }
-        return Coverage(
-            gaps: gaps, seconds: seconds(steps.interval), steps: (0..<steps.count).map { (seconds(steps[$0]), all.overlaps(steps[$0])) })
+        return Coverage(gaps: gaps, seconds: 0, steps: (0..<steps.count).map { (0, all.overlaps(steps[$0])) }).limited(to: held, steps)
     }
 }
