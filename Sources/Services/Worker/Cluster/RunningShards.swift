@@ -35,6 +35,8 @@ final class RunningShards: Sendable {
     private struct State {
         var ownership: Ownership
         var replicaReports = ReplicaReports()
+        /// Shards that have lost their state and whose history has not begun again, with the epoch of the loss.
+        var awaited: [Int: UInt64] = [:]
         /// For each ingest process: the number of the last message accepted, and the time it has announced.
         var taken: [UInt64: UInt64] = [:]
         var times: [UInt64: Int64] = [:]
@@ -90,8 +92,8 @@ final class RunningShards: Sendable {
         // Before this worker confirms the map: datagrams sent under it must find the shards ready.
         await pool.expect(change.begun, keeping: change.demoted)
         await pool.give(change.leaving)
-        updateHoldings(map, change)
         let reports = state.withLock { state in
+            updateHoldings(map, change, &state)
             state.ownership.adopt(map, change)
             return state.replicaReports.take(by: map, change)
         }
@@ -103,14 +105,31 @@ final class RunningShards: Sendable {
     }
 
     /// Shards that move here are held once their state has arrived (`ShardExecutor+Moves.swift`).
-    private func updateHoldings(_ map: ShardMap, _ change: OwnershipChange) {
+    private func updateHoldings(_ map: ShardMap, _ change: OwnershipChange, _ state: inout State) {
         guard let store = pool.history?.service.store else { return }
-        store.endHolding(change.given.union(change.dropped).shards + change.begun.keys)
         let assigned = change.complete.subtracting(change.ended).shards
+        let lost = assigned.filter { map.owners[$0].lostIn > state.ownership.epoch }
+        store.endHolding(change.given.union(change.dropped).shards + change.begun.keys + lost)
         store.beginHolding(assigned.filter { map.owners[$0].lostIn == 0 }, .original)
-        store.beginHolding(assigned, .next)
         store.setPrimaries(change.primary.shards)
+        state.awaited = state.awaited.filter { change.complete.contains($0.key) }
+        for shard in lost { state.awaited[shard] = map.owners[shard].lostIn }
     }
+
+    /// Begins the history of lost shards with the first message that was sent under a map that gives them to this worker. A worker
+    /// that lags or was paused first receives older messages, which lack their datagrams.
+    /// - Parameter time: when the message was sent; nil if that is unknown.
+    func resumeHoldings(sentUnder epoch: UInt64, at time: @autoclosure () -> Int64?) {
+        state.withLock { state in
+            let due = state.awaited.filter { $0.value <= epoch }.keys
+            guard !due.isEmpty, let time = time(), (1..<historyTimeMax).contains(time) else { return }
+            pool.history?.service.store.beginHolding(Array(due), .at(time))
+            for shard in due { state.awaited[shard] = nil }
+        }
+    }
+
+    /// Whether a shard has ever lost its state.
+    func wasLost(_ shard: Int) -> Bool { state.withLock { $0.ownership.map?.owners[shard].lostIn ?? 0 > 0 } }
 
     private func forgetLater(_ shards: ShardSet) async {
         await pool.history?.updateNames()
@@ -203,6 +222,7 @@ final class RunningShards: Sendable {
         let number = header.number
         batch.origin = BatchOrigin(sender: ingest, number: number, epoch: header.epoch)
         batch.isDeferrable = header.isDeferrable && batches.hasSpare()
+        resumeHoldings(sentUnder: header.epoch, at: batch.envelopes.map(\.arrival).min())
         let feed = state.withLock { state -> Ownership.Feed? in
             // If an ingest process has two streams, the newer one may repeat a message that the older one is still processing.
             guard number > state.taken[ingest] ?? 0 else { return nil }

@@ -95,6 +95,9 @@ extension ShardExecutor.Owned {
 }
 
 extension ShardExecutor {
+    /// The time at which an ingest node announces an instant: it allows two seconds for datagrams that are on their way.
+    static func clockTime(announcing instant: Int64) -> Int64 { min(instant, historyTimeMax) + 2_000_000_000 }
+
     private func places(_ wanted: ShardSet) -> [Int] {
         wanted.shards.filter { $0 % executorCount == index }.map { $0 / executorCount }
     }
@@ -231,7 +234,8 @@ extension ShardExecutor {
 
     /// Counts the stored datagrams up to the old owner's position, and compares both states. If they are equal, counts the rest
     /// as well; the shard is then complete.
-    package func compare(_ shard: Int, with check: ShardCheck, _ form: SnapshotForm = .third) async -> ShardVerdict {
+    /// - Parameter wasLost: whether the shard has ever lost its state.
+    package func compare(_ shard: Int, with check: ShardCheck, _ form: SnapshotForm = .third, wasLost: Bool = false) async -> ShardVerdict {
         let place = shard / executorCount
         return await work { [self] owned in
             guard owned.coming[place]?.restored != nil else { return .differs("the shard is no longer expected") }
@@ -245,8 +249,15 @@ extension ShardExecutor {
                 return .differs("state hash mismatch after applying the same datagrams")
             }
             // This worker has counted, and so recorded, every datagram that arrived after those in the snapshot.
-            let recordedAfter = min(owned.coming[place]?.lastArrival ?? check.advanced, historyTimeMax)
-            history?.beginHolding([shard], recordedAfter > 0 ? .at(recordedAfter + 1) : .original)
+            let lastArrival = owned.coming[place]?.lastArrival
+            var recordedAfter = min(lastArrival ?? check.advanced, historyTimeMax)
+            // Unless they were lost before the old owner got the shard, which may have been a moment ago.
+            if wasLost, check.advanced > 0 {
+                recordedAfter =
+                    lastArrival == nil
+                    ? ShardExecutor.clockTime(announcing: check.advanced) : min(max(recordedAfter, check.advanced), historyTimeMax)
+            }
+            history?.beginHolding([shard], recordedAfter > 0 ? .at(recordedAfter + 1) : wasLost ? .next : .original)
             owned.finish(place, upTo: check.positions)
             return .agrees
         }

@@ -101,12 +101,12 @@ final class ShardFetch: Sendable {
     }
 
     private func complete(_ shard: Int, _ taker: ShardTaker, _ executor: ShardExecutor) async throws {
-        let check = try await taker.check(of: shard)
-        var verdict = await executor.compare(shard, with: check, taker.stream.snapshotForm)
+        let check = try await taker.check(of: shard), wasLost = running.wasLost(shard)
+        var verdict = await executor.compare(shard, with: check, taker.stream.snapshotForm, wasLost: wasLost)
         let deadline = ContinuousClock.now + .milliseconds(ShardFetch.earlyMilliseconds)
         while case .early = verdict, ContinuousClock.now < deadline {
             try await Task.sleep(for: .milliseconds(2))
-            verdict = await executor.compare(shard, with: check, taker.stream.snapshotForm)
+            verdict = await executor.compare(shard, with: check, taker.stream.snapshotForm, wasLost: wasLost)
         }
         switch verdict {
         case .agrees: break

@@ -1,0 +1,166 @@
+"""Times that were not recorded, or only in part, are never shown as zero or as a fraction of the traffic."""
+
+import re
+import shutil
+
+import pytest
+from weirtest import *
+from weirtest.captures import replay
+from weirtest.clusters import clustered
+from weirtest.traffic import Agent
+
+from history.test_flows import START, packet, replayed, steady
+from history.test_ports import polls
+
+SECONDS = 360
+INTERVAL = f"from={START}&to={START + 1000 * SECONDS}"
+WEB = json.dumps({"groups": {"web": {"prefixes": ["192.0.2.0/24"]}}})
+
+
+def until(directory, datagrams, seconds):
+    return capture(directory / f"{seconds}.pcap", sorted((one for one in datagrams if one[0] <= seconds), key=lambda one: one[0]))
+
+
+@contextlib.contextmanager
+def damaged(directory, datagrams, damage):
+    """Records the datagrams in three runs. `damage` gets the segments that the second one wrote, the largest first, with their sizes after it."""
+    options, sizes = ["--history-dir", directory / "history", "--http-hostname", "127.0.0.1"], []
+    for seconds in (SECONDS // 3, 2 * SECONDS // 3, SECONDS):
+        with replayed(until(directory, datagrams, seconds), *options) as server:
+            equal("a clean stop", server.terminate(), 0)
+        sizes.append({path: path.stat().st_size for path in (directory / "history").glob("*.segment")})
+    growth = {path: size - sizes[0].get(path, 0) for path, size in sizes[1].items()}
+    damage([(path, sizes[1][path]) for path in sorted(growth, key=growth.get, reverse=True) if growth[path]])
+    with serving("--sflow-port", "0", *options) as server:
+        yield server
+
+
+def truncate_largest(segments):
+    path, size = segments[0]
+    os.truncate(path, size - 20)
+
+
+def corrupt_all(segments):
+    for path, size in segments:
+        content = bytearray(path.read_bytes())
+        content[size - 10] ^= 0xFF
+        path.write_bytes(content)
+
+
+def steps_in_gaps(result):
+    starts = range(result["from"], result["to"], result["step"])
+    return [any(gap["from"] <= start and start + result["step"] <= gap["to"] for gap in result["gaps"]) for start in starts]
+
+
+def test_times_in_seconds(directory):
+    with replayed(capture(directory / "a.pcap", steady("10.0.0.1", 1, 1))) as server:
+        for path in ["/history/flows/ALL/json", "/history/metric/ALL/ifinoctets/csv"]:
+            for name, query in [("from", "from=1700000100"), ("to", "to=1700000100"), ("to", "from=0&to=1700000100.2")]:
+                warnings = str(server.get(f"{path}?{query}").headers)
+                check(f"{query} has a warning", f"did you mean {name}=1700000100000?" in warnings, warnings)
+        for query in ["from=0", "from=1000&to=60000", f"from={START}", "from=1970-01-20T16:13:20Z", "from=-2810w"]:
+            equal(f"{query} has none", server.get(f"/history/flows/ALL/json?{query}").headers.get("warning"), None)
+
+
+def test_truncated_segment(directory):
+    with damaged(directory, steady("10.0.0.1", SECONDS + 1, 4), truncate_largest) as server:
+        for mode in ["max", "sum"]:
+            result = server.json(f"/history/flows/ALL/json?{INTERVAL}&step=10s&aggMode={mode}")
+            (flow,), gaps, inside = result["flows"], result["gaps"], steps_in_gaps(result)
+            check("the damage is a gap", any(inside) and not inside[0], gaps)
+            equal("whose points are null", {point for point, is_gap in zip(flow["points"], inside) if is_gap}, {None})
+            check("the others are right", all(abs(point / 32e6 - 1) < 0.11 for point in flow["points"] if point is not None), flow)
+            check("and so is the rate", abs(flow["rate"] / 32e6 - 1) < 0.01, flow)
+            missing = sum(gap["to"] - gap["from"] for gap in gaps) / 1000
+            check("it is not recorded time", abs(result["recordedSeconds"] + missing - SECONDS) < 0.01, result)
+        equal("the same without points", server.get(f"/history/flows/ALL/csv?{INTERVAL}").text.splitlines()[1].split(",")[1], str(int(flow["total"])))
+        equal("a client can refuse the result", server.ask(f"/history/flows/ALL/json?{INTERVAL}", headers={"weir-require": "complete"}).status, 503)
+        equal("a trial has the same gaps", server.ask(f"/history/protection/json?{INTERVAL}", "POST", body=WEB).json["gaps"], gaps)
+
+        start = time.strftime("gap from %Y-%m-%dT%H:%M:%S", time.gmtime(gaps[0]["from"] // 1000))
+        early = server.get(f"/history/capture/ALL/pcapng?from={gaps[0]['from'] + 1}&to={START + 1000 * SECONDS}")
+        check("a download that begins in the gap has a warning and a comment", "gaps" in early.headers["warning"] and start.encode() in early.body[:200])
+        intact = server.get(f"/history/capture/ALL/pcapng?from={START}&to={START + 10_000}")
+        check("an intact one has neither", "warning" not in intact.headers and b"gap from" not in intact.body)
+        download = directory / "download.pcapng"
+        download.write_bytes(server.get(f"/history/capture/ALL/pcapng?{INTERVAL}").body)
+    check("one that reaches the gap later has a comment", start.encode() in download.read_bytes())
+    with replayed(download) as server:
+        count = server.analyzer()["stages"]["shards"]["accepted"]
+        check("and can be replayed beyond it", count > flow["samples"] / 8, count)
+    if shutil.which("capinfos"):
+        shown = subprocess.run(["capinfos", "-M", download], check=True, capture_output=True, text=True).stdout
+        check("Wireshark reads the comment and all packets", start in shown and re.search(rf"Number of packets: +{count}\n", shown), shown)
+
+
+def test_damaged_port_counters(directory):
+    with damaged(directory, list(polls(SECONDS + 20, 20)), corrupt_all) as server:
+        result = server.json(f"/history/metric/ALL/sum:ifinoctets,max:ifinoctets,20.ifinoctets/json?{INTERVAL}&step=7s")
+    inside = steps_in_gaps(result)
+    check("the damage is a gap", any(inside), result["gaps"])
+    for series in result["series"]:
+        equal("whose points are null", {point for point, is_gap in zip(series["points"], inside) if is_gap}, {None})
+    total, _, port = result["series"]
+    equal("the sum is right up to its edges", (set(total["points"]), total["mean"]), ({210e6, None}, 210e6))
+    equal("and so is a port", (set(port["points"]), port["mean"]), ({20e6, None}, 20e6))
+    check("on both sides", total["points"][5] and total["points"][-1], total)
+
+
+def test_workers_that_stopped_at_different_times(directory):
+    """After a crash, the directories of the workers end at different times."""
+    agents = [f"10.0.0.{number}" for number in range(1, 13)]
+    datagrams = [one for agent in agents for one in polls(200, 1, agent)]
+    datagrams += [(second, f"10.0.1.{number}", datagram(f"10.0.1.{number}", second + 1, packet(second + 1), uptime=1000 * second + 1))
+                  for second in range(201) for number in range(12)]
+
+    @contextlib.contextmanager
+    def cluster_with(*names):
+        with clustered(workers=0, options=["--shards", 16, "--min-workers", 2]) as cluster:
+            for number, name in enumerate(names):
+                cluster.add_worker(f"worker-{number}", "--history-dir", directory / name)
+            cluster.wait_map(2)
+            yield cluster
+
+    for seconds in (100, 200):
+        with cluster_with(f"a{seconds}", f"b{seconds}") as cluster:
+            cluster.add_ingest("ingest-1", *replay(until(directory, datagrams, seconds))).wait_line("replayed ", 60)
+            for worker in cluster.workers:
+                worker.signal(signal.SIGTERM)
+            for worker in cluster.workers:
+                worker.wait_exit(60)
+    with cluster_with("a100", "b200") as cluster:
+        def query(path):
+            return cluster.front.json(f"/history/{path}&from={START + 20_000}&to={START + 180_000}&step=40s")
+
+        result = query("flows/ALL/json?value=frames&aggMode=sum")
+        flow, = result["flows"]
+        check("some shards are missing", [0 < gap["missingShards"] < 16 for gap in result["gaps"]] == [True], result["gaps"])
+        equal("a sum over agents is unknown then", flow["points"][:2] + flow["points"][3:], [12_000, 12_000, None])
+        check("its rate is that of the complete time", abs(flow["rate"] / 12_000 - 1) < 0.02, flow)
+        check("its total has all samples", flow["total"] > 12_000 * 90, flow)
+        flows = query("flows/ALL/json?value=frames&keys=agent&n=12")["flows"]
+        equal("the flows of one port depend only on its shard", {flow["points"][3] for flow in flows}, {1000, None})
+        check("and so do their rates", all(abs(flow["rate"] / 1000 - 1) < 0.02 for flow in flows), flows)
+        equal("a sum of port counters", query("metric/ALL/sum:ifinoctets/json?n=1")["series"][0]["points"][::3], [12e6, None])
+
+
+@pytest.mark.parametrize("replicas", [1, 2])
+def test_outage_of_all_workers(replicas):
+    """The first worker that is back gets all shards, and passes them on while they are still empty."""
+    with clustered(workers=1, replicas=replicas, options=["--shards", 16, "--freeze-max", 1]) as cluster:
+        port, agent = int(cluster.add_ingest("ingest-1", "--sflow-port", "0").ready["sflow"]), Agent(0)
+
+        def is_recording():
+            send_udp(port, [agent.flow_datagram()])
+            return cluster.front.json("/history/flows/ALL/json")["flows"]
+
+        wait_until("the worker records", is_recording)
+        cluster.workers[0].kill()
+        end = int(time.time() * 1000)
+        cluster.add_worker("worker-1")
+        wait_until("the new worker has the time", lambda: cluster.front.json("/history/json")["from"], 30)
+        cluster.add_worker("worker-2")
+        cluster.wait_map(2)
+        wait_until("no shard moves", lambda: not any(member.get("incomingShards") for member in cluster.front.status()["members"]), 30)
+        result = cluster.front.json(f"/history/flows/ALL/json?from={end - 5000}&to={end}&step=1s")
+        equal("the time before is not recorded", (result["recordedSeconds"], result["other"]["points"]), (0, [None] * 5))
