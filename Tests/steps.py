@@ -40,6 +40,7 @@ class Results:
         self.passed = self.failed = self.skipped = self.retries = 0
         self._began = time.monotonic()
         self._times: list[tuple[float, str]] = []
+        self._failures: list[str] = []
         self._lock = threading.Lock()
 
     def report(
@@ -51,6 +52,8 @@ class Results:
             self.passed, self.failed, self.skipped = self.passed + passed, self.failed + failed, self.skipped + skipped
             cpu = "" if outcome.cpu_seconds is None else f"CPU {outcome.cpu_seconds:3.0f} s"
             print(f"{mark:<5} {outcome.seconds:4.0f} s  {cpu:<9}  {name}{f' ({note})' if note else ''}")
+            if failed:
+                self._failures.append(name)
             if details:
                 print("\n".join("    " + line for line in details.splitlines()))
             sys.stdout.flush()
@@ -65,6 +68,9 @@ class Results:
         if slowest:
             print("Slowest tests:")
             print("\n".join(f"     {seconds:6.1f} s  {name}" for seconds, name in slowest))
+        # A long log is often cut in the middle.
+        for name in self._failures:
+            print(f"Failed: {name}")
         minutes, seconds = divmod(round(time.monotonic() - self._began), 60)
         used = os.times()
         print(f"Total: {minutes} min {seconds} s elapsed, {used.children_user + used.children_system:.0f} s of CPU time.")
