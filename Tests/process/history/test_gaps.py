@@ -73,6 +73,8 @@ def test_truncated_segment(directory):
             check("and so is the rate", abs(flow["rate"] / 32e6 - 1) < 0.01, flow)
             missing = sum(gap["to"] - gap["from"] for gap in gaps) / 1000
             check("it is not recorded time", abs(result["recordedSeconds"] + missing - SECONDS) < 0.01, result)
+        edge = server.json(f"/history/flows/ALL/json?from={gaps[0]['from'] - 260}&to={gaps[0]['from'] + 9740}&step=10s")["flows"][0]
+        equal("one datagram next to the gap is no rate of a step", edge["points"], [None])
         equal("the same without points", server.get(f"/history/flows/ALL/csv?{INTERVAL}").text.splitlines()[1].split(",")[1], str(int(flow["total"])))
         equal("a client can refuse the result", server.ask(f"/history/flows/ALL/json?{INTERVAL}", headers={"weir-require": "complete"}).status, 503)
         equal("a trial has the same gaps", server.ask(f"/history/protection/json?{INTERVAL}", "POST", body=WEB).json["gaps"], gaps)

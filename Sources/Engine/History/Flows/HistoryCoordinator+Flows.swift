@@ -135,8 +135,9 @@ private struct FlowQueryRun {
             guard query.step != nil else { continue }
             let (seconds, hasGap) = coverage.steps[step], hasSamples = points.items[index].samples > 0
             if function == .rate {
-                // Without samples, a step that lacks some shards says nothing about the flow.
-                flow.points.append(seconds > 0 && (hasSamples || !hasGap) ? points.value(index) / divisor / seconds : nil)
+                // Without samples, a step that lacks some shards says nothing about the flow. Nor does a moment next to a gap.
+                let isKnown = hasGap ? hasSamples && seconds >= min(1, Double(steps[step].count) / 2e9) : seconds > 0
+                flow.points.append(isKnown ? points.value(index) / divisor / seconds : nil)
             } else {
                 flow.points.append(hasSamples ? points.value(index) : nil)
             }
