@@ -8,13 +8,18 @@ package final class HistoryCoordinator: Sendable {
     private let hosts: @Sendable () -> [any HistoryHost]
     private let now: @Sendable () -> Int64
     private let running = Mutex(0)
-    private let outageSource = Mutex<@Sendable () async -> [Range<Int64>]>({ [] })
+    private let outageSource = Mutex(OutageSource())
+
+    /// A bare closure in a generic container gets another thunk around it with every access.
+    private struct OutageSource {
+        var read: @Sendable () async -> [Range<Int64>] = { [] }
+    }
 
     /// The intervals in which not all datagrams could be received, which results report as gaps. A current outage ends at
     /// `Int64.max`. Unit: nanoseconds since the Unix epoch.
     package var outages: @Sendable () async -> [Range<Int64>] {
-        get { outageSource.withLock { $0 } }
-        set { outageSource.withLock { $0 = newValue } }
+        get { outageSource.withLock { $0.read } }
+        set { outageSource.withLock { $0.read = newValue } }
     }
 
     /// Number of concurrent queries.
