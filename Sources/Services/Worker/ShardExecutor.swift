@@ -96,7 +96,7 @@ package final class ShardExecutor: Sendable {
     /// Time between two checks for logged flows that have ended, and the delay of that clock behind the newest arrival:
     /// datagrams from another node may arrive later with earlier time stamps. Unit: nanoseconds.
     private static let advanceInterval: Int64 = 1_000_000_000
-    private static let advanceDelay: Int64 = 2_000_000_000
+    static let advanceDelay: Int64 = 2_000_000_000
 
     /// - Parameters:
     ///   - events: receives the shards' reports.

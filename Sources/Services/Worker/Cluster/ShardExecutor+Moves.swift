@@ -96,7 +96,7 @@ extension ShardExecutor.Owned {
 
 extension ShardExecutor {
     /// The time at which an ingest node announces an instant: it allows two seconds for datagrams that are on their way.
-    static func clockTime(announcing instant: Int64) -> Int64 { min(instant, historyTimeMax) + 2_000_000_000 }
+    static func clockTime(announcing instant: Int64) -> Int64 { min(instant, historyTimeMax) + advanceDelay }
 
     private func places(_ wanted: ShardSet) -> [Int] {
         wanted.shards.filter { $0 % executorCount == index }.map { $0 / executorCount }
