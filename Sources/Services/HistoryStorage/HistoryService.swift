@@ -1,9 +1,7 @@
-// Runs the history of one process: the thread that maintains and persists it, and the threads of scans. None of them is an executor,
-// and scans run at a low priority, so that they delay neither ingest nor live queries.
+// Runs the history of one process: the thread that maintains and persists it, and the threads of scans. None of them is an executor.
 
 internal import Clocks
 internal import Datagrams
-internal import Glibc
 package import History
 package import Logging
 internal import Synchronization
@@ -14,6 +12,8 @@ package final class HistoryService: Sendable {
         package var memoryMax: Int, diskMax: Int
         package var directory: String?
         package var executors: Int
+        /// The limit of the whole process, which determines how many scans run at a time. Unit: bytes.
+        package var processMemoryMax = Int.max
 
         package init(memoryMax: Int, directory: String? = nil, diskMax: Int = 0, executors: Int) {
             self.memoryMax = memoryMax
@@ -31,13 +31,11 @@ package final class HistoryService: Sendable {
     }
 
     package let store: HistoryStore
+    package let scans: ScanThreads
     private let maintenance: Mutex<Maintenance>
-    private let scans = Mutex(0)
     private let stopping = Semaphore(), stopped = Semaphore()
     private let logger: Logger
 
-    /// Limit for concurrent scans, from all coordinators together.
-    private static let scansMax = 2 * HistoryCoordinator.queriesMax
     /// Time between two writes, which is what a crash loses; longer while there is nothing to write. Unit: nanoseconds.
     private static let flushInterval: Int64 = 2_000_000_000, idleFlushInterval: Int64 = 30_000_000_000
 
@@ -45,6 +43,7 @@ package final class HistoryService: Sendable {
     package init(_ configuration: Configuration, logger: Logger) throws {
         let store = HistoryStore(bytesMax: configuration.memoryMax, writers: configuration.executors)
         (self.store, self.logger) = (store, logger)
+        scans = ScanThreads(processMemoryMax: configuration.processMemoryMax)
         var writer: SegmentWriter?
         if let path = configuration.directory {
             writer = try SegmentWriter(path: path, bytesMax: configuration.diskMax, store: store, logger: logger)
@@ -82,37 +81,4 @@ package final class HistoryService: Sendable {
             writer.flush(unsaved)
         }
     }
-
-    /// Runs a scan on a thread of its own.
-    /// - Parameter body: gets a function that says whether the calling task has been cancelled.
-    package func scan<Response: Sendable>(
-        _ body: @escaping @Sendable (_ isCancelled: @escaping @Sendable () -> Bool) throws -> Response
-    ) async throws -> Response {
-        try scans.withLock { count in
-            guard count < HistoryService.scansMax else { throw HistoryError.busy }
-            count += 1
-        }
-        defer { scans.withLock { $0 -= 1 } }
-        let flag = Flag()
-        let response = try await withTaskCancellationHandler {
-            try await withCheckedThrowingContinuation { continuation in
-                startThread(named: "weir-scan") {
-                    // On Linux this affects only the calling thread.
-                    setpriority(
-                        __priority_which_t(PRIO_PROCESS.rawValue), 0, min(19, getpriority(__priority_which_t(PRIO_PROCESS.rawValue), 0) + 5)
-                    )
-                    continuation.resume(with: Result { try body { flag.isSet.load(ordering: .relaxed) } })
-                }
-            }
-        } onCancel: {
-            flag.isSet.store(true, ordering: .relaxed)
-        }
-        // A cancelled scan returns a partial result.
-        try Task.checkCancellation()
-        return response
-    }
-}
-
-private final class Flag: Sendable {
-    let isSet = Atomic(false)
 }

@@ -28,9 +28,10 @@ struct SegmentIndex: Sendable {
     /// The index is written twice, because it cannot be rebuilt: segments do not show which shards were recorded when.
     static let fileNames = ["index", "index.backup"]
 
-    /// The first file that is intact; an empty index if there is none.
-    static func read(in directory: DataDirectory, logger: Logger) throws -> SegmentIndex {
-        var isDamaged = false
+    var fileBytes: Int { segments.joined().reduce(0) { $0 + $1.fileBytes } }
+
+    /// The first file that is intact; nil if there is none.
+    static func read(in directory: DataDirectory, logger: Logger) throws -> SegmentIndex? {
         for name in fileNames {
             do {
                 guard let index: SegmentIndex = try VersionedFile.read(name, in: directory) else { continue }
@@ -40,15 +41,10 @@ struct SegmentIndex: Sendable {
                 }
                 return index
             } catch is DamagedSegment {
-                isDamaged = true
+                continue
             }
         }
-        if isDamaged {
-            logger.error(
-                "The history's index is damaged and has no intact backup; starting with an empty history",
-                metadata: ["directory": "\(directory.path)"])
-        }
-        return SegmentIndex()
+        return nil
     }
 }
 

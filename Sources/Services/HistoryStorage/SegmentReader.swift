@@ -12,7 +12,7 @@ struct SegmentReader: DiskSnapshot {
     /// Decompressing makes a byte this many times as expensive as one in memory, and finding a batch costs as much as these bytes.
     private static let byteCost = 4.0, batchCost = 8_192.0
 
-    var bytes: Int { index.segments.joined().reduce(0) { $0 + $1.fileBytes } }
+    var bytes: Int { index.fileBytes }
     var until: Int64 { index.until }
 
     func extents(of layer: Int) -> [Extent] { index.segments[layer].map(\.extent) }

@@ -41,7 +41,7 @@ package final class LocalHistoryHost: HistoryHost {
         for executor in executors { await executor.run { _ in } }
         if let agents = request.namedAgents { await updateNames(of: agents) }
         let current = current.withLock { $0 }, environment = await current.environment()
-        return try await service.scan { [store = service.store] isCancelled in
+        return try await service.scans.run(needsMemory: Request.needsMemory) { [store = service.store] isCancelled in
             try request.respond(
                 ScanContext(
                     store: store, environment: environment, topology: current.topology, routes: current.routes,

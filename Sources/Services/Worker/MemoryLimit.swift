@@ -61,7 +61,10 @@ actor MemoryLimit {
     private func makeRoom() async -> Dropped {
         var all = Dropped()
         if isResidentReached { ProcessMemory.release() }
-        if isReached {
+        // A query must not cost live data: evict only if the limit is still reached without the scans.
+        let scans = pool.history?.service.scans, isFull = isReached, awaitsScans = isFull && scans?.suspend() == true
+        defer { if !awaitsScans { scans?.resume() } }
+        if isFull, !awaitsScans {
             pool.room.admit(0)
             for what in Droppable.allCases {
                 let dropped = await pool.drop(what)

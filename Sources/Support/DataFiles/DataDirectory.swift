@@ -124,6 +124,9 @@ package final class DataDirectory: Sendable {
         return try descriptor.createFile(name, isPrivate: true)
     }
 
+    /// The bytes of its file system that any user may still write, and its size; nil if it does not report them.
+    package var space: (free: Int, total: Int)? { descriptor.space }
+
     package func open(_ name: String) throws(SystemError) -> Descriptor { try descriptor.openFile(name) }
 
     package func remove(_ name: String) throws(SystemError) { try descriptor.remove(name) }

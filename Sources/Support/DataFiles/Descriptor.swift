@@ -117,8 +117,17 @@ package final class Descriptor: Sendable {
     }
 
     /// Waits until the data is on the disk.
-    func synchronize() throws(SystemError) {
+    package func synchronize() throws(SystemError) {
         guard fsync(number) == 0 else { throw .last }
+    }
+
+    var space: (free: Int, total: Int)? {
+        var status = statvfs()
+        guard unsafe fstatvfs(number, &status) == 0, status.f_blocks > 0 else { return nil }
+        // Network file systems may report any size; the limit leaves room for sums.
+        func bytes(_ blocks: UInt) -> Int { Int(min(Double(blocks) * Double(status.f_frsize), 0x1p60)) }
+        // Without the blocks that are reserved for root.
+        return (bytes(status.f_bavail), max(0, bytes(status.f_blocks) - bytes(status.f_bfree)) + bytes(status.f_bavail))
     }
 
     /// Tries to lock the file; false when another process has the lock. Also true where the file system does not support locks.

@@ -92,6 +92,21 @@ def test_moves_and_death(replicas):
             equal("and which a client can refuse", cluster.front.ask("/history/flows/ALL/json", headers={"weir-require": "complete"}).status, 503)
 
 
+def test_server_continues_the_directory_of_a_worker(directory):
+    with clustered(workers=0, options=["--shards", 16]) as cluster:
+        worker = cluster.add_worker("worker-1", "--history-dir", directory)
+        cluster.wait_map(1)
+        with sending(cluster) as sender:
+            pass
+        wait_equal("the worker has everything", lambda: totals(cluster.front, COUNTS), sender.expected)
+        cluster.ingests[0].kill()
+        worker.terminate(60)
+    with serving("--sflow-port", "0", "--history-dir", directory) as server:
+        sender.port = server.sflow
+        sender.turn()
+        wait_equal("the server has the old traffic and the new", lambda: totals(server, COUNTS), sender.expected)
+
+
 @needs_releases
 def test_upgrade_from_a_release_without_history(directory):
     current = weir()

@@ -49,11 +49,21 @@ def test_disk_extends_memory(directory):
     (history / "index").unlink()
     with serving("--sflow-port", "0", *options) as server:
         equal("a missing index loses nothing", [server.json(query) for query in queries], expected)
+    index, segments = (history / "index.backup").read_bytes(), {path.name: path.read_bytes() for path in history.glob("*.segment")}
     for name in ["index", "index.backup"]:
         (history / name).write_bytes(b"nonsense")
     with serving("--sflow-port", "0", *options) as server:
         send(server, 1, 10)
         equal("without an intact index the history starts again", totals(server, "value=frames&from=0"), {"": 10_000})
+        server.terminate()
+        check("which is logged", any("no intact index" in line for line in server.errors), server.errors)
+    aside = {path.stem: path for path in history.glob("*.segment.damaged-1")}
+    check("the old segments are set aside", {name: path.read_bytes() for name, path in aside.items()} == segments, sorted(aside))
+    for name, path in aside.items():
+        path.rename(history / name)
+    (history / "index").write_bytes(index)
+    with serving("--sflow-port", "0", *options) as server:
+        equal("and are readable with an index from a backup", [server.json(query) for query in queries], expected)
 
 
 def test_size_limit(directory):

@@ -59,7 +59,7 @@ func readingHistory<Result>(_ body: () async throws -> Result) async throws -> R
         throw HTTPProblem.notFound("the history is disabled: start the server or the workers without --history-memory 0")
     } catch HistoryError.busy {
         throw HTTPProblem(
-            429, "too many concurrent history queries (the limit is \(HistoryCoordinator.queriesMax)); try again",
+            429, "too many concurrent history queries (the limit is \(HistoryCoordinator.queriesMax)), or too little memory; try again",
             headers: ["retry-after": "1"])
     } catch HistoryError.unsupported {
         throw HTTPProblem(503, "a worker runs an earlier release, which does not support this query; upgrade all workers")

@@ -14,6 +14,9 @@ package protocol HistoryRequest: WireCodable, Sendable {
     /// The first version of the protocol between nodes that supports the request.
     static var protocolVersion: Int { get }
 
+    /// Whether the response may take much memory. Other requests do not wait for scans, and are served at the memory limit.
+    static var needsMemory: Bool { get }
+
     /// The agents whose names must be current. Hosts otherwise update names only periodically.
     var namedAgents: AgentSelector? { get }
 
@@ -24,6 +27,7 @@ package protocol HistoryRequest: WireCodable, Sendable {
 extension HistoryRequest {
     /// Workers without a history refuse the stream, whatever the request.
     package static var protocolVersion: Int { 0 }
+    package static var needsMemory: Bool { true }
     package var namedAgents: AgentSelector? { nil }
 }
 
@@ -109,6 +113,7 @@ struct PinRequest: HistoryRequest {
     let pins: [IPAddress: Intervals]
 
     static let number: UInt8 = 5
+    static let needsMemory = false
     private static let agentsMax = 4_096
 
     func respond(_ context: ScanContext) -> Bool {

@@ -13,6 +13,7 @@ struct SurveyRequest: HistoryRequest {
     var needsNames = false
 
     static let number: UInt8 = 0
+    static let needsMemory = false
 
     var namedAgents: AgentSelector? {
         if case .listed(_, let names) = agents { return needsNames || !names.isEmpty ? agents : nil }

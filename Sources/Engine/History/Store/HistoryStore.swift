@@ -137,8 +137,10 @@ package final class HistoryStore: Sendable {
 
     // MARK: Shards
 
-    /// A single process has one shard here, however many threads it uses.
     package func setShardCount(_ count: Int) { state.withLock { $0.metadata.holdings.setShardCount(count) } }
+
+    /// For a single server. It has one shard here, however many threads it uses, unless it continues the directory of a worker.
+    package func beginHoldingAll() { beginHolding(Array(0..<state.withLock { $0.metadata.holdings.shardCount }), .original) }
 
     /// Does nothing for shards that are being recorded already.
     package func beginHolding(_ shards: [Int], _ start: RecordedIntervals.Start) {

@@ -24,8 +24,9 @@ func historyService(_ settings: Settings, logger: Logger) throws -> HistoryServi
     guard historyMemory(settings) > 0 else { return nil }
     // A limit on the size of files must fail the write, not end the process.
     if settings.historyDir != nil { signal(SIGXFSZ, SIG_IGN) }
-    let configuration = HistoryService.Configuration(
+    var configuration = HistoryService.Configuration(
         memoryMax: historyMemory(settings), directory: settings.historyDir, diskMax: settings.historyDiskMax,
         executors: executorCount(settings))
+    configuration.processMemoryMax = memoryMax(settings)
     return try HistoryService(configuration, logger: logger)
 }

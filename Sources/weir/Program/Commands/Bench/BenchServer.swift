@@ -24,7 +24,7 @@ struct BenchServer: Sendable {
 
     /// - Parameter rounds: how often the capture is played.
     init(_ load: BenchLoad, _ definitions: BenchDefinitions, history: HistoryService? = nil, rounds: Int = 1) async {
-        history?.store.beginHolding([0], .original)
+        history?.store.beginHoldingAll()
         let cores = BenchServer.cores
         pool = ExecutorPool(executors: cores, shards: cores, expiry: .standard, catalogue: .standard, history: history)
         await pool.setTopology(definitions.topology)

@@ -41,7 +41,7 @@ struct ServeCommand {
         let events = EventLog(eventsMax: settings.eventsMax, flowsMax: settings.flowsMax, exports: exports)
         let order = settings.replay == nil ? nil : ReplayOrder(events)
         let history = try historyService(settings, logger: logger)
-        history?.store.beginHolding([0], .original)
+        history?.store.beginHoldingAll()
         let pool = makePool(order ?? events, history)
         let counters = IngestCounters(allowLists: allowLists(settings))
         let speaker = bgpSpeaker(settings, logger, deliver: { await pool.setRoutes($0) })

@@ -1,0 +1,81 @@
+"""The history shares its disk with other programs and its memory with live data. Neither may cost data silently."""
+
+import concurrent.futures
+import ctypes
+import shutil
+
+import pytest
+from weirtest import *
+from weirtest.captures import simulated
+
+from history.test_directory import send
+from history.test_flows import packet, replayed, totals
+
+CLONE_NEWNS = 0x20000
+DISK_BYTES = 8 << 20
+
+
+@pytest.fixture
+def disk(directory):
+    if ctypes.CDLL(None).unshare(CLONE_NEWNS) != 0:
+        pytest.skip("no permission to create a mount namespace")
+    path = directory / "disk"
+    path.mkdir()
+    subprocess.run(["mount", "--make-rprivate", "/"], check=True)
+    subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={DISK_BYTES}", "none", path], check=True)
+    yield path
+    subprocess.run(["umount", "--lazy", path], check=True)
+
+
+def test_another_program_fills_the_disk(disk):
+    options = ["--sflow-port", "0", "--history-dir", disk / "history"]
+    with serving(*options) as server:
+        send(server, 1, 100)
+        server.terminate()
+    segments = set((disk / "history").glob("*.segment"))
+    with serving(*options) as server:
+        (disk / "other").write_bytes(bytes(shutil.disk_usage(disk).free))
+        send(server, 101, 100)
+        wait_until("the error is reported", lambda: server.json("/history/json").get("diskError"))
+        equal("no segment is deleted", set((disk / "history").glob("*.segment")), segments)
+        equal("the history is complete", totals(server, "value=frames"), {"": 200_000})
+        (disk / "other").unlink()
+        wait_until("writing resumes", lambda: "diskError" not in server.json("/history/json"))
+        server.terminate()
+    with serving(*options) as server:
+        equal("and catches up", totals(server, "value=frames"), {"": 200_000})
+
+
+def test_disk_smaller_than_the_limit(directory, disk):
+    noise = random.Random(1)
+    datagrams = [(n / 300, "10.0.0.1", datagram("10.0.0.1", n, packet(n), framed(99, noise.randbytes(1000)))) for n in range(1, 12_001)]
+    with replayed(capture(directory / "a.pcap", datagrams), "--history-memory", "1M", "--history-dir", disk / "history") as server:
+        result = server.json("/history/flows/ALL/json?value=frames")
+        flow = result["flows"][0]
+        check("old segments are downsampled", result["oneIn"] > 1 and abs(flow["total"] / 12e6 - 1) < 2 * flow["error"] < 0.3, result)
+        server.terminate()
+        check("which is logged", any("less room than history.disk.max" in line for line in server.errors), server.errors)
+    free = shutil.disk_usage(disk).free
+    check("the disk is used, except for a reserve", DISK_BYTES / 50 < free < DISK_BYTES / 5, free)
+
+
+def test_new_history_within_the_reserve(disk):
+    (disk / "other").write_bytes(bytes(DISK_BYTES - DISK_BYTES // 22))
+    options = ["--sflow-port", "0", "--history-dir", disk / "history"]
+    with serving(*options) as server:
+        send(server, 1, 100)
+        server.terminate()
+    with serving(*options) as server:
+        equal("it does not delete what it has just written", totals(server, "value=frames"), {"": 100_000})
+
+
+def test_queries_do_not_evict_agents(directory):
+    query = "/history/flows/ALL/json?keys=ipsource,ipdestination,tcpsourceport,tcpseqno&aggMode=ports&n=2000&exact=true"
+    with replayed(simulated(directory, 60).path, "--memory-max", "120M") as server:
+        agents = set(server.json("/agents/json"))
+        with concurrent.futures.ThreadPoolExecutor(8) as clients:
+            statuses = set(clients.map(lambda _: server.ask(query).status, range(16)))
+        check("queries succeed, or are told to try again", statuses <= {200, 429}, statuses)
+        equal("no agent is evicted", set(server.json("/agents/json")), agents)
+        check("nor anything else", not any("Memory limit reached" in line for line in server.errors), server.errors)
+        wait_until("later queries succeed", lambda: server.ask("/history/flows/ALL/json").status == 200)
