@@ -8,6 +8,8 @@ struct DiskBudget {
     /// The largest size that the history has had within its budget.
     private var peakBytes: Int
 
+    private static let blockBytes = 4 << 10
+
     /// - Parameter bytes: the size of the history.
     init(_ directory: DataDirectory, bytes: Int) { (self.directory, peakBytes) = (directory, bytes) }
 
@@ -18,11 +20,11 @@ struct DiskBudget {
 
     /// The size to which the history may grow. From there on, it replaces its oldest segments.
     /// - Parameter bytes: its current size.
-    func limit(at bytes: Int) -> Int {
+    func limit(at bytes: Int, fileCount: Int) -> Int {
         guard let space = directory.space else { return .max }
-        // Earlier releases filled their disk completely.
         let reserve = DiskBudget.reserve(of: space.total)
-        return min(max(peakBytes, bytes + space.free - reserve), space.total - reserve)
+        // Earlier releases filled their disk completely. Each file takes up to one block more than its size.
+        return min(max(peakBytes, bytes + space.free - reserve), space.total - reserve - fileCount * DiskBudget.blockBytes)
     }
 
     mutating func note(bytes: Int) { peakBytes = max(peakBytes, bytes) }

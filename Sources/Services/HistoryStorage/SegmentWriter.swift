@@ -72,7 +72,7 @@ final class SegmentWriter {
 
     func flush(_ unsaved: UnsavedHistory) {
         var failure: StoreError?
-        let diskLimit = budget.limit(at: index.fileBytes)
+        let diskLimit = budget.limit(at: index.fileBytes, fileCount: index.segments.joined().count)
         for layer in 0..<Layer.count { index.missing[layer].formUnion(unsaved.lost[layer]) }
         do {
             for layer in (0..<Layer.count).reversed() { try write(unsaved.blocks[layer], to: layer, floor: unsaved.floor) }

@@ -58,6 +58,16 @@ def test_disk_smaller_than_the_limit(directory, disk):
     free = shutil.disk_usage(disk).free
     check("the disk is used, except for a reserve", DISK_BYTES / 50 < free < DISK_BYTES / 5, free)
 
+    # As 0.2 leaves a disk of its own: without any free space.
+    subprocess.run(["mount", "-o", f"remount,size={DISK_BYTES - free}", disk], check=True)
+    options = ["--sflow-port", "0", "--history-dir", disk / "history"]
+    with serving(*options) as server:
+        send(server, 1, 100)
+        wait_until("the history frees a reserve", lambda: shutil.disk_usage(disk).free > DISK_BYTES / 50)
+        server.terminate()
+    with serving(*options) as server:
+        equal("and records again", totals(server, "value=frames"), {"": 100_000})
+
 
 def test_new_history_within_the_reserve(disk):
     (disk / "other").write_bytes(bytes(DISK_BYTES - DISK_BYTES // 22))
