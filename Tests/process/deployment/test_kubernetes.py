@@ -132,6 +132,29 @@ def secured(objects):
         equal(f"secure: {role}: its files are in Secrets", {os.path.dirname(path) for path in variables.values() if path.startswith("/")}, mounted)
 
 
+def volumes(name, objects):
+    """Only the persistent overlays claim volumes: the others need no storage class, and an existing StatefulSet cannot gain a claim."""
+    claims = {one["metadata"]["name"]: one for one in objects if one["kind"] == "PersistentVolumeClaim"}
+    count = 0
+    for owner, template in pods(objects):
+        claimed = {claim["metadata"]["name"]: claim for claim in owner["spec"].get("volumeClaimTemplates", [])}
+        for volume in template["spec"].get("volumes", []):
+            equal(f"{name}: sources of the volume {volume['name']}", len(volume.keys() - {"name"}), 1)
+            if "persistentVolumeClaim" in volume:
+                claimed[volume["name"]] = claims[volume["persistentVolumeClaim"]["claimName"]]
+        container = template["spec"]["containers"][0]
+        count += len(claimed)
+        for volume, claim in claimed.items():
+            check(f"{name}: the claim is mounted", {"name": volume, "mountPath": "/data"} in container["volumeMounts"])
+            limit = next(one["value"] for one in container["env"] if one["name"] == "WEIR_HISTORY_DISK_MAX")
+            size = claim["spec"]["resources"]["requests"]["storage"]
+            check(f"{name}: the history and its reserve fit", int(limit.removesuffix("G")) + 1 < int(size.removesuffix("Gi")), (limit, size))
+    equal(f"{name}: volume claims", count, int(name.endswith("persistent")))
+    for one in objects:
+        if count and one["kind"] == "HorizontalPodAutoscaler":
+            equal(f"{name}: the autoscaler removes no worker", one["spec"]["behavior"]["scaleDown"].get("selectPolicy"), "Disabled")
+
+
 def arguments(name, objects, directory):
     """Checks the arguments of each container with the real program."""
     values = {"metadata.name": "pod-0", "status.podIP": "192.0.2.1"}
@@ -171,6 +194,7 @@ def test_kubernetes(directory):
         objects = read(validator, text)
         selectors(name, objects)
         security(name, objects)
+        volumes(name, objects)
         arguments(name, objects, directory)
         exposed = [one for one in objects if one["kind"] == "Service" and one["spec"].get("type") == "LoadBalancer"]
         equal(f"{name}: ports at a load balancer", [port["port"] for one in exposed for port in one["spec"]["ports"]], [8008] * (name == "loadbalancer"))

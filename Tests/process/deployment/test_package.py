@@ -144,5 +144,10 @@ def test_package() -> None:
         machine.dpkg("--install", second)
         equal("an upgrade leaves alone what somebody has stopped", machine.running, parts[1:])
         (machine.root / "var/lib/weir").mkdir(parents=True, exist_ok=True)
+        history = machine.root / "var/lib/weir-worker/1/history"
+        history.mkdir(parents=True)
+        machine.dpkg("--install", second)
+        machine.dpkg("--remove", "weir")
+        check("an upgrade and a removal preserve the history", history.exists())
         machine.dpkg("--purge", "weir")
-        equal("a purge leaves nothing", [path for path in ["var/lib/weir", "etc/weir", "run/weir.installed"] if (machine.root / path).exists()], [])
+        equal("a purge leaves nothing", [path for path in ["var/lib/weir", "var/lib/weir-worker", "etc/weir", "run/weir.installed"] if (machine.root / path).exists()], [])

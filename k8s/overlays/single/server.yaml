@@ -52,7 +52,7 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /data }
       volumes:
-        # Definitions live as long as the pod. Put a persistentVolumeClaim here to keep them longer.
+        # Definitions live as long as the pod. ../single-persistent stores them and the history on a persistent volume.
         - name: data
           emptyDir: { sizeLimit: 64Mi }
 ---
