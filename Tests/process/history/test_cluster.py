@@ -7,7 +7,7 @@ from weirtest.clusters import clustered
 from weirtest.releases import RELEASES, needs_releases
 from weirtest.traffic import Agent, Client
 
-from history.test_flows import replayed, totals
+from history.test_flows import START, packet, replayed, totals
 
 COUNTS = "keys=agent&value=frames&n=1000&aggMode=sum"
 
@@ -105,6 +105,24 @@ def test_server_continues_the_directory_of_a_worker(directory):
         sender.port = server.sflow
         sender.turn()
         wait_equal("the server has the old traffic and the new", lambda: totals(server, COUNTS), sender.expected)
+
+
+def test_changed_number_of_shards(directory):
+    agents = [f"10.0.0.{number}" for number in range(1, 33)]
+    for run, shards in enumerate([16, 24], 1):
+        with clustered(workers=0, options=["--shards", shards, "--min-workers", 2]) as cluster:
+            for name in ("worker-1", "worker-2"):
+                cluster.add_worker(name, "--data-dir", directory / name)
+            cluster.wait_map(2)
+            datagrams = [(n, agent, datagram(agent, n, packet(n))) for n in range(20 * run, 20 * run + 10) for agent in agents]
+            cluster.add_ingest("ingest-1", *replay(capture(directory / "a.pcap", datagrams))).wait_line("replayed ", 60)
+            wait_equal(f"{shards} shards: every datagram is counted once", lambda: totals(cluster.front, COUNTS), dict.fromkeys(agents, 10_000 * run))
+            equal("a query of one agent finds its shards", {totals(cluster.front, COUNTS, agent)[agent] for agent in agents[:8]}, {10_000 * run})
+            equal("the first run has no gaps", cluster.front.json(f"/history/flows/ALL/json?from={START + 20_000}&to={START + 29_000}")["gaps"], [])
+            for worker in cluster.workers:
+                worker.signal(signal.SIGTERM)
+            for worker in cluster.workers:
+                worker.wait_exit(60)
 
 
 @needs_releases

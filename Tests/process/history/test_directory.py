@@ -1,11 +1,37 @@
 """--history-dir: restarts, crashes, the size limit, damage, and a disk that refuses writes."""
 
 import resource
+from typing import NamedTuple
 
 from weirtest import *
 
-from history.test_flows import START, packet, replayed, steady, totals
+from history.test_flows import START, incompressible, packet, replayed, steady, totals
 from history.test_ports import polls
+
+# The first bytes of a batch in a segment (SegmentFormat.swift).
+CHECKPOINT, ORIGINALS, SAMPLES, POLLS = b"WHS0", b"WHS2", b"WHS3", b"WHS4"
+
+
+class Batch(NamedTuple):
+    path: pathlib.Path
+    kind: bytes
+    end: int
+    size: int
+
+    def corrupt(self):
+        content = bytearray(self.path.read_bytes())
+        content[self.end - 10] ^= 0xFF
+        self.path.write_bytes(content)
+
+
+def batches(history):
+    for path in sorted(history.glob("*.segment")):
+        content, end = path.read_bytes(), 0
+        while end < len(content):
+            kind, frames, frames_bytes = struct.unpack_from(">4sII", content, end)
+            size = 36 + 32 * frames + frames_bytes
+            end += size
+            yield Batch(path, kind, end, size)
 
 
 def send(server, first, count):
@@ -34,12 +60,14 @@ def test_restart_and_crash(directory):
 
 
 def test_disk_extends_memory(directory):
-    path = capture(directory / "a.pcap", sorted([*steady("10.0.0.1", 20, 300), *polls(60, 2, "10.0.0.2")], key=lambda one: one[0]))
+    path = capture(directory / "a.pcap", sorted([*steady("10.0.0.1", 20, 300, incompressible(12)), *polls(60, 2, "10.0.0.2")], key=lambda one: one[0]))
     history = directory / "history"
     options = ["--history-memory", "1M", "--history-dir", history]
     queries = [f"/history/{kind}/json?from={START}&to={START + 60_000}" for kind in ["flows/ALL", "flows/10.0.0.1", "metric/ALL/ifinoctets"]]
     with replayed(path) as server:
         expected = [server.json(query) for query in queries]
+    with replayed(path, *options[:2]) as server:
+        check("memory alone is too small", server.json(queries[0])["oneIn"] > 1)
     with replayed(path, *options) as server:
         equal("memory and disk together are complete", [server.json(query) for query in queries], expected)
         check("compressed", server.json("/history/json")["diskBytes"] < path.stat().st_size / 4)
@@ -49,12 +77,23 @@ def test_disk_extends_memory(directory):
     (history / "index").unlink()
     with serving("--sflow-port", "0", *options) as server:
         equal("a missing index loses nothing", [server.json(query) for query in queries], expected)
+    for name in ["index", "index.backup"]:
+        (history / name).write_bytes(b"nonsense")
+    with serving("--sflow-port", "0", *options) as server:
+        equal("without its backup, it is rebuilt", [server.json(query) for query in queries], expected)
+        send(server, 1, 10)
+        equal("and the history continues", totals(server, "value=frames&from=0"), {"": 48_010_000})
+        server.terminate()
+        check("which is logged", any("rebuilt the index" in line for line in server.errors), server.errors)
+    for batch in batches(history):
+        if batch.kind == CHECKPOINT:
+            batch.corrupt()
     index, segments = (history / "index.backup").read_bytes(), {path.name: path.read_bytes() for path in history.glob("*.segment")}
     for name in ["index", "index.backup"]:
         (history / name).write_bytes(b"nonsense")
     with serving("--sflow-port", "0", *options) as server:
         send(server, 1, 10)
-        equal("without an intact index the history starts again", totals(server, "value=frames&from=0"), {"": 10_000})
+        equal("without an intact index or checkpoint the history starts again", totals(server, "value=frames&from=0"), {"": 10_000})
         server.terminate()
         check("which is logged", any("no intact index" in line for line in server.errors), server.errors)
     aside = {path.stem: path for path in history.glob("*.segment.damaged-1")}
@@ -67,8 +106,8 @@ def test_disk_extends_memory(directory):
 
 
 def test_size_limit(directory):
-    noise = random.Random(1)
-    datagrams = [(n / 300, "10.0.0.1", datagram("10.0.0.1", n, packet(n), framed(99, noise.randbytes(1000)))) for n in range(1, 6001)]
+    sample = incompressible(1000)
+    datagrams = [(n / 300, "10.0.0.1", datagram("10.0.0.1", n, sample(n))) for n in range(1, 6001)]
     with replayed(capture(directory / "a.pcap", datagrams), "--history-memory", "512K", "--history-dir", directory / "history", "--history-disk-max", "2M") as server:
         result = server.json("/history/flows/ALL/json?value=frames")
         flow = result["flows"][0]

@@ -30,9 +30,21 @@ def packet(sequence, source=1, **options):
     return packet_sample(sequence, struct.pack(">I", 0x0A000000 + source), b"\x0a\x63\x00\x01", **options)
 
 
-def steady(agent, seconds, per_second):
+def incompressible(size):
+    """Returns a function like `packet` that adds a URL record (0:1005) of `size` random bytes, which the compact form retains."""
+    noise = random.Random(1)
+
+    def sample(sequence):
+        body = packet(sequence)[8:]
+        url = framed(1005, struct.pack(">I", 1) + opaque(noise.randbytes(size)) + opaque(""))
+        return framed(1, body[:28] + struct.pack(">I", 2) + body[32:] + url)
+
+    return sample
+
+
+def steady(agent, seconds, per_second, sample=packet):
     """Datagrams with eight samples of 1,000,000 bytes each."""
-    return [(n / per_second, agent, datagram(agent, n + 1, *(packet(8 * n + i + 1) for i in range(8)), uptime=n * 1000 // per_second))
+    return [(n / per_second, agent, datagram(agent, n + 1, *(sample(8 * n + i + 1) for i in range(8)), uptime=n * 1000 // per_second))
             for n in range(seconds * per_second)]
 
 
@@ -116,7 +128,7 @@ def test_downsampling_and_pins(directory):
     busy, quiet, pinned = "10.0.0.1", "10.0.0.2", "10.0.0.3"
     spike = [(second, pinned, datagram(pinned, 10_000 + second, counters_sample(second, 0, 1, generic_interface(1, in_octets=10**8 * second)), uptime=1000 * second))
              for second in (1, 2)]
-    datagrams = steady(busy, 40, 400) + steady(quiet, 40, 1)[::2] + steady(pinned, 4, 40)
+    datagrams = steady(busy, 40, 400, incompressible(100)) + steady(quiet, 40, 1)[::2] + steady(pinned, 4, 40)
     # The counters come from a second sub-agent.
     datagrams += [(time, sender, data[:12] + struct.pack(">I", 1) + data[16:]) for time, sender, data in spike]
     path = capture(directory / "a.pcap", sorted(datagrams, key=lambda one: one[0]))
@@ -136,6 +148,20 @@ def test_downsampling_and_pins(directory):
             result = server.json(f"/history/flows/{agent}/json?from={START + start}&to={START + 40_000}")
             equal(f"{agent} is complete", (result["oneIn"], result["flows"][0]["total"]), (1, count * 8e6))
         equal("the last second is complete", server.json("/history/flows/ALL/json?from=-1s")["oneIn"], 1)
+
+
+def test_flood_of_random_addresses(directory):
+    flooded, quiet, noise = "10.0.0.1", "10.0.0.2", random.Random(1)
+    flood = steady(flooded, 40, 400, lambda sequence: packet_sample(sequence, noise.randbytes(4), noise.randbytes(4)))
+    datagrams = steady(quiet, 120, 1)[::2] + [(120 + second, agent, data) for second, agent, data in flood]
+    with replayed(capture(directory / "a.pcap", datagrams), "--history-memory", "1M") as server:
+        status = server.json("/history/json")
+        check("the budget holds", status["bytes"] <= status["bytesMax"], status)
+        result = server.json(f"/history/flows/{flooded}/json")
+        flow, = result["flows"]
+        check("the flood is downsampled", result["oneIn"] > 1 and abs(flow["total"] / 128e9 - 1) < 2 * flow["error"] < 0.2, result)
+        result = server.json(f"/history/flows/{quiet}/json?from={START}&to={START + 120_000}")
+        equal("the quiet agent's past is complete", (result["oneIn"], result["gaps"], result["flows"][0]["total"]), (1, [], 60 * 8e6))
 
 
 def test_many_keys(directory):

@@ -1,5 +1,6 @@
 """Times that were not recorded, or only in part, are never shown as zero or as a fraction of the traffic."""
 
+import collections
 import re
 import shutil
 
@@ -8,8 +9,10 @@ from weirtest import *
 from weirtest.captures import replay
 from weirtest.clusters import clustered
 from weirtest.traffic import Agent
+from weirtest.wrong_clock import WrongClock
 
-from history.test_flows import START, packet, replayed, steady
+from history.test_directory import ORIGINALS, POLLS, SAMPLES, batches, send
+from history.test_flows import START, incompressible, packet, replayed, steady, totals
 from history.test_ports import polls
 
 SECONDS = 360
@@ -17,34 +20,38 @@ INTERVAL = f"from={START}&to={START + 1000 * SECONDS}"
 WEB = json.dumps({"groups": {"web": {"prefixes": ["192.0.2.0/24"]}}})
 
 
-def until(directory, datagrams, seconds):
-    return capture(directory / f"{seconds}.pcap", sorted((one for one in datagrams if one[0] <= seconds), key=lambda one: one[0]))
+def until(directory, datagrams, seconds, since=0):
+    return capture(directory / f"{seconds}.pcap", sorted((one for one in datagrams if since <= one[0] <= seconds), key=lambda one: one[0]))
 
 
 @contextlib.contextmanager
 def damaged(directory, datagrams, damage):
-    """Records the datagrams in three runs. `damage` gets the segments that the second one wrote, the largest first, with their sizes after it."""
-    options, sizes = ["--history-dir", directory / "history", "--http-hostname", "127.0.0.1"], []
+    """Records the datagrams in three runs. `damage` gets the batches that the second one wrote."""
+    options, written = ["--history-dir", directory / "history", "--http-hostname", "127.0.0.1"], []
     for seconds in (SECONDS // 3, 2 * SECONDS // 3, SECONDS):
-        with replayed(until(directory, datagrams, seconds), *options) as server:
+        # A short overlap continues the history without a gap. A long one would replace it.
+        with replayed(until(directory, datagrams, seconds, since=seconds - SECONDS // 3 - 40), *options) as server:
             equal("a clean stop", server.terminate(), 0)
-        sizes.append({path: path.stat().st_size for path in (directory / "history").glob("*.segment")})
-    growth = {path: size - sizes[0].get(path, 0) for path, size in sizes[1].items()}
-    damage([(path, sizes[1][path]) for path in sorted(growth, key=growth.get, reverse=True) if growth[path]])
+        written.append(list(batches(directory / "history")))
+    damage([batch for batch in written[1] if batch not in written[0]])
     with serving("--sflow-port", "0", *options) as server:
         yield server
 
 
-def truncate_largest(segments):
-    path, size = segments[0]
-    os.truncate(path, size - 20)
+def truncate_largest(written):
+    """Queries read the compact form and downloads the original one, so both are damaged."""
+    for kind in (SAMPLES, ORIGINALS):
+        sizes = collections.Counter()
+        for batch in written:
+            sizes[batch.path] += batch.size if batch.kind == kind else 0
+        first = next(batch for batch in written if (batch.path, batch.kind) == (max(sizes, key=sizes.get), kind))
+        os.truncate(first.path, first.end - 20)
 
 
-def corrupt_all(segments):
-    for path, size in segments:
-        content = bytearray(path.read_bytes())
-        content[size - 10] ^= 0xFF
-        path.write_bytes(content)
+def corrupt_polls(written):
+    for batch in written:
+        if batch.kind == POLLS:
+            batch.corrupt()
 
 
 def steps_in_gaps(result):
@@ -63,7 +70,7 @@ def test_times_in_seconds(directory):
 
 
 def test_truncated_segment(directory):
-    with damaged(directory, steady("10.0.0.1", SECONDS + 1, 4), truncate_largest) as server:
+    with damaged(directory, steady("10.0.0.1", SECONDS + 1, 4, incompressible(4)), truncate_largest) as server:
         for mode in ["max", "sum"]:
             result = server.json(f"/history/flows/ALL/json?{INTERVAL}&step=10s&aggMode={mode}")
             (flow,), gaps, inside = result["flows"], result["gaps"], steps_in_gaps(result)
@@ -96,7 +103,7 @@ def test_truncated_segment(directory):
 
 
 def test_damaged_port_counters(directory):
-    with damaged(directory, list(polls(SECONDS + 20, 20)), corrupt_all) as server:
+    with damaged(directory, list(polls(SECONDS + 20, 20)), corrupt_polls) as server:
         result = server.json(f"/history/metric/ALL/sum:ifinoctets,max:ifinoctets,20.ifinoctets/json?{INTERVAL}&step=7s")
     inside = steps_in_gaps(result)
     check("the damage is a gap", any(inside), result["gaps"])
@@ -106,6 +113,29 @@ def test_damaged_port_counters(directory):
     equal("the sum is right up to its edges", (set(total["points"]), total["mean"]), ({210e6, None}, 210e6))
     equal("and so is a port", (set(port["points"]), port["mean"]), ({20e6, None}, 20e6))
     check("on both sides", total["points"][5] and total["points"][-1], total)
+
+
+@pytest.mark.skipif(not WrongClock.is_possible(), reason="no C compiler")
+def test_clock_a_day_ahead_and_back(directory):
+    clock, options = WrongClock(directory, 0), ["--sflow-port", "0", "--data-dir", directory / "data"]
+    with serving(*options, env=clock.environment) as server:
+        send(server, 1, 100)
+        clock.set(86_400)
+        wait_until("the step is logged", lambda: any("datagrams stepped forward" in line for line in server.errors), 30)
+        # The kernel's timestamps are not faked, so the first datagrams would seem to be from the gap. A step back hides the three seconds before it.
+        wait_until("the new time is recorded", lambda: server.json("/history/flows/ALL/json")["recordedSeconds"] > 3)
+        send(server, 101, 20)
+        equal("recording continues", totals(server, "value=frames"), {"": 20_000})
+        result = server.json("/history/flows/ALL/json?from=-23h&to=-1h&step=11h")
+        equal("the skipped time is a gap", (steps_in_gaps(result), result["other"]["points"]), ([True, True], [None, None]))
+        clock.set(0)
+        wait_until("the step back is logged", lambda: any("datagrams stepped backward" in line for line in server.errors), 30)
+        send(server, 121, 3)
+        equal("recording continues, and the earlier data remains", totals(server, "value=frames"), {"": 103_000})
+        server.terminate()
+    with serving(*options) as server:
+        send(server, 124, 4)
+        equal("also after a restart", totals(server, "value=frames"), {"": 107_000})
 
 
 def test_workers_that_stopped_at_different_times(directory):

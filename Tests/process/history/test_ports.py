@@ -11,12 +11,14 @@ from weirtest.clusters import free_port
 from history.test_flows import START, replayed
 
 
-def polls(seconds, ports, agent="10.0.0.1"):
-    """Port p receives p MB/s and is polled every 20 s, at its own time. Port 1 has 100 MB/s from 600 to 620 s; port 2 is down from 900 s on."""
+def polls(seconds, ports, agent="10.0.0.1", noise=None):
+    """Port p receives p MB/s and is polled every 20 s, at its own time. Port 1 has 100 MB/s from 600 to 620 s; port 2 is down from 900 s on.
+    With `noise`, the ports send at random rates, which do not compress."""
     times = sorted((second + (port - 1) % 20, port, second // 20 + 1) for second in range(0, seconds + 1, 20) for port in range(1, ports + 1))
     for number, (second, port, sequence) in enumerate(times, 1):
         octets = 10**6 * (port * second + (99 * 20 if port == 1 and second > 600 else 0))
-        record = generic_interface(port, in_octets=octets, status=1 if port == 2 and second > 901 else 3)
+        sent = 10**9 * sequence + noise.randrange(10**9) if noise else 0
+        record = generic_interface(port, in_octets=octets, out_octets=sent, status=1 if port == 2 and second > 901 else 3)
         yield second, agent, datagram(agent, number, counters_sample(sequence, 0, port, record, port_name(f"=swp{port}")), uptime=1000 * second + 1)
 
 
@@ -44,7 +46,7 @@ def test_series(directory):
 
 
 def test_rollups(directory):
-    with replayed(capture(directory / "a.pcap", polls(7200, 20)), "--history-memory", "512K") as server:
+    with replayed(capture(directory / "a.pcap", polls(7200, 100, noise=random.Random(1))), "--history-memory", "512K") as server:
         equal("older counters are coarser", [tier["step"] for tier in server.json("/history/json")["portTiers"]][:2], [0, 300_000])
         result = server.json(f"/history/metric/ALL/1.ifinoctets,5.ifinoctets/json?from={START + 100_000}&to={START + 7_100_000}&step=1000s")
         spike, steady = result["series"]
@@ -56,18 +58,22 @@ def test_rollups(directory):
 
 def test_rollups_in_partitions(directory):
     """More ports than one pass of a rollup holds, read from memory and from disk."""
-    agents, ports = 60, 400
+    agents, ports, noise = 60, 400, random.Random(1)
+
+    def sample(poll, port):
+        return counters_sample(poll + 1, 0, port, generic_interface(port, in_octets=20 * 10**6 * poll, out_octets=poll << 30 | noise.getrandbits(30)))
 
     def datagrams():
         for poll in range(18):
-            samples = [counters_sample(poll + 1, 0, port, generic_interface(port, in_octets=20 * 10**6 * poll)) for port in range(1, ports + 1)]
             for agent, first in itertools.product(range(agents), range(0, ports, 10)):
                 address, second = f"10.0.1.{agent}", 100 + 20 * poll + agent // 3
-                yield second, address, datagram(address, poll * 40 + first // 10 + 1, *samples[first:first + 10], uptime=1000 * second + 1)
+                samples = [sample(poll, port) for port in range(first + 1, first + 11)]
+                yield second, address, datagram(address, poll * 40 + first // 10 + 1, *samples, uptime=1000 * second + 1)
         # Rollups wait for late polls.
         yield 600, "10.0.2.1", datagram("10.0.2.1", 1)
 
-    with replayed(capture(directory / "a.pcap", datagrams()), "--history-memory", "16M", "--history-dir", directory / "history") as server:
+    options = ["--history-memory", "2M", "--data-dir", directory / "data", "--history-disk-max", "1M"]
+    with replayed(capture(directory / "a.pcap", datagrams()), *options) as server:
         query = f"/history/metric/ALL/sum:ifinoctets/json?from={START + 100_000}&to={START + 400_000}&step=100s"
         wait_equal("rollups are read", lambda: server.json(query)["resolution"], 300_000, 30)
         equal("they have every port once", server.json(query)["series"][0]["points"][1], agents * ports * 1e6)

@@ -9,7 +9,7 @@ from weirtest import *
 from weirtest.captures import simulated
 
 from history.test_directory import send
-from history.test_flows import packet, replayed, totals
+from history.test_flows import incompressible, replayed, totals
 
 CLONE_NEWNS = 0x20000
 DISK_BYTES = 8 << 20
@@ -47,8 +47,8 @@ def test_another_program_fills_the_disk(disk):
 
 
 def test_disk_smaller_than_the_limit(directory, disk):
-    noise = random.Random(1)
-    datagrams = [(n / 300, "10.0.0.1", datagram("10.0.0.1", n, packet(n), framed(99, noise.randbytes(1000)))) for n in range(1, 12_001)]
+    sample = incompressible(1000)
+    datagrams = [(n / 300, "10.0.0.1", datagram("10.0.0.1", n, sample(n))) for n in range(1, 12_001)]
     with replayed(capture(directory / "a.pcap", datagrams), "--history-memory", "1M", "--history-dir", disk / "history") as server:
         result = server.json("/history/flows/ALL/json?value=frames")
         flow = result["flows"][0]
