@@ -88,6 +88,7 @@ let package = Package(
         library("Support/COpenSSL", pkgConfig: "openssl", apt: "libssl-dev"),
         library("Support/CYAML", pkgConfig: "yaml-0.1", apt: "libyaml-dev"),
         library("Support/CZlib", pkgConfig: "zlib", apt: "zlib1g-dev"),
+        library("Support/CZstd", pkgConfig: "libzstd", apt: "libzstd-dev"),
         module("Support/Bytes", ["CPrefetch"], pure + busy),
         module("Support/Clocks", ["CSocket"], common),
         module("Support/Daemon", ["DataFiles"], common + requests),
@@ -128,7 +129,10 @@ let package = Package(
         ),
         module(
             "Engine/History",
-            ["BGP", "Bytes", "CPrefetch", "FlowLanguage", "NetworkTopology", "Packets", "Queries", "SFlow", "ShardEngine", "Wire"],
+            [
+                "BGP", "Bytes", "CPrefetch", "CZstd", "FlowLanguage", "NetworkTopology", "Packets", "Queries", "SFlow", "ShardEngine",
+                "Wire",
+            ],
             pure),
 
         module("Engine/FabricHealth", ["Bytes", "JSON", "NetworkTopology", "ShardEngine"], pure),
@@ -307,8 +311,8 @@ let package = Package(
         .testTarget(
             name: "HistoryTests",
             dependencies: [
-                "Bytes", "DataFiles", "DatagramBuilding", "FlowLanguage", "History", "HistoryStorage", "NetworkTopology", "Queries",
-                "SeededRandom", "SFlow", "ShardEngine", "Wire", logging,
+                "Bytes", "Capture", "DataFiles", "DatagramBuilding", "FlowLanguage", "History", "HistoryStorage", "NetworkTopology",
+                "PacketBuilding", "Queries", "SeededRandom", "SFlow", "ShardEngine", "Wire", logging,
             ], swiftSettings: common),
         .testTarget(
             name: "FabricHealthTests",

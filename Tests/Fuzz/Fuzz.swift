@@ -22,6 +22,7 @@ private let parsers: [(name: String, run: @Sendable ([UInt8]) -> Void)] = [
     ("flow-language", fuzzFlowLanguage),
     ("framing", fuzzFraming),
     ("history-entries", fuzzHistoryEntries),
+    ("history-frame", fuzzHistoryFrame),
     ("history-index", fuzzHistoryIndex),
     ("history-request", fuzzHistoryRequest),
     ("history-segment", fuzzHistorySegment),

@@ -14,11 +14,11 @@ import Wire
 @testable import History
 @testable import HistoryStorage
 
-/// The first byte selects the file, index or names; the rest is its content without version and checksum.
+/// The first byte selects the file, index or names, and its format; the rest is its content without version and checksum.
 func fuzzHistoryIndex(_ input: [UInt8]) {
     guard let kind = input.first else { return }
     var files = HistoryFiles.intact
-    files.contents[kind.isMultiple(of: 2) ? "index" : "names"] = versioned(Array(input.dropFirst()))
+    files.contents[kind.isMultiple(of: 2) ? "index" : "names"] = versioned(Array(input.dropFirst()), format: 1 + kind / 2 % 2)
     files.use()
 }
 
@@ -27,17 +27,32 @@ func fuzzHistorySegment(_ input: [UInt8]) {
     guard let layer = input.first else { return }
     var bytes = Array(input.dropFirst())
     if bytes.count >= BatchHeader.byteCount, let frameCount = try? Int(bytes.span.bytes.uint32(at: 4)) {
-        let table = bytes.dropFirst(BatchHeader.byteCount).prefix(frameCount * Frame.rowBytes)
+        let table = bytes.dropFirst(BatchHeader.byteCount).prefix(frameCount * (bytes[3] == UInt8(ascii: "1") ? 24 : 32))
         bytes.replaceSubrange(12..<16, with: checksumBytes(Array(table)))
         bytes.replaceSubrange(32..<36, with: checksumBytes(Array(bytes[..<32])))
     }
     HistoryFiles(segment: bytes, layer: Int(layer) % Layer.count).use()
 }
 
-/// The first byte is the layer, the rest the content of a frame before compression.
+/// The first byte is the layer, the rest the entries of a block. They are compacted as that layer requires.
 func fuzzHistoryEntries(_ input: [UInt8]) {
-    guard let layer = input.first else { return }
-    HistoryFiles(segment: segment(of: Array(input.dropFirst())), layer: Int(layer) % Layer.count).use()
+    guard let layer = input.first.map({ Int($0) % Layer.count }), let chunk = chunk(of: Array(input.dropFirst()), layer: layer) else {
+        return
+    }
+    HistoryFiles(segment: BatchHeader.batch(of: chunk), layer: layer).use()
+}
+
+/// Eight changes of three bytes each (position, bits), then the input of `fuzzHistoryEntries`. The changes apply to the frame before
+/// its compression, because zstd would reject nearly all others.
+func fuzzHistoryFrame(_ input: [UInt8]) {
+    guard input.count > 24, var chunk = chunk(of: Array(input.dropFirst(25)), layer: Int(input[24]) % Layer.count) else { return }
+    let reader = ColumnReader(), writer = ColumnWriter(), frame = chunk.frames[0].bytes
+    check((try? reader.begin(frame.span.bytes)) != nil, "a frame can be read")
+    var head = reader.head.array
+    for at in stride(from: 0, to: 24, by: 3) { head[(Int(input[at]) << 8 | Int(input[at + 1])) % head.count] ^= input[at + 2] }
+    writer.write(bytes: head.span.bytes)
+    chunk.frames[0].bytes = writer.finish()
+    HistoryFiles(segment: BatchHeader.batch(of: chunk), layer: Int(input[24]) % Layer.count).use()
 }
 
 func fuzzHistoryRequest(_ input: [UInt8]) {
@@ -55,10 +70,11 @@ private struct HistoryFiles {
     var contents: [String: [UInt8]]
 
     static let intact: HistoryFiles = {
+        let layer = DatagramForm.compact.layer(rank: 0)
         var entry: [UInt8] = []
         let payload = [UInt8](repeating: 0, count: 24) + flowDatagram
         for word in [UInt64(recorded.lowerBound), 0, agent.low, UInt64(payload.count)] { entry.append(bigEndian: word) }
-        return HistoryFiles(segment: segment(of: entry + payload), layer: 0)
+        return HistoryFiles(segment: chunk(of: entry + payload, layer: layer).map(BatchHeader.batch) ?? [], layer: layer)
     }()
 
     /// The finer layers are missing, so that queries read this one.
@@ -67,8 +83,11 @@ private struct HistoryFiles {
         index.until = recorded.upperBound
         index.metadata.holdings.begin(0, .original)
         index.metadata.holdings.end(0, seen: recorded)
-        if layer == Layer.pinned { index.metadata.pins[agent] = Intervals(recorded) }
-        for finer in 0..<layer { index.missing[finer] = Intervals(0..<recorded.upperBound) }
+        for form in DatagramForm.allCases where layer == form.pinned { index.metadata[pins: form][agent] = Intervals(recorded) }
+        for other in 0..<Layer.count
+        where other < layer - (Layer.isPinned(layer) ? 1 : 0) || Layer.isOriginal(layer) && !Layer.isOriginal(other) {
+            index.missing[other] = Intervals(0..<recorded.upperBound)
+        }
         for (tier, rollups) in Layer.ports.enumerated() where tier > 0 && rollups <= layer {
             index.metadata.rolledUntil[tier] = recorded.upperBound
         }
@@ -90,15 +109,16 @@ private struct HistoryFiles {
             try write()
             let store = HistoryStore(bytesMax: 1 << 20, writers: 1)
             let logger = Logger(label: "fuzz") { _ in SwiftLogNoOpLogHandler() }
-            let writer = try SegmentWriter(path: scratchPath, bytesMax: 1 << 20, store: store, logger: logger)
+            let writer = try SegmentWriter(path: scratchPath, bytesMax: 1 << 20, writesPayload: true, store: store, logger: logger)
             store.setShardCount(1)
             store.beginHolding([0], .original)
             body(store)
-            store.note(arrival: recorded.upperBound + 600 * second)
-            store.note(processed: recorded.upperBound + 600 * second, by: 0)
+            let recorder = Recorder(store)
+            recorder.clock.note(arrival: recorded.upperBound + 600 * second)
+            recorder.clock.note(processed: .max)
             HistoryMaintenance(store).run()
-            writer.flush(store.unsaved)
-            let written: SegmentIndex? = try VersionedFile.read("index", in: DataDirectory(path: scratchPath, shared: true))
+            writer.flush()
+            let written = try VersionedFile("index", in: DataDirectory(path: scratchPath, shared: true)).map { try SegmentIndex($0) }
             check(written != nil && !writer.hasFailed, "the history continues")
         } catch {
             check(false, "damage does not prevent the start, and the next index is intact: \(error)")
@@ -122,7 +142,7 @@ private func query(_ coordinator: HistoryCoordinator) async {
         for flow in try await coordinator.flows(flows).flows { check(flow.total.isFinite, "a total is a number") }
         let terms = try ["ifinoctets", "sum:ifinoctets"].map { try HistoryMetricsQuery.Term($0) }
         _ = try await coordinator.metrics(HistoryMetricsQuery(terms, agents: .all, interval: recorded, step: 1200 * second))
-        _ = try await coordinator.datagrams(of: .all, in: recorded).next()
+        _ = try await coordinator.datagrams(of: .all, in: recorded, needsPayload: false).next()
     } catch {
         check(false, "damage is a gap, not an error: \(error)")
     }
@@ -140,15 +160,15 @@ private struct StoreHost: HistoryHost {
     }
 }
 
-private func segment(of entries: [UInt8]) -> [UInt8] {
-    let frame = compressed(entries) ?? []
-    var table: [UInt8] = []
-    Frame(hashes: 0...UInt64.max, offset: 0, compressedBytes: frame.count, bytes: entries.count).appendRow(to: &table)
-    return BatchHeader(frameCount: 1, framesBytes: frame.count, tableChecksum: checksum(table), interval: recorded).bytes + table + frame
+private func chunk(of entries: [UInt8], layer: Int) -> EncodedChunk? {
+    let block = Block(copying: entries.span.bytes, in: blockMemory)
+    return ChunkEncoder().encode([BlockSlice(block, from: 0)], as: Layer.encoding(of: layer))
 }
 
-private func versioned(_ content: [UInt8]) -> [UInt8] {
-    let bytes = [VersionedFile.version] + content
+private let blockMemory = BlockMemory(blockBytes: 1 << 20, bytesMax: 1 << 20)
+
+private func versioned(_ content: [UInt8], format: UInt8 = VersionedFile.version) -> [UInt8] {
+    let bytes = [format] + content
     return bytes + checksumBytes(bytes)
 }
 

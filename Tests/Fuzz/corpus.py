@@ -302,7 +302,6 @@ def string(value: str) -> bytes:
 SECOND = 10**9
 BEGIN = 1_700_000_000 * SECOND
 END = BEGIN + 3600 * SECOND
-LAYERS = 14
 WIRE_AGENT = b"\0" + unsigned(0x0A00_0001)
 
 
@@ -313,6 +312,7 @@ def history_entries() -> Iterator[tuple[str, bytes]]:
     sampled = datagram(flow_sample(sampled_header(tcp_frame())), address=words(1, 0x0A00_0001))
     yield "datagram", bytes([0]) + 2 * entry(bytes(24) + sampled)
     yield "inferred", bytes([2]) + entry(bytes(20) + words(1, 0, 3, 1, 400, 1) + sampled, rank=2)
+    yield "compact", bytes([14]) + 2 * entry(bytes(24) + sampled)
     yield "pinned", bytes([10]) + entry(bytes(24) + sampled)
     values = words(0xFFFFFF) + struct.pack(">12f", *range(2, 14))
     yield "poll", bytes([11]) + entry(words(3, 20_000) + values + words(4, 20_000, 0x555555))
@@ -331,12 +331,18 @@ def history_segments() -> Iterator[tuple[str, bytes]]:
 
 def history_indexes() -> Iterator[tuple[str, bytes]]:
     times = signed(BEGIN, END)
-    for layer in (0, 11):
+    for layer, layers in [(0, 14), (11, 14), (14, 25)]:
         segment = times + b"".join(map(unsigned, [200, 0, 1, 200, 1]))
-        segments = listed(*(listed(segment) if one == layer else listed() for one in range(LAYERS)))
-        missing = listed(listed(signed(0, BEGIN)), *[listed()] * (LAYERS - 1))
-        metadata = signed(1) + listed(signed(0) + times + b"\1\0") + listed(WIRE_AGENT + listed(times)) + listed(*map(signed, [1 << 62, BEGIN, 0]))
-        yield f"index-{layer}", b"\0" + segments + missing + signed(END) + metadata
+        segments = listed(*(listed(segment) if one == layer else listed() for one in range(layers)))
+        missing = listed(listed(signed(0, BEGIN)), *[listed()] * (layers - 1))
+        holdings, pins = listed(signed(0) + times + b"\1\0"), listed(WIRE_AGENT + listed(times))
+        rolled = listed(*map(signed, [1 << 62, BEGIN, 0]))
+        if layers == 14:
+            kind, metadata = b"\0", signed(1) + holdings + pins + rolled
+        else:
+            timeline = signed(2) + signed(0, END, 0, 0) + times + signed(END, BEGIN)
+            kind, metadata = b"\2", signed(1) + holdings + listed(signed(2) + holdings) + pins + rolled + pins + timeline + signed(0) + b"\2\1"
+        yield f"index-{layer}", kind + segments + missing + signed(END) + metadata
     attributes = listed(string("os_name") + string("linux"))
     profile = b"\1" + string("leaf1") + listed(unsigned(3) + string("swp3")) + listed(listed(b"\x09", b"\3")) + attributes + listed(b"\7" + attributes)
     yield "names", b"\1" + listed(WIRE_AGENT + profile)
@@ -420,6 +426,7 @@ def main():
     write("alerts", alerts())
     write("document", documents())
     write("history-entries", history_entries())
+    write("history-frame", [(name, bytes(24) + body) for name, body in history_entries() if body[0] > 10])
     write("history-index", history_indexes())
     write("history-request", history_requests())
     write("history-segment", history_segments())

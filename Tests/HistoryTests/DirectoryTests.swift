@@ -19,7 +19,7 @@ private final class Directory {
         let (history, writer) = try open()
         for numbers in [1...100, 101...200] as [ClosedRange<UInt32>] {
             record(numbers, in: history)
-            writer.flush(history.store.unsaved)
+            writer.flush()
         }
     }
 
@@ -30,7 +30,7 @@ private final class Directory {
 
     func open() throws -> (RecordedHistory, SegmentWriter) {
         let history = RecordedHistory(), logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
-        let writer = try SegmentWriter(path: path, bytesMax: 1 << 30, store: history.store, logger: logger)
+        let writer = try SegmentWriter(path: path, bytesMax: 1 << 30, writesPayload: false, store: history.store, logger: logger)
         history.store.beginHolding([0], .original)
         return (history, writer)
     }
@@ -62,8 +62,8 @@ private final class Directory {
 
     /// The segment with three quarters of the datagrams.
     func largestSegment() throws -> String {
-        let index: SegmentIndex? = try VersionedFile.read("index", in: DataDirectory(path: path, shared: true))
-        return try #require(index?.segments.joined().max { $0.fileBytes < $1.fileBytes }).name
+        let index = try SegmentIndex(try #require(try VersionedFile("index", in: DataDirectory(path: path, shared: true))))
+        return try #require(index.segments.joined().max { $0.extent.bytes < $1.extent.bytes }).name
     }
 }
 
@@ -84,6 +84,15 @@ enum Damage: CaseIterable {
     @Test func aRestartLosesNothingAndItsDowntimeIsAGap() async throws {
         let result = try await Directory().restarted(recording: 301...310)
         #expect(result.datagrams == 210 && result.gaps == [start + 200 * second + 1..<start + 301 * second])
+    }
+
+    @Test func aMomentBeforeADowntimeIsNoPoint() async throws {
+        let directory = try Directory(), (history, _) = try directory.open()
+        directory.record(211...212, in: history)
+        var query = HistoryFlowsQuery(value: "frames")
+        (query.interval, query.step) = (start + 199 * second..<start + 202 * second, second)
+        #expect(try await history.flows(query).flows.map(\.points) == [[1000, nil, nil]])
+        withExtendedLifetime(directory) {}
     }
 
     @Test func timesOnDiskAreNotRecordedAgain() async throws {

@@ -43,9 +43,9 @@ import Testing
     @Test func aSlowDiskRetainsNoEvictedBlocks() {
         let store = HistoryStore(bytesMax: 1 << 20, writers: 1), recorder = Recorder(store)
         record(0..<900, with: recorder)
-        let unsaved = store.unsaved.blocks[0]
-        #expect(!unsaved.isEmpty && unsaved.allSatisfy { $0.block != nil })
+        let unsaved = store.unsaved(withOriginals: true).layers[0].blocks
+        #expect(!unsaved.isEmpty && unsaved.allSatisfy { $0.content != nil })
         record(900..<5000, with: recorder)
-        #expect(unsaved.allSatisfy { $0.block == nil })
+        #expect(unsaved.allSatisfy { $0.content == nil })
     }
 }

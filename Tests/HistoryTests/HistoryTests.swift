@@ -51,10 +51,10 @@ private struct Traffic {
         for seed in 0..<UInt8(60) {
             // Another sub-agent gets other hashes.
             for index in traffic.datagrams.indices { traffic.datagrams[index].bytes[15] = seed }
-            let history = RecordedHistory(bytesMax: 256 << 10)
+            let history = RecordedHistory(bytesMax: 96 << 10)
             traffic.record(in: history)
             let result = try await history.flows(HistoryFlowsQuery())
-            #expect(result.oneIn >= 16 && history.store.bytes <= 256 << 10)
+            #expect(result.oneIn >= 16 && history.store.bytes <= 96 << 10)
             for flow in result.flows {
                 let truth = try #require(traffic.totals[flow.key]), error = try #require(flow.error)
                 deviations.append(flow.total / truth - 1)
@@ -81,7 +81,7 @@ private struct Traffic {
     }
 
     @Test func samplesDoNotCrowdOutNotifications() async throws {
-        let history = RecordedHistory(bytesMax: 1 << 20), port = DataSource(classNumber: 0, index: 1)
+        let history = RecordedHistory(bytesMax: 96 << 10), port = DataSource(classNumber: 0, index: 1)
         let samples = (1...4).map { Framed.packet($0, port, from: 1, to: 2) }
         for number in 1...UInt32(8000) {
             let drops = number % 800 == 0 ? [Framed.discard(number / 800, port, drops: 0, reason: 1)] : []
@@ -94,7 +94,8 @@ private struct Traffic {
     @Test func nothingIsCountedTwiceAfterTheClockWasSetBack() async throws {
         let traffic = Traffic(count: 100, samplesMax: 2, seed: 3), history = RecordedHistory()
         traffic.record(in: history)
-        history.shard.memory.recorder?.restart()
+        history.recorder.clock.note(announced: start + 3600 * second)
+        history.recorder.clock.note(announced: start)
         history.shard.forgetAgents()
         traffic.record(in: history)
         #expect(try await history.flows(HistoryFlowsQuery()).totals == traffic.totals)

@@ -76,12 +76,12 @@ extension RecordedHistory {
     }
 
     @Test func rollupsRetainMeansAndPeaks() async throws {
-        let history = RecordedHistory(seconds: 7200, ports: 20, bytesMax: 512 << 10)
+        let history = RecordedHistory(seconds: 7200, ports: 20, bytesMax: 128 << 10)
         let result = try await history.metrics("1.ifinoctets", "5.ifinoctets", in: 100..<7100, step: 1000)
         try #require(result.series.count == 2)
         let status = try await RecordedHistory.coordinator([history], now: start + 7220 * second).status()
         #expect(status.portTiers.keys.sorted().prefix(2) == [0, Int(300 * second)])
-        #expect(result.resolution == 300 * second && history.store.bytes <= 512 << 10)
+        #expect(result.resolution == 300 * second && history.store.bytes <= 128 << 10)
         #expect(result.series[0].maxima == [100e6, 1e6, 1e6, 1e6, 1e6, 1e6, 1e6])
         #expect(isNear(result.series[0].points[0] ?? 0, 2.98e6, within: 1e-3))
         #expect(result.series[1].points.allSatisfy { isNear($0 ?? 0, 5e6, within: 1e-6) }, "without holes between tiers")

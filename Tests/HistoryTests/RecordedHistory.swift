@@ -23,18 +23,20 @@ struct RecordedHistory {
     }
 
     let store: HistoryStore
+    let recorder: Recorder
     let shard: Shard
 
     init(bytesMax: Int = 64 << 20, holding: RecordedIntervals.Start = .original) {
         store = HistoryStore(bytesMax: bytesMax, writers: 1)
         store.beginHolding([0], holding)
-        shard = Shard(memory: IngestMemory(recorder: Recorder(store)))
+        recorder = Recorder(store)
+        shard = Shard(memory: IngestMemory(recorder: recorder))
     }
 
     func ingest(_ bytes: [UInt8], at arrival: Int64, weight: UInt8 = 1) {
-        store.note(arrival: arrival)
+        recorder.clock.note(arrival: arrival)
         shard.ingest(bytes.span.bytes, udpSource: IPAddress(v4: 1), arrival: arrival, weight: weight)
-        store.note(processed: arrival, by: 0)
+        recorder.clock.note(processed: arrival)
     }
 
     static func coordinator(_ histories: [RecordedHistory], now: Int64 = start + 1000 * second) -> HistoryCoordinator {

@@ -2,6 +2,7 @@
 
 import os
 import pathlib
+import tempfile
 
 import pytest
 import weirtest
@@ -36,6 +37,13 @@ def browser():
 def directory():
     """A temporary directory. Unlike `tmp_path`, it is removed after the test: captures are large."""
     with weirtest.temporary_directory() as name:
+        yield pathlib.Path(name)
+
+
+@pytest.fixture
+def memory_directory():
+    """The same in memory, for a history with thousands of small segments, each of which is synchronized."""
+    with tempfile.TemporaryDirectory(dir="/dev/shm") as name:
         yield pathlib.Path(name)
 
 

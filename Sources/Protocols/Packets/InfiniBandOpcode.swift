@@ -20,7 +20,7 @@ package struct InfiniBandOpcode: RawRepresentable, Hashable, Sendable, BitwiseCo
 
     /// Offset of the RDMA extended transport header (address 8, key 4, length 4) from the start of the base header; nil without
     /// one.
-    var rethOffset: Int? {
+    package var rethOffset: Int? {
         switch operation {
         case 0x06, 0x0A, 0x0B: break  // RDMA write: first, only, only with immediate
         case 0x0C: guard transport != 1 else { return nil }  // RDMA read request; not in unreliable connections
@@ -35,7 +35,7 @@ package struct InfiniBandOpcode: RawRepresentable, Hashable, Sendable, BitwiseCo
     }
 
     /// Offset of the acknowledge extended transport header (syndrome 1, message sequence number 3), in the same way.
-    var aethOffset: Int? {
+    package var aethOffset: Int? {
         switch operation {
         case 0x0D, 0x0F, 0x10, 0x11, 0x12: break  // RDMA read response (first, last, only) and acknowledgements
         default: return nil

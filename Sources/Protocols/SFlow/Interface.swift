@@ -56,7 +56,7 @@ public struct Interface: Hashable, Sendable, BitwiseCopyable {
     }
 
     @inlinable
-    init(format: UInt32, expanded value: UInt32) {
+    public init(format: UInt32, expanded value: UInt32) {
         self.init(format: format, value: value, raw: value, isExpanded: true)
     }
 

@@ -33,12 +33,12 @@ extension Tag {
     // Sample formats. Source: sFlow version 5, section 5, and sFlow Dropped Packet Notification Structures.
     @inlinable static var flowSample: UInt32 { 1 }
     @inlinable static var counterSample: UInt32 { 2 }
-    @inlinable static var expandedFlowSample: UInt32 { 3 }
-    @inlinable static var expandedCounterSample: UInt32 { 4 }
-    @inlinable static var discardedPacket: UInt32 { 5 }
+    @inlinable public static var expandedFlowSample: UInt32 { 3 }
+    @inlinable public static var expandedCounterSample: UInt32 { 4 }
+    @inlinable public static var discardedPacket: UInt32 { 5 }
 
     // Vendors' sample formats, known from implementations: InMon's named metrics and flows, Foundry's ACL samples.
     @inlinable static var namedMetrics: UInt32 { 4300 << 12 | 1002 }
-    @inlinable static var namedFlow: UInt32 { 4300 << 12 | 1003 }
-    @inlinable static var aclTriggeredSample: UInt32 { 1991 << 12 | 1 }
+    @inlinable public static var namedFlow: UInt32 { 4300 << 12 | 1003 }
+    @inlinable public static var aclTriggeredSample: UInt32 { 1991 << 12 | 1 }
 }

@@ -1,6 +1,6 @@
 // Runs the history of one process: the thread that maintains and persists it, and the threads of scans. None of them is an executor.
 
-internal import Clocks
+package import Clocks
 internal import Datagrams
 package import History
 package import Logging
@@ -11,6 +11,14 @@ package final class HistoryService: Sendable {
         /// Unit: bytes.
         package var memoryMax: Int, diskMax: Int
         package var directory: String?
+        /// If false, the history continues in memory when the directory cannot be opened.
+        package var requiresDirectory = true
+        /// Whether datagrams are written in their original form too.
+        package var writesPayload = false
+        /// Unit: seconds.
+        package var retention: Int?
+        /// The clock by which data expires.
+        package var clock = StateClock(.machine)
         package var executors: Int
         /// The limit of the whole process, which determines how many scans run at a time. Unit: bytes.
         package var processMemoryMax = Int.max
@@ -27,11 +35,14 @@ package final class HistoryService: Sendable {
         let tasks: HistoryMaintenance
         let writer: SegmentWriter?
         var lastFlush = monotonicNow
-        var hasCheckedClock = false
+        var retention: Retention?
+        var clockOffset: Int64?
     }
 
     package let store: HistoryStore
     package let scans: ScanThreads
+    package let isPersistent: Bool
+    private let clock: StateClock
     private let maintenance: Mutex<Maintenance>
     private let stopping = Semaphore(), stopped = Semaphore()
     private let logger: Logger
@@ -46,9 +57,18 @@ package final class HistoryService: Sendable {
         scans = ScanThreads(processMemoryMax: configuration.processMemoryMax)
         var writer: SegmentWriter?
         if let path = configuration.directory {
-            writer = try SegmentWriter(path: path, bytesMax: configuration.diskMax, store: store, logger: logger)
+            do {
+                writer = try SegmentWriter(
+                    path: path, bytesMax: configuration.diskMax, writesPayload: configuration.writesPayload, store: store, logger: logger)
+            } catch  where !configuration.requiresDirectory {
+                logger.error("Failed to open the history directory; the history is in memory only", metadata: ["error": "\(error)"])
+                store.note(directoryError: "\(error)")
+            }
         }
-        maintenance = Mutex(Maintenance(tasks: HistoryMaintenance(store), writer: writer))
+        (isPersistent, clock) = (writer != nil, configuration.clock)
+        let retention = configuration.retention.map { Retention(period: Int64($0) * 1_000_000_000) }
+        maintenance = Mutex(Maintenance(tasks: HistoryMaintenance(store), writer: writer, retention: retention))
+        maintenance.withLock { _ = expire(&$0) }
         startThread(named: "weir-history") { [self] in
             while !stopping.wait(atMost: .milliseconds(250)) { maintain() }
             maintain(isLast: true)
@@ -66,19 +86,34 @@ package final class HistoryService: Sendable {
     package func maintain(isLast: Bool = false) {
         maintenance.withLock { maintenance in
             maintenance.tasks.run()
-            guard let writer = maintenance.writer, let seen = store.seen else { return }
-            if !maintenance.hasCheckedClock, seen.upperBound + HistoryService.flushInterval < writer.until {
-                logger.warning("The history directory has later times than the clock; nothing is recorded until the clock reaches them")
-            }
-            maintenance.hasCheckedClock = true
-            let unsaved = store.unsaved, waited = monotonicNow - maintenance.lastFlush
-            let bytes = unsaved.blocks.joined().reduce(0) { $0 + $1.unsavedBytes }
-            let isUrgent = bytes > store.bytesMax / 8 && !writer.hasFailed
-            guard isLast || isUrgent || waited >= (bytes > 0 ? HistoryService.flushInterval : HistoryService.idleFlushInterval) else {
-                return
-            }
+            reportClockStep(&maintenance)
+            let expiry = expire(&maintenance).flatMap { maintenance.retention?.isDeletionDue(at: $0) == true ? $0 : nil }
+            guard let writer = maintenance.writer else { return expiry == nil ? () : store.compact() }
+            guard store.seen != nil || expiry != nil else { return }
+            let unsaved = writer.unsaved, waited = monotonicNow - maintenance.lastFlush
+            let isUrgent = unsaved.evictableBytes > store.bytesMax / 16 && !writer.hasFailed
+            let interval = unsaved.isEmpty && !writer.hasFailed ? HistoryService.idleFlushInterval : HistoryService.flushInterval
+            guard isLast || isUrgent || expiry != nil || waited >= interval else { return }
             maintenance.lastFlush = monotonicNow
-            writer.flush(unsaved)
+            writer.flush(isLast: isLast, expiry: expiry)
         }
+    }
+
+    /// - Returns: the time before which everything has expired; nil without a retention period.
+    private func expire(_ maintenance: inout Maintenance) -> Int64? {
+        let now = min(max(0, clock.now), historyTimeMax - 1)
+        guard let cutoff = maintenance.retention?.cutoff(now: now, monotonic: clock.isCapture ? now : monotonicNow) else { return nil }
+        store.expire(before: cutoff)
+        return cutoff
+    }
+
+    private func reportClockStep(_ maintenance: inout Maintenance) {
+        let before = maintenance.clockOffset
+        maintenance.clockOffset = store.clockOffset
+        guard let before, let after = maintenance.clockOffset, after != before else { return }
+        logger.warning(
+            after < before
+                ? "The time of arriving datagrams stepped forward; the history has a gap for the skipped time"
+                : "The time of arriving datagrams stepped backward; the history replaces the times that it records again")
     }
 }

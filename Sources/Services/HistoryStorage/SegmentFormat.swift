@@ -1,33 +1,60 @@
-// The format of a segment file: a sequence of batches, each with the entries of one layer that were written together. Within a batch
-// the entries are sorted by the hash of their agent, so that a query for one agent decompresses only a few frames.
+// The format of a segment file: a sequence of batches, each with the frames of one layer that were written together (`ChunkEncoder`).
 //
-//     header   "WHS1", number of frames, bytes of all frames, CRC-32 of the table (32 bits each),
+//     header   "WHS" and the digit of the `FrameEncoding`, number of frames, bytes of all frames, CRC-32 of the table (32 bits each),
 //              interval of the arrivals (2 × 64 bits), CRC-32 of the header so far
-//     table    for each frame: first and last agent hash (64 bits each), size compressed and not (32 bits each)
-//     frames   zlib streams (RFC 1950), which have their own checksums
+//     table    for each frame: first and last agent hash (64 bits each), size of the frame and of its entries, number of agents,
+//              CRC-32 of the frame (32 bits each)
+//     frames
 //
-// All numbers are big-endian.
+// "WHS0" is a checkpoint, whose only frame is an index file. "WHS1" is what format 1 wrote: its frames are zlib streams (RFC 1950),
+// and its table lacks the last two numbers. All numbers are big-endian.
 
 internal import Bytes
 internal import CZlib
+internal import History
 
 struct BatchHeader {
+    /// nil for a checkpoint.
+    var encoding: FrameEncoding?
     var frameCount = 0, framesBytes = 0
     var tableChecksum: UInt32 = 0
     var interval: Range<Int64>
 
     static let byteCount = 36
-    private static let magic: UInt32 = 0x5748_5331
+    private static let magic: UInt32 = 0x5748_5330
 
-    var tableBytes: Int { frameCount * Frame.rowBytes }
+    var rowBytes: Int { encoding == .uncompressed ? 24 : 32 }
+    var tableBytes: Int { frameCount * rowBytes }
     var batchBytes: Int { BatchHeader.byteCount + tableBytes + framesBytes }
 
     var bytes: [UInt8] {
         var bytes: [UInt8] = []
-        for word in [BatchHeader.magic, UInt32(frameCount), UInt32(framesBytes), tableChecksum] { bytes.append(bigEndian: word) }
+        for word in [BatchHeader.magic + UInt32(encoding?.rawValue ?? 0), UInt32(frameCount), UInt32(framesBytes), tableChecksum] {
+            bytes.append(bigEndian: word)
+        }
         for time in [interval.lowerBound, interval.upperBound] { bytes.append(bigEndian: time) }
         bytes.append(bigEndian: checksum(bytes))
         return bytes
+    }
+
+    static func batch(of chunk: EncodedChunk) -> [UInt8] { batch(chunk.frames, chunk.encoding, chunk.extent.interval) }
+
+    static func checkpoint(_ index: [UInt8]) -> [UInt8] {
+        batch([(FrameSummary(hashes: 0...0, agentCount: 0, bytes: 0, encodedBytes: index.count), index)], nil, 0..<0)
+    }
+
+    static func batch(_ frames: [(summary: FrameSummary, bytes: [UInt8])], _ encoding: FrameEncoding?, _ interval: Range<Int64>) -> [UInt8]
+    {
+        var table: [UInt8] = []
+        for (summary, bytes) in frames {
+            for hash in [summary.hashes.lowerBound, summary.hashes.upperBound] { table.append(bigEndian: hash) }
+            for number in [bytes.count, summary.bytes, summary.agentCount] { table.append(bigEndian: UInt32(number)) }
+            table.append(bigEndian: checksum(bytes))
+        }
+        let header = BatchHeader(
+            encoding: encoding, frameCount: frames.count, framesBytes: frames.reduce(0) { $0 + $1.bytes.count },
+            tableChecksum: checksum(table), interval: interval)
+        return frames.reduce(into: header.bytes + table) { $0 += $1.bytes }
     }
 }
 
@@ -35,59 +62,45 @@ extension BatchHeader {
     init(_ bytes: [UInt8]) throws {
         let span = bytes.span.bytes
         let from = Int64(bitPattern: try span.uint64(at: 16)), to = Int64(bitPattern: try span.uint64(at: 24))
-        guard try span.uint32(at: 0) == BatchHeader.magic, try span.uint32(at: 32) == checksum(Array(bytes[..<32])), from >= 0, from <= to
+        let digit = try span.uint32(at: 0) &- BatchHeader.magic, encoding = FrameEncoding(rawValue: UInt8(clamping: digit))
+        guard digit == 0 || encoding != nil, try span.uint32(at: 32) == checksum(Array(bytes[..<32])), from >= 0, from <= to
         else { throw DamagedSegment() }
         self.init(
-            frameCount: Int(try span.uint32(at: 4)), framesBytes: Int(try span.uint32(at: 8)), tableChecksum: try span.uint32(at: 12),
+            encoding: encoding, frameCount: Int(try span.uint32(at: 4)), framesBytes: Int(try span.uint32(at: 8)),
+            tableChecksum: try span.uint32(at: 12),
             interval: from..<to)
     }
 }
 
 struct Frame {
-    let hashes: ClosedRange<UInt64>
+    let summary: FrameSummary
     /// Position among the frames of the batch.
     let offset: Int
-    let compressedBytes: Int, bytes: Int
+    /// nil for a zlib stream, which has its own.
+    let checksum: UInt32?
 
-    static let rowBytes = 24
-    /// A frame ends with the entry that reaches this size.
-    static let usualBytes = 32 << 10
-    static let bytesMax = 1 << 20
-
-    func appendRow(to table: inout [UInt8]) {
-        for hash in [hashes.lowerBound, hashes.upperBound] { table.append(bigEndian: hash) }
-        for size in [compressedBytes, bytes] { table.append(bigEndian: UInt32(size)) }
-    }
+    private static let zlibBytesMax = 1 << 20
 
     static func all(in table: [UInt8], of header: BatchHeader) throws -> [Frame] {
-        guard checksum(table) == header.tableChecksum else { throw DamagedSegment() }
+        guard HistoryStorage.checksum(table) == header.tableChecksum else { throw DamagedSegment() }
         var frames: [Frame] = [], offset = 0
-        let span = table.span.bytes
-        for row in stride(from: 0, to: table.count, by: rowBytes) {
+        let span = table.span.bytes, isZlib = header.encoding == .uncompressed
+        for row in stride(from: 0, to: table.count, by: header.rowBytes) {
             let first = try span.uint64(at: row), last = try span.uint64(at: row + 8)
-            let compressed = Int(try span.uint32(at: row + 16)), bytes = Int(try span.uint32(at: row + 20))
-            guard first <= last, bytes <= bytesMax, compressed <= header.framesBytes - offset else { throw DamagedSegment() }
-            frames.append(Frame(hashes: first...last, offset: offset, compressedBytes: compressed, bytes: bytes))
-            offset += compressed
+            let encoded = Int(try span.uint32(at: row + 16)), bytes = Int(try span.uint32(at: row + 20))
+            guard first <= last, !isZlib || bytes <= zlibBytesMax, encoded <= header.framesBytes - offset else { throw DamagedSegment() }
+            let agentCount = isZlib ? 1 : Int(try span.uint32(at: row + 24))
+            let summary = FrameSummary(hashes: first...last, agentCount: agentCount, bytes: bytes, encodedBytes: encoded)
+            frames.append(Frame(summary: summary, offset: offset, checksum: isZlib ? nil : try span.uint32(at: row + 28)))
+            offset += encoded
         }
         return frames
     }
-
-    /// - Parameter agentHashes: nil for all agents.
-    func mayContain(_ agentHashes: [ClosedRange<UInt64>]?) -> Bool { agentHashes?.contains { $0.overlaps(hashes) } ?? true }
 }
 
 struct DamagedSegment: Error {}
 
 func checksum(_ bytes: [UInt8]) -> UInt32 { UInt32(truncatingIfNeeded: crc32(0, bytes, uInt(bytes.count))) }
-
-/// nil if zlib has no memory.
-func compressed(_ bytes: [UInt8]) -> [UInt8]? {
-    var count = compressBound(uLong(bytes.count)), result = [UInt8](repeating: 0, count: Int(count))
-    guard compress2(&result, &count, bytes, uLong(bytes.count), Z_BEST_SPEED) == Z_OK else { return nil }
-    result.removeLast(result.count - Int(count))
-    return result
-}
 
 func decompressed(_ bytes: [UInt8], count expected: Int) throws -> [UInt8] {
     var count = uLong(expected), result = [UInt8](repeating: 0, count: expected)

@@ -4,7 +4,6 @@
 internal import Bytes
 internal import DataFiles
 internal import History
-internal import Logging
 internal import Wire
 
 struct Segment: Sendable {
@@ -12,9 +11,18 @@ struct Segment: Sendable {
     var extent: Extent
     var fileBytes = 0, batchCount = 0
 
-    static let suffix = ".segment"
+    var name: String { Segment.name(number) }
 
-    var name: String { "\(number)\(Segment.suffix)" }
+    static func name(_ number: Int) -> String { "\(number).segment" }
+
+    /// nil for other files.
+    static func number(ofFile name: String) -> Int? { Int(name.prefix { $0 != "." }).flatMap { Segment.name($0) == name ? $0 : nil } }
+
+    /// - Parameter entries: nil for a checkpoint.
+    mutating func add(batchBytes: Int, _ entries: Extent?) {
+        (fileBytes, batchCount) = (fileBytes + batchBytes, batchCount + 1)
+        if let entries { extent = extent.bytes == 0 ? entries : extent.adding(entries) }
+    }
 }
 
 struct SegmentIndex: Sendable {
@@ -22,60 +30,57 @@ struct SegmentIndex: Sendable {
     var segments = [[Segment]](repeating: [], count: Layer.count)
     /// By layer: the times whose entries were deleted or never written.
     var missing = Array(repeating: Intervals(), count: Layer.count)
+    /// The stored time up to which all layers have been written.
     var until: Int64 = 0
     var metadata = HistoryMetadata()
+    var nextNumber = 1
+    /// Counts the writes.
+    var serial = 0
 
-    /// The index is written twice, because it cannot be rebuilt: segments do not show which shards were recorded when.
     static let fileNames = ["index", "index.backup"]
 
     var fileBytes: Int { segments.joined().reduce(0) { $0 + $1.fileBytes } }
 
-    /// The first file that is intact; nil if there is none.
-    static func read(in directory: DataDirectory, logger: Logger) throws -> SegmentIndex? {
-        for name in fileNames {
-            do {
-                guard let index: SegmentIndex = try VersionedFile.read(name, in: directory) else { continue }
-                if name != fileNames[0] {
-                    logger.warning(
-                        "The history's index is damaged or missing; using its backup", metadata: ["directory": "\(directory.path)"])
-                }
-                return index
-            } catch is DamagedSegment {
-                continue
-            }
-        }
-        return nil
+    func write(to directory: DataDirectory) throws(StoreError) {
+        let bytes = VersionedFile.bytes(wireBytes)
+        for name in SegmentIndex.fileNames { try directory.replace(name, with: bytes, isPrivate: true) }
     }
 }
 
 /// A file with a version and a checksum. This envelope is the same in all versions.
-enum VersionedFile {
-    static let version: UInt8 = 1
+struct VersionedFile {
+    let format: Int
+    let contents: [UInt8]
+
+    static let version: UInt8 = 2
     private static let bytesMax = 256 << 20
 
-    static func write(_ value: some WireCodable, to name: String, in directory: DataDirectory) throws(StoreError) {
-        var bytes = [version] + value.wireBytes
+    static func bytes(_ contents: [UInt8]) -> [UInt8] {
+        var bytes = [version] + contents
         bytes.append(bigEndian: checksum(bytes))
-        try directory.replace(name, with: bytes, isPrivate: true)
+        return bytes
     }
 
     /// nil if the file does not exist.
     /// - Throws: `DamagedSegment`, or `StoreError` if the file cannot be read or is from a later version.
-    static func read<Value: WireCodable>(_ name: String, in directory: DataDirectory) throws -> Value? {
+    init?(_ name: String, in directory: DataDirectory) throws {
         let reading: DataDirectory.Reading?
-        do { reading = try directory.read(name, sizeMax: bytesMax) } catch {
+        do { reading = try directory.read(name, sizeMax: VersionedFile.bytesMax) } catch {
             throw StoreError(cannot: "read \(directory.path)/\(name)", error)
         }
         guard let reading else { return nil }
-        guard case .bytes(let bytes) = reading, bytes.count > 4,
-            try bytes.span.bytes.uint32(at: bytes.count - 4) == checksum(bytes.dropLast(4))
-        else { throw DamagedSegment() }
-        guard bytes[0] == version else {
-            throw StoreError(
-                .unusable, "\(directory.path) has history format \(bytes[0]), which this version cannot read; use another directory")
+        guard case .bytes(let bytes) = reading else { throw DamagedSegment() }
+        try self.init(bytes, path: directory.path)
+    }
+
+    init(_ bytes: [UInt8], path: String) throws {
+        guard bytes.count > 4, try bytes.span.bytes.uint32(at: bytes.count - 4) == checksum(bytes.dropLast(4)) else {
+            throw DamagedSegment()
         }
-        guard let value = try? Value(wireBytes: Array(bytes.dropFirst().dropLast(4))) else { throw DamagedSegment() }
-        return value
+        guard (1...VersionedFile.version).contains(bytes[0]) else {
+            throw StoreError(.unusable, "\(path) has history format \(bytes[0]), which this version cannot read; use another directory")
+        }
+        (format, contents) = (Int(bytes[0]), Array(bytes.dropFirst().dropLast(4)))
     }
 }
 
@@ -93,21 +98,37 @@ extension Segment: WireCodable {
     }
 }
 
-extension SegmentIndex: WireCodable {
-    func encode(into writer: inout WireWriter) {
+extension SegmentIndex {
+    var wireBytes: [UInt8] {
+        var writer = WireWriter()
         writer.write(segments)
         writer.write(missing)
         writer.write(until)
-        writer.write(metadata)
+        metadata.encode(into: &writer)
+        for number in [nextNumber, serial] { writer.write(unsigned: UInt64(number)) }
+        return writer.bytes
     }
 
-    init(from reader: inout WireReader) throws(WireError) {
-        segments = try reader.value()
-        missing = try reader.value()
-        until = try reader.value()
-        metadata = try reader.value()
-        guard segments.count == Layer.count, missing.count == Layer.count, (0...historyTimeMax).contains(until) else {
-            throw reader.fault(.badValue)
+    init(_ file: VersionedFile) throws(DamagedSegment) {
+        var reader = WireReader(file.contents)
+        do throws(WireError) {
+            segments = try reader.value()
+            missing = try reader.value()
+            until = try reader.value()
+            metadata = try HistoryMetadata(from: &reader, format: file.format)
+            if file.format > 1 { (nextNumber, serial) = (try reader.quantity(), try reader.quantity()) }
+            try reader.finish()
+        } catch {
+            throw DamagedSegment()
         }
+        nextNumber = segments.joined().reduce(nextNumber) { max($0, $1.number + 1) }
+        // Format 1 has no compact layers.
+        let count = file.format > 1 ? Layer.count : Layer.ports.upperBound
+        guard segments.count == count, missing.count == count, (0..<historyTimeMax).contains(until), max(nextNumber, serial) < 1 << 39
+        else {
+            throw DamagedSegment()
+        }
+        segments += repeatElement([], count: Layer.count - count)
+        missing += repeatElement(Intervals(0..<until), count: Layer.count - count)
     }
 }

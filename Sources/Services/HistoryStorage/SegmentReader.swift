@@ -1,95 +1,70 @@
 // Reads the segments of one moment for scans. Damage costs the frame or the rest of the segment that has it, and is reported as a gap.
 
-internal import DataFiles
 internal import History
 
 struct SegmentReader: DiskSnapshot {
-    let directory: DataDirectory
+    let files: SegmentFiles
     let index: SegmentIndex
     let bytesMax: Int
     let error: String?
 
-    /// Decompressing makes a byte this many times as expensive as one in memory, and finding a batch costs as much as these bytes.
+    /// Decompressing makes a byte of originals this many times as expensive as one in memory, and finding a batch costs as much as these bytes.
     private static let byteCost = 4.0, batchCost = 8_192.0
 
     var bytes: Int { index.fileBytes }
-    var until: Int64 { index.until }
 
-    func extents(of layer: Int) -> [Extent] { index.segments[layer].map(\.extent) }
+    func extents(of layer: Int) -> [Extent] { index.segments[layer].map(\.extent).filter { $0.bytes > 0 } }
 
-    func missing(of layer: Int) -> Intervals { index.missing[layer] }
+    func missing(of layer: Int) -> Intervals {
+        var missing = index.missing[layer]
+        missing.insert(index.metadata.end(of: layer, until: index.until)..<historyTimeMax)
+        return missing
+    }
 
     func cost(of layer: Int, in interval: Range<Int64>, agentHashes: [ClosedRange<UInt64>]?) -> Int {
         let segments = index.segments[layer].filter { $0.extent.interval.overlaps(interval) }
         guard !segments.isEmpty else { return 0 }
         // One batch shows which share of the frames the agents need.
         var share = 1.0
-        if agentHashes != nil, let file = try? SegmentFile(segments[segments.count / 2], in: directory),
-            let frames = try? file.frames(of: file.header(at: 0), at: 0)
-        {
-            share = Double(frames.count { $0.mayContain(agentHashes) }) / Double(max(1, frames.count))
+        if agentHashes != nil {
+            _ = segments[(segments.count - 1) / 2].forEachBatch(of: layer, in: files) { file, batch, encoding in
+                // Agents that happen to be missing in this batch may be in all others.
+                share = max(FrameSummary.share(of: agentHashes, in: try file.frames(of: batch).map(\.summary), encoding), 1.0 / 256)
+                return false
+            }
         }
+        let byteCost = Layer.isOriginal(layer) ? SegmentReader.byteCost : 1
         return segments.reduce(0) { sum, segment in
-            let all = Double(segment.extent.bytes) * share * SegmentReader.byteCost + Double(segment.batchCount) * SegmentReader.batchCost
+            let all = Double(segment.extent.bytes) * share * byteCost + Double(segment.batchCount) * SegmentReader.batchCost
             return sum + Int(all * segment.extent.share(in: interval))
         }
     }
 
     func read(
-        _ layer: Int, in interval: Range<Int64>, agentHashes: [ClosedRange<UInt64>]?, isCancelled: () -> Bool, _ body: (RawSpan) -> Void
+        _ layer: Int, in interval: Range<Int64>, agentHashes: [ClosedRange<UInt64>]?, isCancelled: () -> Bool,
+        _ body: (RawSpan, FrameEncoding, Range<Int64>) -> Void
     ) -> Intervals {
         var unreadable = Intervals()
         for segment in index.segments[layer] where segment.extent.interval.overlaps(interval) && !isCancelled() {
-            var offset = 0, readUntil = segment.extent.interval.lowerBound
-            do {
-                let file = try SegmentFile(segment, in: directory)
-                while offset < segment.fileBytes, !isCancelled() {
-                    let header = try file.header(at: offset)
-                    if header.interval.overlaps(interval), !file.read(header, at: offset, agentHashes: agentHashes, body) {
-                        unreadable.insert(header.interval)
+            let wanted = interval.clamped(to: segment.extent.interval)
+            let rest = segment.forEachBatch(of: layer, in: files) { file, batch, encoding in
+                let times = batch.header.interval.clamped(to: wanted)
+                guard !times.isEmpty else { return true }
+                do {
+                    for frame in try file.frames(of: batch) where frame.summary.mayContain(agentHashes) {
+                        guard let bytes = try? file.contents(of: frame, in: batch) else {
+                            unreadable.insert(times)
+                            continue
+                        }
+                        body(bytes.span.bytes, encoding, times)
                     }
-                    (offset, readUntil) = (offset + header.batchBytes, header.interval.lowerBound)
+                } catch {
+                    unreadable.insert(times)
                 }
-            } catch {
-                // Batches are only roughly in order of time, so the last good one counts as well.
-                unreadable.formUnion(Intervals(from: readUntil, to: segment.extent.interval.upperBound))
+                return !isCancelled()
             }
+            unreadable.formUnion(rest)
         }
         return unreadable
-    }
-}
-
-private struct SegmentFile {
-    private let file: Descriptor
-    private let byteCount: Int
-
-    init(_ segment: Segment, in directory: DataDirectory) throws {
-        (file, byteCount) = (try directory.open(segment.name), segment.fileBytes)
-    }
-
-    func header(at offset: Int) throws -> BatchHeader { try BatchHeader(bytes(BatchHeader.byteCount, at: offset)) }
-
-    func frames(of header: BatchHeader, at offset: Int) throws -> [Frame] {
-        try Frame.all(in: bytes(header.tableBytes, at: offset + BatchHeader.byteCount), of: header)
-    }
-
-    /// - Returns: whether all frames of the agents were intact.
-    func read(_ header: BatchHeader, at offset: Int, agentHashes: [ClosedRange<UInt64>]?, _ body: (RawSpan) -> Void) -> Bool {
-        guard let frames = try? frames(of: header, at: offset) else { return false }
-        var isIntact = true
-        for frame in frames where frame.mayContain(agentHashes) {
-            let start = offset + BatchHeader.byteCount + header.tableBytes + frame.offset
-            guard let entries = try? decompressed(bytes(frame.compressedBytes, at: start), count: frame.bytes) else {
-                isIntact = false
-                continue
-            }
-            body(entries.span.bytes)
-        }
-        return isIntact
-    }
-
-    private func bytes(_ count: Int, at offset: Int) throws -> [UInt8] {
-        guard count <= byteCount - offset, let bytes = try file.read(count, at: offset) else { throw DamagedSegment() }
-        return bytes
     }
 }

@@ -31,8 +31,8 @@ package final class ExecutorPool: DatagramSink, Sendable {
         let executorCount = max(1, min(executorCount, shardCount))
         self.shardCount = shardCount
         let executors = (0..<executorCount).map { index in
-            ShardExecutor(index: index, of: executorCount, events: events, history: history?.store) {
-                let memory = IngestMemory(recorder: history.map { Recorder($0.store) })
+            ShardExecutor(index: index, of: executorCount, events: events, history: history?.store) { recorder in
+                let memory = IngestMemory(recorder: recorder)
                 return stride(from: index, to: shardCount, by: executorCount).map { _ in
                     Shard(expiry: expiry, catalogue: catalogue, memory: memory, room: room)
                 }

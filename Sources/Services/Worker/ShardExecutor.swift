@@ -47,9 +47,11 @@ package final class ShardExecutor: Sendable {
         fileprivate var newest = Int64.min
         /// Whether shards other than those of a batch may have reports.
         fileprivate var mayAllReport = true
+        fileprivate let recorder: Recorder?
 
         /// - Parameter shards: they share their working memory.
-        fileprivate init(shards: [Shard]) {
+        fileprivate init(shards: [Shard], recorder: Recorder?) {
+            self.recorder = recorder
             (self.shards, references) = (shards, shards.map(Uncounted.init))
             datagrams = DatagramQueue(shards.first?.memory ?? IngestMemory())
         }
@@ -80,7 +82,6 @@ package final class ShardExecutor: Sendable {
             lastAdvance = instant
             lastSweep = instant
             swept = min(swept, instant - Shard.latenessMax)
-            shards.first?.memory.recorder?.restart()
         }
     }
 
@@ -103,14 +104,15 @@ package final class ShardExecutor: Sendable {
     ///   - makeShards: called on the executor's own thread.
     package init(
         index: Int, of executorCount: Int, events: (any EventSink)?, history: HistoryStore? = nil,
-        makeShards: @escaping @Sendable () -> [Shard]
+        makeShards: @escaping @Sendable (Recorder?) -> [Shard]
     ) {
         self.index = index
         self.executorCount = executorCount
         self.events = events
         self.history = history
         startThread(named: "weir-shard-\(index)") { [self] in
-            run(Owned(shards: makeShards()))
+            let recorder = history.map { Recorder($0, writer: index) }
+            run(Owned(shards: makeShards(recorder), recorder: recorder))
             stopped.signal()
         }
     }
@@ -147,8 +149,8 @@ package final class ShardExecutor: Sendable {
             let instant = max(0, instant)
             if owned.lastAdvance - instant > Shard.latenessMax { owned.goBack(to: instant) }
             // The instant lags behind the clock, and may be before the start of the process.
-            if instant > 0 { history?.note(arrival: min(instant, historyTimeMax) + ShardExecutor.advanceDelay) }
-            history?.note(processed: instant, by: index)
+            if instant > 0 { owned.recorder?.clock.note(announced: ShardExecutor.clockTime(announcing: instant)) }
+            owned.recorder?.clock.note(processed: instant)
             advance(owned, to: instant)
             owned.sweep(at: instant)
             report(owned)
@@ -191,9 +193,14 @@ package final class ShardExecutor: Sendable {
     private func take(_ batch: DatagramBatch, _ owned: Owned) {
         if let origin = batch.origin { owned.positions.note(origin) }
         var newest = owned.lastSweep, oldest = Int64.max
+        let recorder = owned.recorder
         for envelope in batch.envelopes {
             newest = max(newest, envelope.arrival)
             oldest = min(oldest, envelope.arrival)
+            if let recorder {
+                if recorder.clock.isStep(to: envelope.arrival) { owned.datagrams.ingestAll() }
+                recorder.clock.note(arrival: envelope.arrival)
+            }
             guard envelope.shard % executorCount == index else { continue }
             let shard = envelope.shard / executorCount
             batch.withBytes(of: envelope) { bytes in
@@ -206,7 +213,6 @@ package final class ShardExecutor: Sendable {
             }
         }
         owned.lateness.note(oldest: oldest, newest: newest)
-        history?.note(arrival: oldest)
         owned.batches.append(batch)
         owned.newest = max(owned.newest, newest)
     }
@@ -215,7 +221,7 @@ package final class ShardExecutor: Sendable {
     private func ingestTaken(_ owned: Owned) {
         guard !owned.batches.isEmpty else { return }
         owned.datagrams.ingestAll()
-        history?.note(processed: owned.newest, by: index)
+        owned.recorder?.clock.note(processed: owned.newest)
         for batch in owned.batches { batch.finishReading() }
         if owned.newest - owned.lastAdvance > ShardExecutor.advanceInterval + ShardExecutor.advanceDelay {
             advance(owned, to: owned.newest - ShardExecutor.advanceDelay)

@@ -8,7 +8,7 @@ package struct FileIdentity: Hashable, Sendable {
     private let device: UInt64
     private let inode: UInt64
     package let sizeBytes: Int
-    private let modifiedSeconds: Int
+    package let modifiedSeconds: Int
     private let modifiedNanoseconds: Int
     package let isRegular: Bool
 

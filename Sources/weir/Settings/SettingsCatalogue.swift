@@ -176,10 +176,10 @@ package final class SettingKeys: Sendable {
 
     package let define = SettingKey<String?>(
         "define", .optional(.file), default: nil, for: [.serve, .coordinator, .bench],
-        help: "JSON file with flow definitions, thresholds, groups and topology to load at startup")
+        help: "JSON file with flows, thresholds and other definitions to load at startup")
     package let dataDir = SettingKey<String?>(
-        "data.dir", .optional(.directory), default: nil, for: [.serve, .app],
-        help: "Directory in which definitions are persisted across restarts")
+        "data.dir", .optional(.directory), default: nil, for: [.serve, .worker, .app],
+        help: "Directory in which definitions and the history are persisted across restarts; a worker has only a history")
     package let executors = SettingKey<Int>(
         "executors", .integer(0...256), default: 0, for: [.serve, .worker],
         help: "Number of threads that process samples; 0 means one per CPU core")
@@ -228,11 +228,18 @@ package final class SettingKeys: Sendable {
             + "whichever is less")
     package let historyDir = SettingKey<String?>(
         "history.dir", .optional(.directory), default: nil, for: [.serve, .worker],
-        help: "Directory in which the history is persisted, including the payload in sampled headers; each process needs its own")
+        help: "Directory in which the history is persisted; each process needs its own. Defaults to the folder history in data.dir")
     /// Bytes.
     package let historyDiskMax = SettingKey<Int>(
-        "history.disk.max", .bytes(1 << 20...1 << 46), default: 10 << 30, for: [.serve, .worker],
-        help: "Size limit of the history directory")
+        "history.disk.max", .bytes(0...1 << 46), default: 10 << 30, for: [.serve, .worker],
+        help: "Size limit of the history directory; 0 disables it. In Kubernetes, data.dir has a history only if this is set")
+    package let historyPayload = SettingKey<Bool?>(
+        "history.payload", .optional(.boolean), default: nil, for: [.serve, .worker],
+        help: "Also persist the original datagrams, including the payload in sampled headers. Defaults to true only if history.dir is set")
+    /// Seconds.
+    package let historyRetention = SettingKey<Int?>(
+        "history.retention", .optional(.wholeSeconds(10...315_360_000)), default: nil, for: [.serve, .worker],
+        help: "Age at which the history is deleted, such as 30d. By default only its size is limited")
     package let historyPrometheus = SettingKey<String?>(
         "history.prometheus", .optional(.serverAddress), default: nil, for: [.serve, .coordinator],
         help: "URL of the Prometheus or VictoriaMetrics server that has port counters older than the history")

@@ -24,7 +24,9 @@ extension SettingsTable {
                 keys.appsMemoryMax,
                 keys.appsHosts,
                 keys.appsBgp),
-            SettingGroup("History", keys.historyMemory, keys.historyDir, keys.historyDiskMax, keys.historyPrometheus),
+            SettingGroup(
+                "History", keys.historyMemory, keys.historyDir, keys.historyDiskMax, keys.historyPayload, keys.historyRetention,
+                keys.historyPrometheus),
             SettingGroup("Fabric health", keys.topologyAdopt),
             SettingGroup("BGP", keys.bgpStart, keys.bgpPort, keys.bgpAddress),
             SettingGroup("DDoS protection", keys.protect, keys.notify, keys.notifyTemplate, keys.notifyCA, keys.notifyCert, keys.notifyKey),

@@ -59,9 +59,9 @@ def test_restart_and_crash(directory):
         equal("both downtimes are gaps", len(server.json("/history/json")["gaps"]), 2)
 
 
-def test_disk_extends_memory(directory):
+def test_disk_extends_memory(directory, memory_directory):
     path = capture(directory / "a.pcap", sorted([*steady("10.0.0.1", 20, 300, incompressible(12)), *polls(60, 2, "10.0.0.2")], key=lambda one: one[0]))
-    history = directory / "history"
+    history = memory_directory / "history"
     options = ["--history-memory", "1M", "--history-dir", history]
     queries = [f"/history/{kind}/json?from={START}&to={START + 60_000}" for kind in ["flows/ALL", "flows/10.0.0.1", "metric/ALL/ifinoctets"]]
     with replayed(path) as server:

@@ -56,7 +56,7 @@ def test_rollups(directory):
         check("without holes between tiers", all(abs(point / 5e6 - 1) < 1e-6 for point in steady["points"]), steady)
 
 
-def test_rollups_in_partitions(directory):
+def test_rollups_in_partitions(directory, memory_directory):
     """More ports than one pass of a rollup holds, read from memory and from disk."""
     agents, ports, noise = 60, 400, random.Random(1)
 
@@ -72,11 +72,11 @@ def test_rollups_in_partitions(directory):
         # Rollups wait for late polls.
         yield 600, "10.0.2.1", datagram("10.0.2.1", 1)
 
-    options = ["--history-memory", "2M", "--data-dir", directory / "data", "--history-disk-max", "1M"]
+    options = ["--history-memory", "3M", "--data-dir", memory_directory, "--history-disk-max", "1M"]
     with replayed(capture(directory / "a.pcap", datagrams()), *options) as server:
-        query = f"/history/metric/ALL/sum:ifinoctets/json?from={START + 100_000}&to={START + 400_000}&step=100s"
+        query = f"/history/metric/ALL/sum:ifinoctets/json?from={START + 100_000}&to={START + 400_000}&step=20s"
         wait_equal("rollups are read", lambda: server.json(query)["resolution"], 300_000, 30)
-        equal("they have every port once", server.json(query)["series"][0]["points"][1], agents * ports * 1e6)
+        equal("they have every port once, also where they meet the polls", set(server.json(query)["series"][0]["points"]), {agents * ports * 1e6})
 
 
 needs_prometheus = pytest.mark.skipif(not shutil.which("promtool"), reason="Prometheus is not installed")

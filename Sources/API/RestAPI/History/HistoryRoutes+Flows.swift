@@ -41,7 +41,7 @@ extension HistoryRoutes {
             problems: problems
         ) { request in
             let query = try await flowsQuery(request, context, hasPoints: true)
-            let result = try await readingHistory { try await context.queries.history.flows(query) }
+            let result = try await run(query, request, context)
             return request.reporting(
                 unknownShare: result.unknownShare,
                 in: .json(indent: context.indent) { json in json.object { $0.members(of: result, query) } })
@@ -52,11 +52,19 @@ extension HistoryRoutes {
             queryParameters: flowParameters, answer: .text(example: "key,total,rate,samples,error,agent,dataSource"), problems: problems
         ) { request in
             let query = try await flowsQuery(request, context, hasPoints: request.text("step") != nil)
-            let result = try await readingHistory { try await context.queries.history.flows(query) }
+            let result = try await run(query, request, context)
             request.warn(gaps: result.gaps, oneIn: result.oneIn, isTruncated: result.isTruncated)
             return request.reporting(unknownShare: result.unknownShare, in: table(result, query).response)
         }
         return [json, csv]
+    }
+
+    private static func run(_ query: HistoryFlowsQuery, _ request: RouteRequest, _ context: APIContext) async throws -> HistoryFlows {
+        let result = try await readingHistory { try await context.queries.history.flows(query) }
+        if result.lacksPayload {
+            request.warnings.add("the query reads packet payload, which the history lacks in some gaps; see payloadTiers in /history/json")
+        }
+        return result
     }
 
     private static func flowsQuery(_ request: RouteRequest, _ context: APIContext, hasPoints: Bool) async throws -> HistoryFlowsQuery {

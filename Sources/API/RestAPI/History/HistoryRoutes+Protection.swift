@@ -34,7 +34,8 @@ extension HistoryRoutes {
                     #"the settings protect no prefix: add one, as in {"groups":{"web":{"prefixes":["192.0.2.0/24"]}}}"#)
             }
             return try await readingHistory {
-                let pages = try await context.queries.history.datagrams(of: .all, in: interval, bytesMax: isExact ? nil : trialBytesMax)
+                let pages = try await context.queries.history.datagrams(
+                    of: .all, in: interval, needsPayload: false, bytesMax: isExact ? nil : trialBytesMax)
                 let trial = try await ProtectionTrial.run(policy, topology: set.topology, over: pages), oneIn = await pages.oneIn
                 let gaps = await pages.gaps
                 return .json(indent: context.indent) { json in

@@ -29,8 +29,9 @@ package enum HistoryRoutes {
             .get, "/history/json", needs: .read, group: group, summary: "Get the reach and size of the history",
             details: """
                 Times are epoch milliseconds; `from` and `to` are null while nothing has been recorded. `tiers` are the intervals in which \
-                the busiest agent's datagrams are retained one in `oneIn`, and `portTiers` those of port counters, with a `step` of 0 for \
-                single polls; both newest first. `pins` are retained at full resolution because of events.
+                the busiest agent's datagrams are retained one in `oneIn`, `payloadTiers` the same for datagrams with their payload, and \
+                `portTiers` those of port counters, with a `step` of 0 for single polls; all newest first. `pins` are \
+                retained at full resolution because of events.
                 """,
             answer: .json(schema: #"{"type":"object"}"#), problems: [404: "the history is disabled"]
         ) { _ in
@@ -139,9 +140,10 @@ extension JSONWriter {
         if status.diskBytesMax > 0 {
             member("diskBytes", status.diskBytes)
             member("diskBytesMax", status.diskBytesMax)
-            if let error = status.diskErrors.first { member("diskError", error) }
         }
+        if let error = status.diskErrors.first { member("diskError", error) }
         member("tiers", spans: status.tiers) { $0.member("oneIn", $1) }
+        member("payloadTiers", spans: status.payloadTiers) { $0.member("oneIn", $1) }
         member("portTiers", spans: status.portTiers) { $0.member("step", $1 / 1_000_000) }
         member("pins", spans: status.pins) { $0.member("agent", $1.description) }
         member(gaps: status.gaps)

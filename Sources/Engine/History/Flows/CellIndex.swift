@@ -91,6 +91,22 @@ struct CellIndex: Sendable {
         return cells.count - 1
     }
 
+    /// Prefetches what finding these keys will read. Each step depends on the previous one, so it is taken for all keys together.
+    func prefetch(_ ranges: [Range<Int>], of keys: RawSpan, _ origin: CellOrigin) {
+        let hashes = ranges.map { range in
+            let hash = hash(keys.extracting(range), origin)
+            slots.prefetch(element: Int(hash) & (slots.count - 1))
+            return hash
+        }
+        let numbers = hashes.map { hash in
+            var slot = Int(hash) & (slots.count - 1)
+            while slots[slot].number >= 0, slots[slot].tag != hash { slot = (slot + 1) & (slots.count - 1) }
+            cells.prefetch(element: Int(slots[slot].number))
+            return Int(slots[slot].number)
+        }
+        for number in numbers where number >= 0 { bytes.prefetch(element: Int(cells[number].start)) }
+    }
+
     mutating func insert(_ number: Int, of other: CellIndex) -> Int { other.withBytes(number) { insert($0, other.origin(number)) } }
 
     /// Inserts the flow key of another index's cell, without its origin.
@@ -127,7 +143,7 @@ struct CellIndex: Sendable {
             let product = (state ^ word).multipliedFullWidth(by: 0x9E37_79B9_7F4A_7C15)
             return (product.high ^ product.low) &+ seed
         }
-        var hash = mix(mix(mix(seed, origin.agent.high), origin.agent.low), origin.source)
+        var hash = origin.kind == .anywhere ? seed : mix(mix(mix(seed, origin.agent.high), origin.agent.low), origin.source)
         for offset in stride(from: 0, to: key.byteCount, by: 8) { hash = mix(hash, key.bigEndianWord(at: offset)) }
         return UInt32(truncatingIfNeeded: mix(hash, UInt64(key.byteCount) << 8 | UInt64(origin.kind.rawValue)))
     }

@@ -16,38 +16,43 @@ struct SampleHit {
     let scale: UInt32
 }
 
-struct DatagramEvaluator: DatagramVisitor, ~Copyable {
-    private struct Datagram {
-        let entry: Entry, agent: ScannedAgent, weight: Int
-    }
+protocol HitConsumer: AnyObject {
+    /// Called before the first hit of each datagram.
+    func begin(_ datagram: ScannedDatagram)
+    /// - Parameter label: that with which a single sample was added.
+    func consume(_ hit: SampleHit, key: RawSpan, label: Int)
+}
 
+struct DatagramEvaluator<Consumer: HitConsumer>: DatagramVisitor, ~Copyable {
     /// Where the sample of a row was taken.
     /// Not private: that crashes Swift 6.3 in builds without whole-module optimization.
     struct Origin: BitwiseCopyable {
         /// Indices into `datagrams`, and into `sourceNames` for a custom flow.
         var datagram = 0, name: Int?
         var source = DataSource(classNumber: 0, index: 0), isIngress = false
+        var label = 0
     }
 
-    private let counter: FlowCounter
+    private let consumer: Consumer
     private let names: ScannedNames
     private let definition: CompiledFlow
     private let rows = SampleRows(), hits = FlowHits()
     private let evaluator: BatchEvaluator
     private var ahead = SamplesAhead(count: SampleRows.capacity)
     private var origins = Slab(repeating: Origin(), count: SampleRows.capacity)
-    private var datagrams: [Datagram] = []
+    private var datagrams: [ScannedDatagram] = []
     private var sourceNames: [String] = []
-    /// The index of the datagram that the counter has been given, if any.
+    /// The index of the datagram that the consumer has been given, if any.
     private var counted: Int?
     // Of the current datagram and sample.
     private var inferred = InferredSamples()
     private var origin = Origin()
+    private var label = 0, isInferredEgress = false
     private var facts: Uncounted<SampleFacts>
 
-    init(_ definition: CompiledFlow, _ context: ScanContext, counter: FlowCounter) {
+    init(_ definition: CompiledFlow, _ context: ScanContext, consumer: Consumer) {
         let names = ScannedNames(context.topology), bound = definition.bound(to: names)
-        self.counter = counter
+        self.consumer = consumer
         self.names = names
         self.definition = bound
         evaluator = BatchEvaluator([bound], samples: rows)
@@ -57,25 +62,41 @@ struct DatagramEvaluator: DatagramVisitor, ~Copyable {
 
     /// Samples may wait for ``flush()``.
     /// - Parameter payload: see ``RecordedDatagram``.
-    mutating func add(_ entry: Entry, _ payload: RawSpan, of agent: ScannedAgent, weight: Int) {
-        let bytes = payload.extracting(RecordedDatagram.datagram(in: payload))
+    mutating func add(_ datagram: ScannedDatagram, _ payload: RawSpan) {
+        let entry = datagram.entry, bytes = payload.extracting(RecordedDatagram.datagram(in: payload))
         guard let header = try? DatagramHeader(bytes, udpSource: entry.agent) else { return }
-        if !rows.hasRoom(forSamples: header.sampleCount, byteCount: bytes.byteCount) || datagrams.count >= SampleRows.capacity { flush() }
+        if !rows.hasRoom(forSamples: header.sampleCount, byteCount: bytes.byteCount) { flush() }
+        begin(datagram)
         rows.beginDatagram(of: entry.agent, weight: 1, byteCount: bytes.byteCount)
-        datagrams.append(Datagram(entry: entry, agent: agent, weight: weight))
         inferred.read(payload)
         ahead.removeAll()
         guard inferred.isEmpty, let indices = ahead.read(bytes, header) else { return decodeSamples(bytes, header, into: &self) }
-        for index in indices where ahead[index].kind != .counter && !addPlain(index, in: bytes) {
+        for index in indices where ahead[index].kind != .counter {
+            if ahead[index].kind == .plainFlow, addCommon(ahead.flow(index), at: ahead[index].offset, in: bytes) { continue }
             decodeSample(bytes, at: Int(ahead[index].offset), into: &self)
         }
     }
 
+    /// Begins a datagram whose samples are added one by one.
+    mutating func begin(_ datagram: ScannedDatagram) {
+        if datagrams.count >= SampleRows.capacity { flush() }
+        datagrams.append(datagram)
+    }
+
+    /// - Parameter bytes: an expanded sample with its tag and length.
+    mutating func add(sample bytes: RawSpan, isInferredEgress: Bool, label: Int) {
+        if !rows.hasRoom(forSamples: 1, byteCount: bytes.byteCount) { flush() }
+        rows.beginDatagram(of: datagrams[datagrams.count - 1].entry.agent, weight: 1, byteCount: bytes.byteCount)
+        (self.label, self.isInferredEgress) = (label, isInferredEgress)
+        let isFlowSample = (try? bytes.uint32(at: 0)) == Tag.expandedFlowSample
+        if isFlowSample, !isInferredEgress, let sample = FastPathSample(bytes, at: 0), addCommon(sample, at: 0, in: bytes) { return }
+        decodeSample(bytes, at: 0, into: &self)
+    }
+
     /// - Returns: false if the sample has to be decoded.
-    private mutating func addPlain(_ index: Int, in datagram: RawSpan) -> Bool {
-        guard ahead[index].kind == .plainFlow else { return false }
-        let sample = ahead.flow(index)
-        guard !rows.prepare(sample, at: ahead[index].offset, in: datagram).isEmpty else { return false }
+    @inline(__always)
+    private mutating func addCommon(_ sample: FastPathSample, at offset: Int32, in datagram: RawSpan) -> Bool {
+        guard !rows.prepare(sample, at: offset, in: datagram).isEmpty else { return false }
         let source =
             sample.dataSource.isInterface || sample.input == 0 ? sample.dataSource : DataSource(classNumber: 0, index: sample.input)
         origin = Origin(source: source, isIngress: sample.direction == .ingress)
@@ -86,6 +107,7 @@ struct DatagramEvaluator: DatagramVisitor, ~Copyable {
 
     private mutating func completeRow() {
         origin.datagram = datagrams.count - 1
+        origin.label = label
         origins[rows.count - 1] = origin
         if rows.isFull { flush() }
     }
@@ -102,13 +124,12 @@ struct DatagramEvaluator: DatagramVisitor, ~Copyable {
                 let hit = hits.items[index], origin = origins[Int(hit.row)], start = Int(hit.keyOffset)
                 if origin.datagram != counted {
                     counted = origin.datagram
-                    counter.begin(
-                        datagrams[origin.datagram].entry, of: datagrams[origin.datagram].agent, weight: datagrams[origin.datagram].weight)
+                    consumer.begin(datagrams[origin.datagram])
                 }
                 let sample = SampleHit(
                     source: origin.source, sourceName: origin.name.map { sourceNames[$0] }, isIngress: origin.isIngress,
                     operand: hits.operand(at: index, of: definition), scale: hit.scale)
-                counter.count(sample, key: keys.extracting(start..<start + hit.key.byteCount))
+                consumer.consume(sample, key: keys.extracting(start..<start + hit.key.byteCount), label: origin.label)
             }
         }
         hits.removeAll()
@@ -122,7 +143,8 @@ struct DatagramEvaluator: DatagramVisitor, ~Copyable {
     // MARK: DatagramVisitor
 
     mutating func beginFlowSample(_ sample: FlowSample) -> Bool {
-        let sample = inferred.completed(sample)
+        var sample = inferred.completed(sample)
+        if isInferredEgress { sample.isInferredEgress = true }
         origin = Origin(source: sample.portOrDataSource, isIngress: sample.direction == .ingress)
         facts = rows.nextFacts
         facts.with { $0.beginPacketSample(sample) }

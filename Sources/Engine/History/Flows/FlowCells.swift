@@ -9,6 +9,8 @@ struct FlowCells: Sendable {
     private(set) var index = CellIndex()
     private(set) var tallies: Tallies
     private(set) var isTruncated = false
+    /// Changes whenever the cells are renumbered.
+    private(set) var generation = 0
     private let countMax: Int
 
     /// A cell takes about 200 bytes, so this is 50 MB.
@@ -17,11 +19,16 @@ struct FlowCells: Sendable {
     init(_ function: ValueFunction, countMax: Int = FlowCells.countMax) { (tallies, self.countMax) = (Tallies(function), countMax) }
 
     @inline(__always)
-    mutating func add(_ hit: SampleHit, of datagram: CountedDatagram, key: RawSpan, _ origin: CellOrigin) {
+    mutating func insert(_ key: RawSpan, _ origin: CellOrigin) -> Int {
         if isFull { shrink() }
         let number = index.insert(key, origin)
         if number == tallies.items.count { tallies.append() }
-        tallies.add(hit, of: datagram, to: number)
+        return number
+    }
+
+    @inline(__always)
+    mutating func add(_ operand: FlowOperand, scale: UInt32, of datagram: CountedDatagram, to number: Int) {
+        tallies.add(operand, scale: scale, of: datagram, to: number)
     }
 
     mutating func merge(_ other: FlowCells) {
@@ -38,7 +45,7 @@ struct FlowCells: Sendable {
         tallies.merge(other.tallies, number, into: own)
     }
 
-    private var isFull: Bool { index.count >= countMax || index.keyBytes + 8 * tallies.hashCount >= 64 * countMax }
+    var isFull: Bool { index.count >= countMax || index.keyBytes + 8 * tallies.hashCount >= 64 * countMax }
 
     @inline(never)
     private mutating func shrink() {
@@ -46,6 +53,7 @@ struct FlowCells: Sendable {
         index = CellIndex()
         tallies = Tallies(tallies.function)
         isTruncated = true
+        generation += 1
         // Cells of the median value fill up to a quarter, so that some remain if all are equal.
         let median = sample[sample.count / 2]
         for number in 0..<old.index.count {

@@ -19,9 +19,12 @@ struct FlowRanking {
 
     init(_ cells: FlowCells, mode: HistoryFlowsQuery.Mode, count: Int) {
         self.cells = cells
-        let rows = mode == .ports ? (0..<cells.index.count).map { Row(cell: $0, value: cells.tallies.value($0)) } : combined(mode)
+        let rows =
+            mode == .ports || mode == .sum ? (0..<cells.index.count).map { Row(cell: $0, value: cells.tallies.value($0)) } : combined(mode)
         // Only the rows that reach the value of the last listed one have to be compared by key.
-        var values = rows.map(\.value)
+        // The largest of some rows give a bound that saves sorting most others.
+        let bound = rows.count > 64 * count && count > 0 ? rows.prefix(32 * count).map(\.value).sorted(by: >)[count - 1] : -.infinity
+        var values = rows.map(\.value).filter { $0 >= bound }
         values.sort(by: >)
         let least = count == 0 ? .infinity : values.prefix(count).last ?? 0
         let candidates = rows.filter { $0.value >= least }.ordered {

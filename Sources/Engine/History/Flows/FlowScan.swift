@@ -28,8 +28,16 @@ struct FlowScan: Sendable {
     var roles = PortRoles()
 
     fileprivate func run(_ selection: Selection, _ context: ScanContext, _ counter: FlowCounter, _ compiled: CompiledFlow) -> ScanReport {
-        var evaluator = DatagramEvaluator(compiled, context, counter: counter)
-        let report = context.scanDatagrams(selection) { evaluator.add($0, $1, of: $2, weight: $3) }
+        let inputs = FlowInputs(compiled), scan = DatagramScan(selection, context, for: inputs.readsPayload ? .payload : .frames)
+        let frames = FrameEvaluator(compiled, counter: counter)
+        var evaluator = DatagramEvaluator(compiled, context, consumer: counter)
+        var ofFrames = DatagramEvaluator(compiled, context, consumer: frames)
+        let consumer = HistorySnapshot.FrameConsumer(records: inputs.records) { frame, entries, part in
+            // The counter takes one datagram at a time.
+            evaluator.flush()
+            frames.count(entries, of: frame, with: &ofFrames) { scan.select($0, of: part) }
+        }
+        let report = scan.run(frames: consumer) { evaluator.add($0, $1) }
         evaluator.flush()
         return report
     }
@@ -89,77 +97,6 @@ extension ScanPlan {
             for index in part.items.indices { points.merge(part, index, into: index) }
         }
         return (points, report)
-    }
-}
-
-/// Adds the samples that match to their cells or series.
-final class FlowCounter {
-    private let scan: FlowScan
-    private let portClasses: [PortClass]
-    private let series: SeriesLayout?
-    private let stepCount: Int
-    private(set) var cells: FlowCells
-    private(set) var points: Tallies
-    private var datagram = CountedDatagram()
-    private var agent: ScannedAgent?
-    private var roles: [SourceName: PortRoles.Directions] = [:]
-    private var origin = CellOrigin()
-    private var step = 0
-
-    init(_ scan: FlowScan, _ selection: Selection, cells: FlowCells, series: SeriesLayout?) {
-        self.scan = scan
-        self.cells = cells
-        self.series = series
-        portClasses = [selection.agents.portClass, scan.isEdge ? .edge : nil, scan.isCore ? .core : nil].compactMap(\.self)
-        stepCount = series?.steps.count ?? 0
-        points = Tallies(cells.tallies.function, count: ((series?.count ?? 0) + 1) * stepCount)
-    }
-
-    func begin(_ entry: Entry, of agent: ScannedAgent, weight: Int) {
-        datagram = CountedDatagram(number: datagram.number + 1, arrival: entry.arrival, weight: weight)
-        datagram.clusterFactor = scan.ignoresDownsampling ? 0 : Double(weight) * Double(weight - 1)
-        self.agent = agent
-        if scan.grouping != .none, scan.grouping != .direction { origin = CellOrigin(agent: entry.agent, kind: .numbered) }
-        if scan.grouping == .role { roles = scan.roles.byAgent[entry.agent] ?? [:] }
-        step = series?.steps.index(of: entry.arrival) ?? 0
-    }
-
-    func count(_ hit: SampleHit, key: RawSpan) {
-        datagram.samples += 1
-        for portClass in portClasses where agent?.portClass(hit.source) != portClass { return }
-        if let wanted = scan.source, wanted != hit.sourceName.map(SourceName.named) ?? .numbered(hit.source) { return }
-        var origin = origin
-        switch scan.grouping {
-        case .none, .agent: break
-        case .direction: origin.kind = hit.isIngress ? .ingress : .egress
-        case .role:
-            let port = hit.sourceName == nil ? roles[.numbered(hit.source)] : nil
-            switch (hit.isIngress ? port?.ingress : port?.egress) ?? scan.roles.unlisted {
-            case .edge: return add(hit, key: key, CellOrigin())
-            case .transit: return
-            case .unknown: break
-            }
-            fallthrough
-        case .source:
-            if let name = hit.sourceName { return add(hit, key: key, named: name) }
-            origin.source = UInt64(hit.source.classNumber) << 32 | UInt64(hit.source.index)
-        }
-        add(hit, key: key, origin)
-    }
-
-    private func add(_ hit: SampleHit, key: RawSpan, named name: String) {
-        // Any bytes are valid values, and the buffer is only read during the call.
-        let bytes = unsafe Array(name.utf8) + key.withUnsafeBytes { unsafe Array($0) }
-        add(hit, key: unsafe bytes.span.bytes, CellOrigin(agent: origin.agent, kind: .named, source: UInt64(name.utf8.count)))
-    }
-
-    private func add(_ hit: SampleHit, key: RawSpan, _ origin: CellOrigin) {
-        guard let count = series?.count else { return cells.add(hit, of: datagram, key: key, origin) }
-        let listed = series?.cells.number(of: key, origin)
-        // By role, the rest is the traffic at edge ports whose flows are not listed.
-        if scan.grouping == .role, listed.map({ $0 >= count }) ?? (origin.kind != .anywhere) { return }
-        guard let number = listed ?? (series?.restHasAll == true ? count : nil) else { return }
-        points.add(hit, of: datagram, to: min(number, count) * stepCount + step)
     }
 }
 

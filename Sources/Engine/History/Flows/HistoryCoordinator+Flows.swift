@@ -22,6 +22,7 @@ private struct FlowQueryRun {
     private let function: ValueFunction
     private let mode: HistoryFlowsQuery.Mode
     private var scan: FlowScan
+    private let needsPayload: Bool
     let needsNames: Bool
 
     init(_ query: HistoryFlowsQuery) throws {
@@ -34,6 +35,7 @@ private struct FlowQueryRun {
             definition: query.definition, grouping: .source, isEdge: query.mode == .edge, isCore: query.mode == .core, source: query.source)
         let compiled = try scan.compiled(in: FlowEnvironment(seed: 0))
         (function, needsNames) = (compiled.valueFunction, compiled.asksNames || scan.isEdge || scan.isCore)
+        needsPayload = FlowInputs(compiled).readsPayload
         // A point of `count:` may take 8 kB.
         try steps.check(seriesCount: query.count, pointsMax: function == .count ? 10_000 : Steps.pointsMax)
         // Sums and means of functions would mean nothing: these modes apply the function to the samples of all data sources.
@@ -53,7 +55,7 @@ private struct FlowQueryRun {
         if let readable = plan.excluding(report.unreadable) { return try await result(readable) }
         let ranking = FlowRanking(cells ?? FlowCells(function), mode: mode, count: query.count)
         let points: Tallies
-        if query.step != nil || ranking.cells.isTruncated || mode == .avg {
+        if steps.count > 1 || ranking.cells.isTruncated || mode == .avg {
             (points, report) = try await recount(ranking, plan)
         } else {
             points = totals(ranking)
@@ -75,6 +77,7 @@ private struct FlowQueryRun {
         }
         var result = HistoryFlows(
             oneIn: max(1, report.coarsest), isTruncated: ranking.cells.isTruncated, gaps: coverage.gaps, seconds: coverage.seconds)
+        result.lacksPayload = needsPayload && !plan.excluded.isEmpty
         if query.mode == .dedup { result.unknownShare = unknownShare(of: ranking.cells) }
         for (series, row) in ranking.top.enumerated() {
             let place = mode == .avg ? nil : ranking.cells.index.place(row.cell)
@@ -136,7 +139,11 @@ private struct FlowQueryRun {
             let (seconds, hasGap) = coverage.steps[step], hasSamples = points.items[index].samples > 0
             if function == .rate {
                 // Without samples, a step that lacks some shards says nothing about the flow. Nor does a moment next to a gap.
-                let isKnown = hasGap ? hasSamples && seconds >= min(1, Double(steps[step].count) / 2e9) : seconds > 0
+                let isMoment = seconds < min(1, Double(steps[step].count) / 2e9)
+                let isInterrupted =
+                    isMoment && seconds > 0
+                    && coverage.gaps.contains { $0.interval.lowerBound > steps.interval.lowerBound && $0.interval.overlaps(steps[step]) }
+                let isKnown = hasGap ? hasSamples && !isMoment : seconds > 0 && !isInterrupted
                 flow.points.append(isKnown ? points.value(index) / divisor / seconds : nil)
             } else {
                 flow.points.append(hasSamples ? points.value(index) : nil)

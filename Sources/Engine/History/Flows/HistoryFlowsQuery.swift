@@ -74,4 +74,6 @@ package struct HistoryFlows: Sendable {
     package var gaps: [HistoryGap] = []
     /// The part of the interval for which anything was recorded.
     package var seconds = 0.0
+    /// Whether some of the gaps were recorded, but without the payload that the definition reads.
+    package var lacksPayload = false
 }

@@ -91,10 +91,10 @@ struct Tallies: Sendable {
     }
 
     @inline(__always)
-    mutating func add(_ hit: SampleHit, of datagram: CountedDatagram, to index: Int) {
-        guard !hit.operand.number.isNaN else { return }
-        guard function == .rate else { return addOther(hit.operand, datagram, index) }
-        items[index].addRate(hit.operand.number, scale: Double(hit.scale), datagram)
+    mutating func add(_ operand: FlowOperand, scale: UInt32, of datagram: CountedDatagram, to index: Int) {
+        guard !operand.number.isNaN else { return }
+        guard function == .rate else { return addOther(operand, datagram, index) }
+        items[index].addRate(operand.number, scale: Double(scale), datagram)
         items[index].samples &+= 1
         items[index].lastArrival = max(items[index].lastArrival, datagram.arrival)
     }

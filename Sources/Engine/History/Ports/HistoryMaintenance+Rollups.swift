@@ -15,20 +15,19 @@ extension HistoryMaintenance {
     func rollUp(_ tier: Int, until settled: Int64) {
         let step = Layer.portSteps[tier], finer = Layer.ports.lowerBound + tier - 1
         for _ in 0..<HistoryMaintenance.stepsPerRun {
-            let (rolledUntil, isShort) = store.state.withLock { state in
-                // The finer layer may not reach back a whole step. Its points are then rolled up early, before they are evicted.
-                let sealed = state.layers[finer].sealed, middle = sealed.isEmpty ? nil : sealed[sealed.count / 2].extent
-                // A layer of port counters is not evicted before it has a tenth of the memory.
-                let isNearEviction = state.bytes > state.bytesMax / 10 * 9 && state.sealedBytes[finer] > state.sealedBytes.reduce(0, +) / 16
-                let isShort = state.disk == nil && isNearEviction && sealed.count > 4
-                return (state.metadata.rolledUntil, isShort && middle?.interval.lowerBound ?? 0 >= state.metadata.rolledUntil[tier])
+            // The finer layer may have no room for a whole step. Its points are then rolled up early, before they are evicted.
+            let (metadata, isShort) = store.state.withLock { ($0.metadata, $0.unrolledBytes(of: finer) > $0.bytesMax / 8) }
+            let limit = min(isShort ? settled : settled - HistoryMaintenance.rollupDelay, metadata.rolledUntil[tier - 1])
+            let done = metadata.rolledUntil[tier]
+            // Steps are aligned by the clock, and end where it steps.
+            func endOfStep(_ time: Int64) -> Int64 {
+                let span = metadata.timeline.span(at: time)
+                return min(time + step - max(0, time - span.offset) % step, span.end)
             }
-            let limit = min(isShort ? settled : settled - HistoryMaintenance.rollupDelay, rolledUntil[tier - 1]), done = rolledUntil[tier]
-            guard done < limit, isShort || done / step < limit / step else { return }
-            let extents = HistorySnapshot(store).extents(of: finer)
-            let next = extents.filter { $0.interval.upperBound > done }.map(\.interval.lowerBound).min() ?? limit
-            let from = min(max(done, next), limit), end = (from / step + 1) * step
-            let until = end <= limit ? end : isShort ? limit : max(done, from / step * step)
+            guard done < limit, isShort || endOfStep(done) <= limit else { return }
+            let extents = HistorySnapshot(store, inStoredTime: true).extents(of: finer, in: done..<historyTimeMax)
+            let from = min(max(done, extents.map(\.interval.lowerBound).min() ?? limit), limit), end = endOfStep(from)
+            let until = end <= limit ? end : isShort ? limit : min(from, max(endOfStep(done), end - step))
             if from < until { rollUp(HistorySnapshot.Part(layer: finer, interval: from..<until)) }
             store.state.withLock { $0.metadata.rolledUntil[tier] = until }
         }
@@ -52,10 +51,11 @@ extension HistoryMaintenance {
     /// - Parameter mayFail: whether to return nil if there are too many ports, instead of leaving some out.
     private func rollups(of part: HistorySnapshot.Part, hashes: ClosedRange<UInt64>, mayFail: Bool) -> [Rollup]? {
         // The index needs about 64 bytes per port.
-        let countMax = max(HistoryMaintenance.partitionPortsMin, store.workingBytes / (MemoryLayout<Rollup>.stride + 64))
+        let countMax = max(HistoryMaintenance.partitionPortsMin, store.workingBytes / 2 / (MemoryLayout<Rollup>.stride + 64))
         var rollups: [Rollup] = [], indices: [PortID: Int] = [:], hasFailed = false
         rollups.reserveCapacity(countMax)
-        _ = HistorySnapshot(store).read([part], agents: nil, hashRange: hashes, isCancelled: { hasFailed }) { entry, payload, _ in
+        let snapshot = HistorySnapshot(store, inStoredTime: true)
+        _ = snapshot.read([part], agents: nil, hashRange: hashes, isCancelled: { hasFailed }) { entry, payload, _ in
             PortPoint.forEach(in: payload, arrival: entry.arrival, isRollup: part.layer > Layer.ports.lowerBound) { point in
                 let port = PortID(agent: entry.agent, ifIndex: point.ifIndex)
                 if let index = indices[port] { return rollups[index].add(point) }

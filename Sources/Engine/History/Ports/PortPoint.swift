@@ -19,7 +19,7 @@ struct PortPoint {
     var means: Values, maxima: Values
 
     static let metricCount = 12
-    private static let millisecond: Int64 = 1_000_000
+    static let millisecond: Int64 = 1_000_000
 
     @inline(__always)
     func byteCount(isRollup: Bool) -> Int { 8 + PortPoint.byteCount(means) + (isRollup ? 4 + PortPoint.byteCount(maxima) : 0) }
@@ -27,7 +27,7 @@ struct PortPoint {
     @inline(__always)
     func write(to output: inout BlockOutput, arrival: Int64, isRollup: Bool) {
         output.put(ifIndex)
-        output.put(UInt32(clamping: (Int64(interval.count) + PortPoint.millisecond / 2) / PortPoint.millisecond))
+        output.put(UInt32(clamping: max(1, (Int64(interval.count) + PortPoint.millisecond / 2) / PortPoint.millisecond)))
         PortPoint.write(means, to: &output)
         guard isRollup else { return }
         output.put(UInt32(clamping: (arrival - interval.upperBound) / PortPoint.millisecond))

@@ -70,15 +70,22 @@ extension ScanContext {
         let snapshot = HistorySnapshot(store), portClass = selection.agents.portClass
         let parts = snapshot.portParts(in: bounds, tier: min(selection.level, Layer.ports.count - 1))
         var agents = ScannedAgents(self, selection)
-        return snapshot.read(parts.map(\.part), agents: listed, isCancelled: isCancelled) { entry, payload, part in
+        let rollups = parts.filter { $0.level > 0 }.map { (end: $0.interval.upperBound, arrivals: snapshot.rolledUp(tier: $0.level)) }
+        return snapshot.read(parts, agents: listed, isCancelled: isCancelled) { entry, payload, part in
             guard let agent = agents[entry.agent], part.level > 0 || agent.times.contains(entry.arrival) else { return }
             // A rollup may reach into times that are read from another tier or another worker.
-            let times = parts.first { $0.part.layer == part.layer && $0.part.interval == part.interval }?.times ?? bounds
-            let ranges = part.level > 0 ? agent.times.clamped(to: times).ranges : []
+            let ranges = part.level > 0 ? agent.times.clamped(to: part.interval).ranges : []
+            // The first polls reach back into the time of a rollup, which may include them.
+            let isInRollup = rollups.contains { $0.end == part.interval.lowerBound && $0.arrivals.contains(entry.arrival) }
             PortPoint.forEach(in: payload, arrival: entry.arrival, isRollup: part.level > 0) { point in
                 if let portClass, agent.portClass(DataSource(classNumber: 0, index: point.ifIndex)) != portClass { return }
                 let port = PortID(agent: entry.agent, ifIndex: point.ifIndex)
-                guard part.level > 0 else { return body(port, point, 0) }
+                guard part.level > 0 else {
+                    var poll = point
+                    if isInRollup { poll.interval = point.interval.clamped(to: part.interval) }
+                    if !poll.interval.isEmpty { body(port, poll, 0) }
+                    return
+                }
                 for range in ranges where range.overlaps(point.interval) {
                     var clamped = point
                     clamped.interval = point.interval.clamped(to: range)
@@ -93,16 +100,19 @@ extension HistorySnapshot {
     /// The longest polling interval for which a poll that arrives after the end of a query is found.
     static let pollingMax = 300 * second
 
+    /// The arrivals of the polls that a tier includes.
+    func rolledUp(tier: Int) -> Intervals { timeline.clockTimes(Intervals(0..<metadata.rolledUntil[tier])) }
+
     /// What has to be read for the port counters of an interval: the wanted tier, else a finer one, else a coarser one.
-    /// - Returns: parts whose level is their tier, with the times that they are read for.
-    func portParts(in interval: Range<Int64>, tier wanted: Int) -> [(part: Part, times: Range<Int64>)] {
-        var left = Intervals(interval), parts: [(part: Part, times: Range<Int64>)] = []
+    /// - Returns: parts whose level is their tier.
+    func portParts(in interval: Range<Int64>, tier wanted: Int) -> [Part] {
+        var left = Intervals(interval), parts: [Part] = []
         for tier in Array((0...wanted).reversed()) + (wanted + 1..<Layer.ports.count) {
             let layer = Layer.ports.lowerBound + tier
-            let times = left.clamped(to: 0..<metadata.rolledUntil[tier]).subtracting(missing(of: layer))
+            let times = left.intersection(rolledUp(tier: tier)).subtracting(missing(of: layer))
             // A rollup has the time of the end of its step.
             let reach = tier == 0 ? 0 : Layer.portSteps[tier] + HistorySnapshot.pollingMax
-            parts += times.ranges.map { (Part(layer: layer, interval: $0.lowerBound..<$0.upperBound + reach, level: tier), $0) }
+            parts += times.ranges.map { Part(layer: layer, interval: $0, level: tier, reach: reach) }
             left = left.subtracting(times)
         }
         return parts

@@ -26,11 +26,13 @@ package actor DatagramPages {
     private let plan: ScanPlan
     private let steps: Steps
     private let admission: HistoryCoordinator.Admission
+    private var needsPayload: Bool
     private var left: Intervals
     /// The length of the next page; it adapts to the rate of datagrams.
     private var window = second
 
-    fileprivate init(_ plan: ScanPlan, _ steps: Steps, _ admission: HistoryCoordinator.Admission) {
+    fileprivate init(_ plan: ScanPlan, _ steps: Steps, _ admission: HistoryCoordinator.Admission, needsPayload: Bool) {
+        self.needsPayload = needsPayload
         self.plan = plan
         self.steps = steps
         self.admission = admission
@@ -42,7 +44,7 @@ package actor DatagramPages {
         while let range = left.ranges.first {
             try Task.checkCancellation()
             let interval = range.lowerBound..<range.lowerBound + min(window, Int64(range.count))
-            let (page, report) = try await DatagramPages.read(interval, plan)
+            let (page, report) = try await read(interval)
             left = left.clamped(to: page.until..<historyTimeMax)
             oneIn = max(oneIn, report.coarsest)
             unreadable.formUnion(report.unreadable.clamped(to: interval.lowerBound..<page.until))
@@ -58,10 +60,24 @@ package actor DatagramPages {
         return nil
     }
 
-    private static func read(_ interval: Range<Int64>, _ plan: ScanPlan) async throws -> (DatagramPage, ScanReport) {
+    private func read(_ interval: Range<Int64>) async throws -> (DatagramPage, ScanReport) {
+        if !needsPayload {
+            // Workers of earlier releases have only originals.
+            do { return try await DatagramPages.read(interval, plan) { RestoredDatagramsRequest(selection: $0) } } catch HistoryError
+                .unsupported
+            {
+                needsPayload = true
+            }
+        }
+        return try await DatagramPages.read(interval, plan) { DatagramsRequest(selection: $0) }
+    }
+
+    private static func read<Request: HistoryRequest>(
+        _ interval: Range<Int64>, _ plan: ScanPlan, _ request: @Sendable (Selection) -> Request
+    ) async throws -> (DatagramPage, ScanReport) where Request.Response == Scanned<DatagramPage> {
         var page = DatagramPage(until: interval.upperBound)
         let report = try await plan.scan {
-            DatagramsRequest(selection: $0.clamped(to: interval))
+            request($0.clamped(to: interval))
         } merge: { part in
             guard part.until > interval.lowerBound else { throw HistoryError.invalidResponse }
             page.cut(at: part.until)
@@ -72,12 +88,16 @@ package actor DatagramPages {
 }
 
 extension HistoryCoordinator {
-    /// - Parameter bytesMax: a coarser tier is read if there are more; nil for all retained datagrams.
-    package func datagrams(of agents: AgentSelector, in interval: Range<Int64>, bytesMax: Int? = nil) async throws -> DatagramPages {
+    /// - Parameters:
+    ///   - needsPayload: false if datagrams may be restored from their compact form.
+    ///   - bytesMax: a coarser tier is read if there are more; nil for all retained datagrams.
+    package func datagrams(of agents: AgentSelector, in interval: Range<Int64>, needsPayload: Bool = true, bytesMax: Int? = nil)
+        async throws -> DatagramPages
+    {
         let steps = try Steps(interval, step: nil), admission = try admit()
         let survey = SurveyRequest(agents: agents, interval: interval, reading: .datagrams)
         let plan = try await plan(survey, isExact: bytesMax == nil, costMax: bytesMax ?? 0)
-        return DatagramPages(plan, steps, admission)
+        return DatagramPages(plan, steps, admission, needsPayload: needsPayload)
     }
 }
 
@@ -110,16 +130,29 @@ struct DatagramsRequest: HistoryRequest {
 
     static let number: UInt8 = 4
 
-    func respond(_ context: ScanContext) -> Scanned<DatagramPage> {
+    func respond(_ context: ScanContext) -> Scanned<DatagramPage> { DatagramPage.scan(selection, context, for: .payload) }
+}
+
+struct RestoredDatagramsRequest: HistoryRequest {
+    let selection: Selection
+
+    static let number: UInt8 = 8
+    static let protocolVersion = 5
+
+    func respond(_ context: ScanContext) -> Scanned<DatagramPage> { DatagramPage.scan(selection, context, for: .datagrams) }
+}
+
+extension DatagramPage {
+    fileprivate static func scan(_ selection: Selection, _ context: ScanContext, for use: DatagramUse) -> Scanned<DatagramPage> {
         var page = DatagramPage(until: historyTimeMax)
         let bounds = selection.bounds ?? 0..<0
-        let report = context.scanDatagrams(selection) { entry, payload, _, weight in
-            let bytes = payload.extracting(RecordedDatagram.datagram(in: payload))
+        let report = DatagramScan(selection, context, for: use).run { scanned, payload in
+            let entry = scanned.entry, bytes = payload.extracting(RecordedDatagram.datagram(in: payload))
             guard entry.arrival < page.until, let header = try? DatagramHeader(bytes, udpSource: entry.agent) else { return }
             // The buffer is only read during the call.
             let datagram = PastDatagram(
                 arrival: entry.arrival, agent: entry.agent, udpSource: RecordedDatagram.udpSource(in: payload) ?? entry.agent,
-                weight: weight, number: UInt64(header.subAgent) << 32 | UInt64(header.sequenceNumber),
+                weight: scanned.weight, number: UInt64(header.subAgent) << 32 | UInt64(header.sequenceNumber),
                 bytes: unsafe bytes.withUnsafeBytes { unsafe Array($0) })
             page.add(datagram, from: bounds.lowerBound)
         }
@@ -128,6 +161,11 @@ struct DatagramsRequest: HistoryRequest {
 }
 
 extension DatagramsRequest {
+    func encode(into writer: inout WireWriter) { writer.write(selection) }
+    init(from reader: inout WireReader) throws(WireError) { selection = try reader.value() }
+}
+
+extension RestoredDatagramsRequest {
     func encode(into writer: inout WireWriter) { writer.write(selection) }
     init(from reader: inout WireReader) throws(WireError) { selection = try reader.value() }
 }

@@ -43,7 +43,14 @@ package final class HistoryCoordinator: Sendable {
     package func status() async throws -> HistoryStatus {
         let request = SurveyRequest(agents: .all, interval: 0..<historyTimeMax, reading: .status), surveys = try await survey(request)
         let plan = ScanPlan(surveys, agents: .all, interval: past, outages: await outages(), costMax: nil)
-        return HistoryStatus(surveys.compactMap(\.survey.status), plan)
+        let payloadTiers = await withTaskGroup(of: [Int: Intervals].self) { group in
+            // Earlier releases retain all datagrams with their payload.
+            for (host, survey) in surveys {
+                group.addTask { (try? await host.respond(to: PayloadTiersRequest())) ?? survey.status?.tiers ?? [:] }
+            }
+            return await group.reduce(into: []) { $0.append($1) }
+        }
+        return HistoryStatus(surveys.compactMap(\.survey.status), payloadTiers: payloadTiers, plan)
     }
 
     private var past: Range<Int64> { 0..<min(max(0, now()), historyTimeMax - 1) + 1 }

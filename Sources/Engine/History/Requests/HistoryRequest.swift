@@ -52,7 +52,7 @@ package struct AnyHistoryRequest: WireCodable, Sendable {
 
     private static let types: [any HistoryRequest.Type] = [
         SurveyRequest.self, FlowTotalsRequest.self, FlowSeriesRequest.self, PortsRequest.self, DatagramsRequest.self, PinRequest.self,
-        RoleEvidenceRequest.self, SamplingRequest.self,
+        RoleEvidenceRequest.self, SamplingRequest.self, RestoredDatagramsRequest.self, PayloadTiersRequest.self,
     ]
 
     package init(_ request: any HistoryRequest) { self.request = request }
@@ -118,8 +118,11 @@ struct PinRequest: HistoryRequest {
 
     func respond(_ context: ScanContext) -> Bool {
         context.store.state.withLock { state in
+            let span = state.metadata.timeline.last
             for (agent, times) in pins where state.pendingPins.count < PinRequest.agentsMax || state.pendingPins[agent] != nil {
-                state.pendingPins[agent, default: Intervals()].formUnion(times)
+                for range in times.clamped(to: span.interval).ranges {
+                    state.pendingPins[agent, default: Intervals()].insert(range.shifted(by: span.offset))
+                }
             }
         }
         return true

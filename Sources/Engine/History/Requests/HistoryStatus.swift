@@ -1,6 +1,7 @@
 // The size and the reach of the history, of one host or of all.
 
 package import Bytes
+internal import Synchronization
 package import Wire
 
 package struct HistoryStatus: Sendable {
@@ -10,6 +11,8 @@ package struct HistoryStatus: Sendable {
     package private(set) var diskErrors: [String] = []
     /// The times at each downsampling of the busiest agent, such as 16 for 1 in 16.
     package private(set) var tiers: [Int: Intervals] = [:]
+    /// The same for the datagrams with their payload. Not part of a host's message; see ``PayloadTiersRequest``.
+    package private(set) var payloadTiers: [Int: Intervals] = [:]
     /// The times at each step of port counters, in nanoseconds; 0 for single polls.
     package private(set) var portTiers: [Int: Intervals] = [:]
     package private(set) var pins: [IPAddress: Intervals] = [:]
@@ -20,20 +23,17 @@ package struct HistoryStatus: Sendable {
         if let disk = snapshot.disk {
             diskBytes = disk.bytes
             diskBytesMax = disk.bytesMax
-            diskErrors = disk.error.map { [$0] } ?? []
         }
-        for (interval, level) in snapshot.levels(in: 0..<historyTimeMax) {
-            tiers[snapshot.oneIn(level: level, in: interval), default: Intervals()].insert(interval)
+        diskErrors = [snapshot.disk?.error, store.state.withLock { $0.directoryError }].compactMap(\.self)
+        tiers = snapshot.tiers(for: .frames)
+        for part in snapshot.portParts(in: 0..<historyTimeMax, tier: 0) {
+            portTiers[Int(Layer.portSteps[part.level]), default: Intervals()].insert(part.interval)
         }
-        for (part, times) in snapshot.portParts(in: 0..<historyTimeMax, tier: 0) {
-            portTiers[Int(Layer.portSteps[part.level]), default: Intervals()].insert(times)
-        }
-        let missing = snapshot.missing(of: Layer.pinned)
-        pins = snapshot.metadata.pins.mapValues { $0.subtracting(missing) }.filter { !$0.value.isEmpty }
+        for (agent, times) in DatagramForm.allCases.flatMap(snapshot.pins) { pins[agent, default: Intervals()].formUnion(times) }
     }
 
     /// Where hosts differ, the coarsest tier is reported.
-    init(_ hosts: [HistoryStatus], _ plan: ScanPlan) {
+    init(_ hosts: [HistoryStatus], payloadTiers: [[Int: Intervals]], _ plan: ScanPlan) {
         for host in hosts {
             (bytes, bytesMax) = (bytes &+ host.bytes, bytesMax &+ host.bytesMax)
             (diskBytes, diskBytesMax) = (diskBytes &+ host.diskBytes, diskBytesMax &+ host.diskBytesMax)
@@ -52,6 +52,34 @@ package struct HistoryStatus: Sendable {
             return result
         }
         (tiers, portTiers) = (merged(hosts.map(\.tiers)), merged(hosts.map(\.portTiers)))
+        self.payloadTiers = merged(payloadTiers).filter { $0.key != PayloadTiersRequest.absent }
+    }
+}
+
+struct PayloadTiersRequest: HistoryRequest {
+    static let number: UInt8 = 9
+    static let protocolVersion = 5
+    static let needsMemory = false
+    /// The tier of the times that were recorded, but have no payload.
+    fileprivate static let absent = Int.max
+
+    init() {}
+    init(from reader: inout WireReader) {}
+    func encode(into writer: inout WireWriter) {}
+
+    func respond(_ context: ScanContext) -> [Int: Intervals] {
+        let snapshot = HistorySnapshot(context.store)
+        var tiers = snapshot.tiers(for: .payload)
+        tiers[PayloadTiersRequest.absent] = snapshot.missing(of: DatagramForm.original.layers.upperBound - 1)
+        return tiers
+    }
+}
+
+extension HistorySnapshot {
+    func tiers(for use: DatagramUse) -> [Int: Intervals] {
+        timeline.visible.flatMap { levels(in: $0.interval, for: use) }.reduce(into: [:]) { tiers, one in
+            tiers[one.level == 0 ? 1 : oneIn(level: one.level, in: one.interval), default: Intervals()].insert(one.interval)
+        }
     }
 }
 

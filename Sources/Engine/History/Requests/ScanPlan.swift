@@ -35,7 +35,7 @@ struct ScanPlan: Sendable {
     /// For each needed shard, the times that no host holds.
     private var missing: [Int: Intervals] = [:]
     /// The times that are left out because scans could not read them, and the number of such scans.
-    private var excluded = Intervals(), exclusionCount = 0
+    private(set) var excluded = Intervals(), exclusionCount = 0
     /// The times at which datagrams of any shard may have been lost before they reached a host. Those that did arrive are read.
     private(set) var outages = Intervals()
     private let shardCount: Int
@@ -51,7 +51,10 @@ struct ScanPlan: Sendable {
         _ surveys: [(host: any HistoryHost, survey: Survey)], agents: AgentSelector, interval: Range<Int64>, outages: [Range<Int64>],
         costMax: Int?
     ) {
-        let shardCount = surveys.map(\.survey.shardCount).max() ?? 1, surveys = surveys.filter { $0.survey.shardCount == shardCount }
+        // Hosts differ if some have recorded this interval with another number of shards.
+        let shardCount = surveys.reduce(1) { RecordedIntervals.commonShardCount($0, $1.survey.shardCount) ?? $0 }
+        let surveys = surveys.filter { shardCount.isMultiple(of: $0.survey.shardCount) }
+        let holdings = surveys.map { $0.survey.holdings.divided(from: $0.survey.shardCount, into: shardCount) }
         self.shardCount = shardCount
         for outage in outages { self.outages.insert(outage.clamped(to: interval)) }
         var agents = agents, needed = Set(0..<shardCount)
@@ -64,7 +67,7 @@ struct ScanPlan: Sendable {
         var left = Array(repeating: Intervals(interval), count: shardCount)
         // The time that each host is read for and that it holds: a replica's costs are not incurred.
         var shares = Array(repeating: (read: 0.0, held: 0.0), count: surveys.count)
-        for (host, holding) in ScanPlan.byPreference(surveys.map(\.survey.holdings)) where needed.contains(holding.shard) {
+        for (host, holding) in ScanPlan.byPreference(holdings) where needed.contains(holding.shard) {
             let taken = left[holding.shard].clamped(to: holding.interval)
             times[host][holding.shard].formUnion(taken)
             held.formUnion(taken)
@@ -76,7 +79,7 @@ struct ScanPlan: Sendable {
         func cost(_ level: Int) -> Double {
             zip(surveys, shares).reduce(0) { $0 + Double($1.0.survey.costs.prefix(level + 1).last ?? 0) * $1.1.read / max(1, $1.1.held) }
         }
-        let levels = 0..<min(max(1, surveys.map(\.survey.costs.count).max() ?? 1), Layer.datagrams.count)
+        let levels = 0..<min(max(1, surveys.map(\.survey.costs.count).max() ?? 1), Layer.ranks.count)
         let level = costMax.map { limit in levels.first { cost($0) <= Double(limit) } ?? levels.upperBound - 1 } ?? 0
         for (index, one) in surveys.enumerated() where shares[index].read > 0 {
             parts.append((one.host, Selection(agents: agents, times: times[index], level: level)))

@@ -21,31 +21,45 @@ struct SurveyRequest: HistoryRequest {
     }
 
     func respond(_ context: ScanContext) -> Survey {
-        let snapshot = HistorySnapshot(context.store), listed = context.addresses(agents)
-        var survey = Survey(shardCount: snapshot.metadata.holdings.shardCount, agents: listed?.ordered() ?? [])
-        let deleted = snapshot.missing(of: (reading == .ports ? Layer.ports : Layer.datagrams).upperBound - 1)
-        // A worker that has received nothing yet still holds its original shards.
-        let start = max(snapshot.floor, context.store.seen?.lowerBound ?? historyTimeMax - 1)
-        survey.holdings = snapshot.metadata.holdings.all(seen: start..<historyTimeMax).flatMap { holding in
-            Intervals(holding.interval).subtracting(deleted).ranges.map { range in
-                let isOriginal = holding.isOriginal && range.lowerBound == holding.interval.lowerBound
-                return RecordedInterval(shard: holding.shard, interval: range, isOriginal: isOriginal, isPrimary: holding.isPrimary)
-            }
-        }
+        let seen = context.store.seen, snapshot = HistorySnapshot(context.store), listed = context.addresses(agents)
+        let (shardCount, holdings) = holdings(in: snapshot, since: seen?.lowerBound)
+        var survey = Survey(shardCount: shardCount, agents: listed?.ordered() ?? [], holdings: holdings)
         switch reading {
         case .status: survey.status = HistoryStatus(snapshot, of: context.store)
         case .datagrams:
-            for level in Layer.datagrams where survey.costs.last ?? .max > ScanPlan.costMax / 1024 {
-                let parts = snapshot.datagramParts(in: interval, level: level), pinned = snapshot.pinnedParts(in: interval, level: level)
+            let levels = snapshot.levels(in: interval, for: listed == nil ? .frames : .datagrams)
+            for level in Layer.ranks where survey.costs.last ?? .max > ScanPlan.costMax / 1024 {
+                let parts = snapshot.parts(of: levels, level: level), pinned = snapshot.pinned(of: levels, level: level).parts
                 survey.costs.append(snapshot.cost(of: parts, agents: listed) + snapshot.cost(of: pinned, agents: listed) >> level)
             }
         case .ports:
             // A byte of port counters takes about four times as long as a byte of a datagram.
             survey.costs = Layer.portSteps.indices.map {
-                4 * snapshot.cost(of: snapshot.portParts(in: interval, tier: $0).map(\.part), agents: listed)
+                4 * snapshot.cost(of: snapshot.portParts(in: interval, tier: $0), agents: listed)
             }
         }
         return survey
+    }
+
+    /// - Parameter start: the first stored time of this process.
+    private func holdings(in snapshot: HistorySnapshot, since start: Int64?) -> (shardCount: Int, holdings: [RecordedInterval]) {
+        let coarsest = (reading == .ports ? [Layer.ports] : DatagramForm.allCases.map(\.layers)).map { $0.upperBound - 1 }
+        var deleted = coarsest.reduce(Intervals(0..<historyTimeMax)) { $0.intersection(snapshot.missing(of: $1)) }
+        deleted.formUnion(snapshot.expired)
+        func times(_ stored: Range<Int64>) -> Intervals { snapshot.timeline.clockTimes(Intervals(stored)) }
+        let (shardCount, all) = snapshot.metadata.holdings.survey(seen: (start ?? historyTimeMax - 1)..<historyTimeMax) {
+            times($0).subtracting(deleted).overlaps(interval)
+        }
+        let holdings = all.flatMap { holding in
+            // A worker that has received nothing yet still holds its original shards.
+            if start == nil, holding.interval.upperBound == historyTimeMax { return holding.isOriginal ? [holding] : [] }
+            let first = holding.interval.lowerBound - snapshot.timeline.span(at: holding.interval.lowerBound).offset
+            return times(holding.interval).subtracting(deleted).ranges.map {
+                let isOriginal = holding.isOriginal && $0.lowerBound == first
+                return RecordedInterval(shard: holding.shard, interval: $0, isOriginal: isOriginal, isPrimary: holding.isPrimary)
+            }
+        }
+        return (shardCount, holdings)
     }
 }
 

@@ -20,7 +20,7 @@ struct RoleEvidenceRequest: HistoryRequest {
 
     func respond(_ context: ScanContext) -> Scanned<RoleEvidence> {
         var collector = EvidenceCollector(self, context.topology)
-        let report = context.scanDatagrams(selection) { collector.add($0, $1, of: $2, weight: $3) }
+        let report = DatagramScan(selection, context, for: .datagrams).run { collector.add($0.entry, $1, of: $0.agent, weight: $0.weight) }
         return Scanned(report: report, result: collector.evidence)
     }
 }

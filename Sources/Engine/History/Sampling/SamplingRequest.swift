@@ -47,7 +47,7 @@ struct SamplingRequest: HistoryRequest {
             else { return }
             collector.ports[port, default: PortComparison()].add(point, within: bounds)
         }
-        let report = context.scanDatagrams(selection) { entry, payload, _, weight in collector.add(entry, payload, weight: weight) }
+        let report = DatagramScan(selection, context, for: .datagrams).run { collector.add($0.entry, $1, weight: $0.weight) }
         return Scanned(report: report, result: unreadable.isEmpty && report.unreadable.isEmpty ? collector.verdicts : [])
     }
 }

@@ -1,144 +1,163 @@
-// The blocks and segments at one moment, for one scan. Each layer is read from memory as far back as it is complete there, and
-// from disk before that.
+// The blocks, chunks and segments at one moment, for one scan. Each layer is read from memory as far back as it is complete there,
+// and from disk before that. All times of this interface are the clock's; see `Timeline`.
 
 internal import Bytes
+internal import SFlow
 internal import Synchronization
 
 final class HistorySnapshot {
     /// The entries of a layer in an interval.
     struct Part {
         let layer: Int
-        let interval: Range<Int64>
-        /// For datagrams: the level at which the interval is read.
+        var interval: Range<Int64>
+        /// For datagrams: the level at which the interval is read. For port counters: the tier.
         var level = 0
+        /// Entries up to this much later are read as well.
+        var reach: Int64 = 0
     }
 
+    /// Takes compact datagrams as they are, which saves restoring them.
+    struct FrameConsumer {
+        /// The records that it needs.
+        let records: FlowLayoutSet
+        let body: (SampleFrame, [CompactEntry], Part) -> Void
+    }
+
+    /// A part within one span of the timeline, with its stored times on disk and in memory.
+    private struct Piece {
+        let part: Part, offset: Int64
+        let older: Range<Int64>, newer: Range<Int64>
+    }
+
+    /// In stored time.
     let metadata: HistoryMetadata
+    let timeline: Timeline
     let disk: (any DiskSnapshot)?
-    let floor: Int64
-    private var blocks: [[Block]]
-    /// By layer: the time from which it is read from memory.
+    private var slices: [[BlockSlice]], chunks: [[Chunk]]
+    /// By layer: the stored time from which it is read from memory.
     private let cuts: [Int64]
-    private let lost: [Intervals]
+    private let missing: [Intervals]
 
-    init(_ store: HistoryStore) {
-        let state = store.state.withLock { $0 }
+    /// - Parameter inStoredTime: whether to use stored times instead of the clock's.
+    init(_ store: HistoryStore, inStoredTime: Bool = false) {
+        let state = store.state.withLock { $0 }, timeline = inStoredTime ? Timeline() : state.metadata.timeline
         metadata = state.metadata
+        self.timeline = timeline
         disk = state.disk
-        floor = state.floor
-        blocks = state.layers.map { $0.sealed + $0.open }
-        cuts = state.layers.map { max($0.horizon, state.floor) }
-        lost = state.layers.map(\.lost)
-    }
-
-    func missing(of layer: Int) -> Intervals {
-        guard let disk else { return Intervals(0..<cuts[layer]) }
-        var missing = disk.missing(of: layer)
-        missing.formUnion(lost[layer])
-        missing.insert(disk.until..<historyTimeMax)
-        return missing.clamped(to: 0..<cuts[layer])
-    }
-
-    func extents(of layer: Int) -> [Extent] { (disk?.extents(of: layer) ?? []) + blocks[layer].compactMap(\.extent) }
-
-    // MARK: Levels
-
-    /// The finest level that is complete at each time of an interval, in order of time. Times without any are left out.
-    func levels(in interval: Range<Int64>) -> [(interval: Range<Int64>, level: Int)] {
-        var levels: [(interval: Range<Int64>, level: Int)] = [], left = Intervals(interval)
-        for layer in Layer.datagrams.reversed() {
-            let missing = missing(of: layer)
-            if layer + 1 < Layer.datagrams.upperBound { levels += left.intersection(missing).ranges.map { ($0, layer + 1) } }
-            left = left.subtracting(missing)
-        }
-        return (levels + left.ranges.map { ($0, 0) }).ordered { $0.interval.lowerBound < $1.interval.lowerBound }
-    }
-
-    /// What has to be read for the datagrams of an interval, at this level or else at the finest one that is complete.
-    func datagramParts(in interval: Range<Int64>, level wanted: Int) -> [Part] {
-        levels(in: interval).flatMap { interval, level in
-            (max(level, wanted)..<Layer.datagrams.upperBound).map { Part(layer: $0, interval: interval, level: max(level, wanted)) }
+        slices = state.layers.indices.map(state.slices)
+        chunks = state.layers.map(\.chunks)
+        cuts = state.layers.map(\.horizon)
+        missing = state.layers.enumerated().map { layer, contents in
+            var missing = state.disk?.missing(of: layer) ?? Intervals(0..<historyTimeMax)
+            missing.formUnion(contents.lost)
+            return timeline.clockTimes(missing.clamped(to: 0..<contents.horizon))
         }
     }
 
-    /// The parts of the pinned layer that have more datagrams than ``datagramParts(in:level:)``.
-    func pinnedParts(in interval: Range<Int64>, level wanted: Int) -> [Part] {
-        guard !metadata.pins.isEmpty else { return [] }
-        var coarser = Intervals()
-        for (interval, level) in levels(in: interval) where level > wanted { coarser.insert(interval) }
-        return coarser.subtracting(missing(of: Layer.pinned)).ranges.map { Part(layer: Layer.pinned, interval: $0, level: wanted) }
+    func missing(of layer: Int) -> Intervals { missing[layer] }
+
+    /// The times beyond the retention period. Queries that have begun can still read them.
+    var expired: Intervals { timeline.clockTimes(Intervals(0..<metadata.expiredUntil)) }
+
+    /// Those that overlap an interval; their own are in stored time.
+    func extents(of layer: Int, in interval: Range<Int64>) -> [Extent] {
+        let stored = pieces(of: [Part(layer: layer, interval: interval)]).map { $0.part.interval.shifted(by: $0.offset) }
+        let all = (disk?.extents(of: layer) ?? []) + chunks[layer].map(\.extent) + slices[layer].compactMap(\.extent)
+        return all.filter { extent in stored.contains { $0.overlaps(extent.interval) } }
     }
 
-    /// The downsampling of the busiest agent at a level.
-    func oneIn(level: Int, in interval: Range<Int64>) -> Int {
-        let rarities = Layer.datagrams.flatMap { extents(of: $0).filter { $0.interval.overlaps(interval) }.map(\.rarity) }
-        return Layer.oneIn(level: level, rarity: rarities.min() ?? 0)
+    /// The times at which a layer is complete in memory.
+    func timesInMemory(of layer: Int) -> Intervals {
+        timeline.clockTimes(Intervals(from: cuts[layer], to: .max)).subtracting(missing[layer])
     }
 
-    // MARK: Reading
-
-    /// An estimate of the work of reading, as a number of bytes in memory.
+    /// An estimate of the work of reading, as a number of bytes in blocks.
     func cost(of parts: [Part], agents: Set<IPAddress>?) -> Int {
-        let hashes = agents.map { $0.map(\.stableHash) }
-        return parts.reduce(0) { sum, part in
-            let (older, newer) = split(part)
-            var bytes = older.isEmpty ? 0 : disk?.cost(of: part.layer, in: older, agentHashes: hashes?.map { $0...$0 }) ?? 0
-            forEachBlock(of: part.layer, in: newer, agentHashes: hashes) { block, extent in
-                guard let agents else { return bytes += Int(Double(extent.bytes) * extent.share(in: newer)) }
-                block.withBytes { Entry.forEach(in: $0) { entry, _ in if agents.contains(entry.agent) { bytes += entry.byteCount } } }
+        let hashes = agents.map { $0.map(\.stableHash) }, ranges = hashes?.map { $0...$0 }
+        return pieces(of: parts).reduce(0) { sum, piece in
+            var bytes = piece.older.isEmpty ? 0 : disk?.cost(of: piece.part.layer, in: piece.older, agentHashes: ranges) ?? 0
+            for chunk in chunks(of: piece) {
+                let share = chunk.extent.share(in: piece.newer) * FrameSummary.share(of: ranges, in: chunk.frames, chunk.encoding)
+                bytes += Int(Double(chunk.extent.bytes) * share)
+            }
+            for slice in slices(of: piece, agentHashes: hashes) {
+                if let agents {
+                    slice.withBytes { Entry.forEach(in: $0) { entry, _ in if agents.contains(entry.agent) { bytes += entry.byteCount } } }
+                } else {
+                    bytes += Int(Double(slice.range.count) * (slice.extent?.share(in: piece.newer) ?? 0))
+                }
             }
             return sum + bytes
         }
     }
 
     /// Calls `body` with the entries of the parts and their payloads, in no particular order. The snapshot cannot be used afterwards:
-    /// it releases each block as soon as possible, so that a long scan retains little evicted memory.
+    /// it releases its memory as soon as possible, so that a long scan retains little that has been evicted.
     /// - Parameters:
     ///   - agents: nil for all.
     ///   - hashRange: selects a partition of all agents, by their `stableHash`.
     /// - Returns: the times whose entries could not be read.
     func read(
         _ parts: [Part], agents: Set<IPAddress>?, hashRange: ClosedRange<UInt64>? = nil, isCancelled: () -> Bool,
-        _ body: (Entry, RawSpan, Part) -> Void
+        frames consumer: FrameConsumer? = nil, _ body: (Entry, RawSpan, Part) -> Void
     ) -> Intervals {
-        let hashes = agents.map { $0.map(\.stableHash) }
-        func visit(_ bytes: RawSpan, _ part: Part, _ interval: Range<Int64>) {
-            Entry.forEach(in: bytes) { entry, offset in
-                guard interval.contains(entry.arrival), agents?.contains(entry.agent) ?? true,
-                    hashRange?.contains(entry.agent.stableHash) ?? true
-                else { return }
-                body(entry, bytes.extracting(offset + Entry.headerBytes..<offset + entry.byteCount), part)
+        let hashes = agents.map { $0.map(\.stableHash) }, ranges = hashes?.map { $0...$0 } ?? hashRange.map { [$0] }
+        let pieces = pieces(of: parts), decoder = FrameDecoder()
+        var unreadable = Intervals()
+        func visit(_ frame: RawSpan, _ encoding: FrameEncoding, _ interval: Range<Int64>, _ piece: Piece) {
+            guard !isCancelled() else { return }
+            let filter = EntryFilter(interval: interval, offset: piece.offset, agents: agents, hashRange: hashRange)
+            do {
+                guard encoding == .samples, let consumer else {
+                    return try decoder.read(frame, encoding, filter) { body($0, $1, piece.part) }
+                }
+                let entries = try decoder.readSamples(frame, filter, records: consumer.records)
+                if !entries.isEmpty { consumer.body(decoder.samples, entries, piece.part) }
+            } catch {
+                noteUnreadable(interval, piece)
             }
         }
-        var pending: [(block: Block, part: Part)] = []
-        for part in parts {
-            forEachBlock(of: part.layer, in: split(part).newer, agentHashes: hashes) { block, _ in pending.append((block, part)) }
+        func noteUnreadable(_ stored: Range<Int64>, _ piece: Piece) {
+            let described = stored.lowerBound - piece.part.reach..<stored.upperBound
+            unreadable.insert(described.shifted(by: -piece.offset).clamped(to: piece.part.interval))
         }
-        blocks = []
-        pending.reverse()
-        while let (block, part) = pending.popLast() {
-            if !isCancelled() { block.withBytes { visit($0, part, split(part).newer) } }
+        var pendingSlices = Array(pieces.flatMap { piece in slices(of: piece, agentHashes: hashes).map { ($0, piece) } }.reversed())
+        var pendingChunks = Array(pieces.flatMap { piece in chunks(of: piece).map { ($0, piece) } }.reversed())
+        (slices, chunks) = ([], [])
+        while let (slice, piece) = pendingSlices.popLast() { slice.withBytes { visit($0, .uncompressed, piece.newer, piece) } }
+        while let (chunk, piece) = pendingChunks.popLast(), !isCancelled() {
+            for (_, frame) in chunk.encoded(agentHashes: ranges).frames {
+                // Any bytes are valid values.
+                visit(unsafe frame.span.bytes, chunk.encoding, chunk.extent.interval.clamped(to: piece.newer), piece)
+            }
         }
-        var unreadable = Intervals()
-        let ranges = hashes?.map { $0...$0 } ?? hashRange.map { [$0] }
-        for part in parts {
-            let older = split(part).older
-            guard let disk, !older.isEmpty else { continue }
-            let damaged = disk.read(part.layer, in: older, agentHashes: ranges, isCancelled: isCancelled) { visit($0, part, older) }
-            unreadable.formUnion(damaged.clamped(to: older))
+        for piece in pieces where !piece.older.isEmpty {
+            let damaged = disk?.read(piece.part.layer, in: piece.older, agentHashes: ranges, isCancelled: isCancelled) {
+                visit($0, $1, $2, piece)
+            }
+            for range in damaged?.clamped(to: piece.older).ranges ?? [] { noteUnreadable(range, piece) }
         }
         return unreadable
     }
 
-    private func split(_ part: Part) -> (older: Range<Int64>, newer: Range<Int64>) {
-        (part.interval.clamped(to: 0..<cuts[part.layer]), part.interval.clamped(to: cuts[part.layer]..<Int64.max))
+    private func pieces(of parts: [Part]) -> [Piece] {
+        parts.flatMap { part in
+            timeline.visible.filter { $0.interval.overlaps(part.interval) }.map { span in
+                var part = part
+                part.interval = part.interval.clamped(to: span.interval)
+                let own = span.base..<timeline.span(at: span.base).end, times = part.interval.shifted(by: span.offset).clamped(to: own)
+                let stored = (times.lowerBound..<times.upperBound + part.reach).clamped(to: own), cut = cuts[part.layer]
+                return Piece(
+                    part: part, offset: span.offset, older: stored.clamped(to: 0..<cut), newer: stored.clamped(to: cut..<Int64.max))
+            }
+        }
     }
 
-    private func forEachBlock(of layer: Int, in interval: Range<Int64>, agentHashes: [UInt64]?, _ body: (Block, Extent) -> Void) {
-        for block in blocks[layer] {
-            guard let extent = block.extent, extent.interval.overlaps(interval), agentHashes?.contains(where: block.mayContain) ?? true
-            else { continue }
-            body(block, extent)
+    private func chunks(of piece: Piece) -> [Chunk] { chunks[piece.part.layer].filter { $0.extent.interval.overlaps(piece.newer) } }
+
+    private func slices(of piece: Piece, agentHashes: [UInt64]?) -> [BlockSlice] {
+        slices[piece.part.layer].filter {
+            $0.extent?.interval.overlaps(piece.newer) == true && agentHashes?.contains(where: $0.block.mayContain) ?? true
         }
     }
 }

@@ -27,9 +27,9 @@ final class ScannedAgent {
     }
 
     /// The coarsest level at which any of the agent's times is read from the layers, rather than from its pins.
-    func coarsestLevel(among parts: [HistorySnapshot.Part], pinnable: Intervals) -> Int {
+    func coarsestLevel(among parts: [HistorySnapshot.Part]) -> Int {
         if let coarsestLevel { return coarsestLevel }
-        let unpinned = times.subtracting(pins.intersection(pinnable))
+        let unpinned = times.subtracting(pins)
         let level = parts.reduce(0) { unpinned.overlaps($1.interval) ? max($0, $1.level) : $0 }
         coarsestLevel = level
         return level
@@ -60,6 +60,8 @@ struct ScannedAgents {
     private let selection: Selection
     private let pins: [IPAddress: Intervals]
     private var agents: [IPAddress: ScannedAgent?] = [:]
+    /// Frames have the entries of an agent in a row.
+    private var last: ScannedAgent?
 
     /// Forged agent addresses must not fill the memory.
     private static let countMax = 32_768
@@ -73,7 +75,11 @@ struct ScannedAgents {
     /// nil if the agent is not selected. A list of agents is not checked here: scans read only their entries.
     subscript(address: IPAddress) -> ScannedAgent? {
         mutating get {
-            if let known = agents[address] { return known }
+            if let last, last.address == address { return last }
+            if let known = agents[address] {
+                last = known
+                return known
+            }
             if agents.count >= ScannedAgents.countMax { agents.removeAll(keepingCapacity: true) }
             let times = selection.times[Selection.shard(of: address, count: selection.times.count)]
             let agent = ScannedAgent(address, times: times, pins: pins[address] ?? Intervals(), context)

@@ -28,7 +28,7 @@ extension Selection: WireCodable {
     }
 
     init(from reader: inout WireReader) throws(WireError) {
-        self.init(agents: try reader.value(), times: try reader.value(), level: try reader.integer(in: 0...Layer.datagrams.upperBound - 1))
+        self.init(agents: try reader.value(), times: try reader.value(), level: try reader.integer(in: 0...Layer.ranks.upperBound - 1))
         guard !times.isEmpty, bounds?.upperBound ?? 0 <= historyTimeMax else { throw reader.fault(.badValue) }
     }
 }

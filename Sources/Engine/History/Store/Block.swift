@@ -4,7 +4,7 @@ internal import Bytes
 internal import CPrefetch
 package import Synchronization
 
-/// The summary of a block or of a segment on disk.
+/// The summary of a block, a chunk or a segment on disk.
 package struct Extent: Sendable {
     /// From the earliest arrival to just after the latest.
     package var interval: Range<Int64>
@@ -21,6 +21,35 @@ package struct Extent: Sendable {
 
     /// The share of the extent's time that is in `range`.
     package func share(in range: Range<Int64>) -> Double { Double(interval.clamped(to: range).count) / Double(max(1, interval.count)) }
+
+    package func adding(_ other: Extent) -> Extent {
+        Extent(
+            interval: min(interval.lowerBound, other.interval.lowerBound)..<max(interval.upperBound, other.interval.upperBound),
+            bytes: bytes + other.bytes, rarity: min(rarity, other.rarity))
+    }
+}
+
+/// Consecutive entries of a block.
+package struct BlockSlice: Sendable {
+    package let block: Block
+    package let range: Range<Int>
+
+    /// Up to the entry that was appended last.
+    package init(_ block: Block, from start: Int) { (self.block, range) = (block, start..<block.usedBytes) }
+
+    /// That of the whole block; nil if the slice is empty.
+    var extent: Extent? { range.isEmpty ? nil : block.extent }
+
+    var firstArrival: Int64? { withBytes { try? Int64(truncatingIfNeeded: $0.uint64(at: 0)) } }
+
+    /// Without the entries that are in a journal on disk.
+    package var unjournaled: BlockSlice {
+        BlockSlice(block: block, range: range.clamped(to: min(block.journaledBytes.load(ordering: .relaxed), range.upperBound)..<Int.max))
+    }
+
+    private init(block: Block, range: Range<Int>) { (self.block, self.range) = (block, range) }
+
+    func withBytes<Result>(_ body: (RawSpan) -> Result) -> Result { block.withBytes { body($0.extracting(range)) } }
 }
 
 /// Sendable although it holds a pointer: bytes are never changed after `byteCount` has published them.
@@ -33,12 +62,20 @@ package final class Block: @unchecked Sendable {
     private let first = Atomic(Int64.max), last = Atomic<Int64>(0), rarity = Atomic(Int.max)
     /// A Bloom filter of the agents: the index with which a scan for some agents skips most blocks.
     private let agents0 = Atomic<UInt64>(0), agents1 = Atomic<UInt64>(0), agents2 = Atomic<UInt64>(0), agents3 = Atomic<UInt64>(0)
-    /// Number of bytes that are on disk.
-    package let persistedBytes = Atomic(0)
+    /// Number of bytes that are on disk as they are, and in compact form in a journal.
+    package let persistedBytes = Atomic(0), journaledBytes = Atomic(0)
 
     init(capacity: Int, in memory: BlockMemory) {
         (self.capacity, self.memory) = (capacity, memory)
         unsafe base = memory.allocate(capacity)
+    }
+
+    /// For a part of a ``Chunk``.
+    convenience init(copying bytes: RawSpan, in memory: BlockMemory) {
+        self.init(capacity: bytes.byteCount, in: memory)
+        var output = unsafe BlockOutput(position: base, room: capacity)
+        output.put(bytes)
+        byteCount.store(capacity, ordering: .releasing)
     }
 
     deinit { unsafe memory.deallocate(base, byteCount: capacity) }
@@ -99,8 +136,8 @@ package final class Block: @unchecked Sendable {
 /// Writes one entry into a block. Every write is checked against the entry's size.
 @safe
 struct BlockOutput {
-    fileprivate var position: UnsafeMutableRawPointer
-    fileprivate var room: Int
+    var position: UnsafeMutableRawPointer
+    var room: Int
 
     @inline(__always)
     mutating func put<Word: FixedWidthInteger & BitwiseCopyable>(_ word: Word) {

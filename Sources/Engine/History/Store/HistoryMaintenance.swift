@@ -7,10 +7,11 @@ internal import Synchronization
 package final class HistoryMaintenance {
     let store: HistoryStore
     let recorder: Recorder
-    private var clearings = 0
 
     /// Datagrams from other ingest nodes may be this much older than the newest one.
     private static let lateness = 3 * second
+    /// A slow layer is compacted after this time, which bounds its journal on disk.
+    private static let pendingAgeMax = 600 * second
 
     package init(_ store: HistoryStore) {
         self.store = store
@@ -18,43 +19,48 @@ package final class HistoryMaintenance {
     }
 
     package func run() {
-        if store.state.withLock({ $0.clearings }) != clearings {
-            // The clock was set back, and the open blocks here still have later times.
-            recorder.restart()
-            clearings = store.state.withLock { $0.clearings }
-        }
         guard let now = store.seen?.upperBound else { return }
         let settled = max(0, now - HistoryMaintenance.lateness)
         for tier in Layer.portSteps.indices.dropFirst() { rollUp(tier, until: settled) }
-        copyPins(until: settled)
+        copyPins(settled: settled, now: now)
+        store.compact { $0.contains { now - ($0.firstArrival ?? now) > HistoryMaintenance.pendingAgeMax } }
     }
 
-    private func copyPins(until: Int64) {
-        let pending = store.state.withLock { $0.pendingPins }
+    private func copyPins(settled: Int64, now: Int64) {
+        let (pending, floor, horizon) = store.state.withLock { ($0.pendingPins, $0.floor, $0.layers[0].horizon) }
         guard !pending.isEmpty else { return }
-        let snapshot = HistorySnapshot(store), missing = snapshot.missing(of: Layer.pinned)
-        var pins = snapshot.metadata.pins.mapValues { $0.subtracting(missing) }.filter { !$0.value.isEmpty }
-        var due: [IPAddress: Intervals] = [:], all = Intervals()
+        copy(pending, as: .compact, in: floor..<max(floor, settled))
+        // At high rates, waiting for late datagrams would lose the originals of all others.
+        copy(pending, as: .original, in: floor..<max(floor, settled, horizon > floor ? min(now, horizon / 2 + now / 2) : 0))
+        store.state.withLock { state in
+            // Pins that were requested meanwhile remain.
+            for (agent, wanted) in pending {
+                let left = state.pendingPins[agent]?.subtracting(wanted.clamped(to: 0..<settled))
+                state.pendingPins[agent] = left?.isEmpty == false ? left : nil
+            }
+        }
+    }
+
+    private func copy(_ pending: [IPAddress: Intervals], as form: DatagramForm, in interval: Range<Int64>) {
+        // Scans would not find copies of earlier times before they are on disk.
+        let snapshot = HistorySnapshot(store, inStoredTime: true),
+            readable = snapshot.timesInMemory(of: form.pinned).subtracting(snapshot.expired)
+        var pins = snapshot.pins(form), due: [IPAddress: Intervals] = [:], all = Intervals()
         for (agent, wanted) in pending {
-            let times = wanted.clamped(to: min(snapshot.floor, until)..<until).subtracting(pins[agent] ?? Intervals()).subtracting(missing)
+            let times = wanted.clamped(to: interval).subtracting(pins[agent] ?? Intervals()).intersection(readable)
             if !times.isEmpty { due[agent] = times }
             all.formUnion(times)
         }
-        let parts = all.ranges.flatMap { snapshot.datagramParts(in: $0, level: 0) }
+        let levels = all.ranges.flatMap { snapshot.levels(in: $0, for: form == .original ? .payload : .datagrams) }
+        let parts = snapshot.parts(of: levels, level: 0)
         let unreadable = snapshot.read(parts, agents: Set(due.keys), isCancelled: { false }) { entry, payload, part in
             guard due[entry.agent]?.contains(entry.arrival) == true else { return }
             var copy = entry
             copy.level = part.level
-            recorder.append(copy, to: Layer.pinned) { $0.put(payload) }
+            copy.payloadBytes = payload.byteCount
+            recorder.append(copy, to: form.pinned) { $0.put(payload) }
         }
         for (agent, times) in due { pins[agent, default: Intervals()].formUnion(times.subtracting(unreadable)) }
-        store.state.withLock { state in
-            state.metadata.pins = pins
-            // Pins that were requested meanwhile remain.
-            for (agent, wanted) in pending {
-                let left = state.pendingPins[agent]?.subtracting(wanted.clamped(to: 0..<until))
-                state.pendingPins[agent] = left?.isEmpty == false ? left : nil
-            }
-        }
+        store.state.withLock { $0.metadata[pins: form] = pins }
     }
 }

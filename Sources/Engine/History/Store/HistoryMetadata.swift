@@ -5,32 +5,48 @@ package import Wire
 
 package struct HistoryMetadata: Sendable {
     var holdings = RecordedIntervals()
-    /// The times whose datagrams have been copied to the pinned layer.
-    var pins: [IPAddress: Intervals] = [:]
+    var timeline = Timeline()
+    private var originalPins: [IPAddress: Intervals] = [:], compactPins: [IPAddress: Intervals] = [:]
+    /// Earlier times are beyond the retention period.
+    package internal(set) var expiredUntil: Int64 = 0
     /// For each layer of port counters, the time up to which it has been computed from the one before.
     var rolledUntil = Layer.portSteps.map { $0 == 0 ? historyTimeMax : 0 }
 
     package init() {}
 
-    mutating func restart(forgettingFrom time: Int64, seen: Range<Int64>?) {
-        holdings.restart(forgettingFrom: time, seen: seen)
-        pins = pins.mapValues { $0.clamped(to: 0..<time) }
-        for tier in rolledUntil.indices.dropFirst() { rolledUntil[tier] = min(rolledUntil[tier], time) }
+    /// The times whose datagrams have been copied to the pinned layer.
+    subscript(pins form: DatagramForm) -> [IPAddress: Intervals] {
+        get { form == .original ? originalPins : compactPins }
+        set { if form == .original { originalPins = newValue } else { compactPins = newValue } }
+    }
+
+    /// The time up to which a layer is complete, if datagrams have been recorded up to `until`.
+    package func end(of layer: Int, until: Int64) -> Int64 {
+        Layer.ports.contains(layer) ? min(until, rolledUntil[layer - Layer.ports.lowerBound]) : until
     }
 }
 
-extension HistoryMetadata: WireCodable {
+extension HistoryMetadata {
     package func encode(into writer: inout WireWriter) {
-        writer.write(holdings)
-        writer.write(pins)
+        holdings.encode(into: &writer)
+        writer.write(originalPins)
         writer.write(rolledUntil)
+        writer.write(compactPins)
+        writer.write(timeline)
+        writer.write(expiredUntil)
     }
 
-    package init(from reader: inout WireReader) throws(WireError) {
-        holdings = try reader.value()
-        pins = try reader.value()
+    /// - Parameter format: the version of the history directory.
+    package init(from reader: inout WireReader, format: Int) throws(WireError) {
+        holdings = try RecordedIntervals(from: &reader, format: format)
+        originalPins = try reader.value()
         rolledUntil = try reader.value()
-        guard rolledUntil.count == Layer.ports.count, rolledUntil.allSatisfy((0...historyTimeMax).contains) else {
+        if format > 1 {
+            compactPins = try reader.value()
+            timeline = try reader.value()
+            expiredUntil = try reader.value()
+        }
+        guard rolledUntil.count == Layer.ports.count, (rolledUntil + [expiredUntil]).allSatisfy((0...historyTimeMax).contains) else {
             throw reader.fault(.badValue)
         }
     }

@@ -7,69 +7,94 @@ package protocol DiskSnapshot: Sendable {
     /// Size of the files, and its limit.
     var bytes: Int { get }
     var bytesMax: Int { get }
-    /// Entries that arrived from this time on have not been written yet.
-    var until: Int64 { get }
     /// Why the last write failed; nil if it succeeded.
     var error: String? { get }
 
     func extents(of layer: Int) -> [Extent]
 
-    /// The times whose entries were deleted or never written.
+    /// The times whose entries were deleted, or have not been written.
     func missing(of layer: Int) -> Intervals
 
     /// The number of bytes in memory that take as long to scan as this part of the segments.
     /// - Parameter agentHashes: nil for all agents.
     func cost(of layer: Int, in interval: Range<Int64>, agentHashes: [ClosedRange<UInt64>]?) -> Int
 
-    /// Calls `body` with runs of entries, which include those of this interval and these agents.
+    /// Calls `body` with the frames that may have these agents, and with the part of the interval for which each is to be read.
     /// - Parameter agentHashes: nil for all agents.
     /// - Returns: the times whose entries could not be read.
     func read(
-        _ layer: Int, in interval: Range<Int64>, agentHashes: [ClosedRange<UInt64>]?, isCancelled: () -> Bool, _ body: (RawSpan) -> Void
+        _ layer: Int, in interval: Range<Int64>, agentHashes: [ClosedRange<UInt64>]?, isCancelled: () -> Bool,
+        _ body: (RawSpan, FrameEncoding, Range<Int64>) -> Void
     ) -> Intervals
 }
 
-/// A block with bytes that are not on disk. The reference is weak, so that a slow disk does not keep evicted blocks in memory.
-package struct UnsavedBlock {
-    package private(set) weak var block: Block?
+/// A block or chunk with bytes that are not on disk. The reference is weak, so that a slow disk does not keep evicted data in memory.
+package struct Unsaved<Content: AnyObject> {
+    package fileprivate(set) weak var content: Content?
     package let interval: Range<Int64>
-    package let unsavedBytes: Int
+    package let byteCount: Int
+}
 
-    fileprivate init?(_ block: Block) {
-        guard let extent = block.extent else { return nil }
-        (interval, unsavedBytes) = (extent.interval, extent.bytes - block.persistedBytes.load(ordering: .relaxed))
-        guard unsavedBytes > 0 else { return nil }
-        self.block = block
-    }
+package struct UnsavedLayer {
+    /// Of a layer of originals.
+    package fileprivate(set) var blocks: [Unsaved<Block>] = []
+    package fileprivate(set) var chunks: [Unsaved<Chunk>] = []
+    /// The entries that await compaction and are in no journal, and the generation of the chunk that will have them.
+    package fileprivate(set) var pending: [BlockSlice] = []
+    package let generation: Int
+    /// The times of entries that were evicted before they were written.
+    package let lost: Intervals
 }
 
 /// What has to be written next.
 package struct UnsavedHistory {
-    /// By layer: blocks with bytes that are not on disk, and the times of entries that were evicted before they were written.
-    package let blocks: [[UnsavedBlock]], lost: [Intervals]
+    package let layers: [UnsavedLayer]
     package let metadata: HistoryMetadata
-    /// Entries before `floor` must not be written: the disk has those times already.
-    package let floor: Int64, until: Int64
+    package let until: Int64
+
+    /// The size of what eviction could lose.
+    package var evictableBytes: Int { layers.flatMap { $0.blocks.map(\.byteCount) + $0.chunks.map(\.byteCount) }.reduce(0, +) }
+    package var isEmpty: Bool { evictableBytes == 0 && layers.allSatisfy(\.pending.isEmpty) }
 }
 
 extension HistoryStore {
-    /// Continues the history on disk. Must be called before anything is recorded.
-    package func restore(_ disk: any DiskSnapshot, _ metadata: HistoryMetadata, _ profiles: AgentProfiles) {
-        state.withLock {
-            $0.disk = disk
-            $0.floor = disk.until
-            $0.metadata = metadata
-            $0.profiles = profiles
+    /// Continues the history on disk, which was recorded up to `until`. Must be called before anything is recorded.
+    package func restore(_ disk: any DiskSnapshot, until: Int64, _ metadata: HistoryMetadata, _ profiles: AgentProfiles) {
+        state.withLock { state in
+            state.disk = disk
+            state.floor = until
+            state.metadata = metadata
+            state.metadata.timeline.end(at: until)
+            state.profiles = profiles
+            for layer in 0..<Layer.count { state.layers[layer].horizon = metadata.end(of: layer, until: until) }
         }
     }
 
-    package var unsaved: UnsavedHistory {
-        let seen = seen, state = state.withLock { $0 }
+    package func note(directoryError: String) { state.withLock { $0.directoryError = directoryError } }
+
+    package func unsaved(withOriginals: Bool) -> UnsavedHistory {
+        let seen = seen
+        // Not during a compaction: its chunk would replace a journal that has later entries too.
+        let (state, pending) = encoder.withLock { _ in self.state.withLock { ($0, $0.layers.map { $0.pending.map(\.slice) }) } }
         var metadata = state.metadata
         metadata.holdings = metadata.holdings.ended(seen: seen?.clamped(to: state.floor..<historyTimeMax))
-        return UnsavedHistory(
-            blocks: state.layers.map { ($0.sealed + $0.open).compactMap(UnsavedBlock.init) },
-            lost: state.layers.map(\.lost), metadata: metadata, floor: state.floor, until: max(state.floor, seen?.upperBound ?? 0))
+        let layers = state.layers.enumerated().map { layer, contents in
+            var unsaved = UnsavedLayer(generation: contents.generation, lost: contents.lost)
+            if !Layer.isOriginal(layer) {
+                unsaved.pending = pending[layer].map(\.unjournaled).filter { !$0.range.isEmpty }
+                unsaved.chunks = contents.chunks.filter { !$0.isPersisted.load(ordering: .relaxed) }.map {
+                    Unsaved(content: $0, interval: $0.extent.interval, byteCount: $0.byteCount)
+                }
+            } else if withOriginals {
+                unsaved.blocks = state.slices(of: layer).compactMap { slice in
+                    let byteCount = slice.range.count - slice.block.persistedBytes.load(ordering: .relaxed)
+                    return byteCount > 0
+                        ? slice.extent.map { Unsaved(content: slice.block, interval: $0.interval, byteCount: byteCount) } : nil
+                }
+            }
+            return unsaved
+        }
+        return UnsavedHistory(layers: layers, metadata: metadata, until: max(state.floor, seen?.upperBound ?? 0))
     }
 
     /// - Parameter lost: the losses that the snapshot includes in its missing times.

@@ -1,6 +1,7 @@
 // The intervals for which a process has received all datagrams of each shard. History does not move with a shard, so the
 // coordinator needs these to read each interval from exactly one worker, and to report gaps.
 
+internal import Bytes
 package import Wire
 
 package struct RecordedInterval: Hashable, Sendable {
@@ -21,10 +22,16 @@ package struct RecordedIntervals: Sendable {
         case at(Int64)
         /// With the next datagram.
         case next
+
+        func shifted(by offset: Int64, floor: Int64) -> Start {
+            if case .at(let time) = self { .at(max(floor, min(time, historyTimeMax) + offset)) } else { self }
+        }
     }
 
     package private(set) var shardCount = 1
     private var closed: [RecordedInterval] = []
+    /// What was recorded with other numbers of shards, by that number.
+    private var earlier: [Int: [RecordedInterval]] = [:]
     private var open: [Int: Start] = [:]
     var primaries: Set<Int> = []
 
@@ -33,14 +40,34 @@ package struct RecordedIntervals: Sendable {
 
     package init() {}
 
-    /// Intervals of another number of shards remain valid only if they cover all agents.
     mutating func setShardCount(_ count: Int) {
         guard count != shardCount else { return }
+        // Times with all shards do not depend on their number.
         let complete = byShard().reduce(Intervals(0..<historyTimeMax)) { $0.intersection($1) }
-        closed = complete.ranges.flatMap { range in (0..<count).map { RecordedInterval(shard: $0, interval: range) } }.suffix(
-            RecordedIntervals.closedMax)
+        earlier[shardCount] = closed.filter { !Intervals($0.interval).subtracting(complete).isEmpty }
+        earlier[1, default: []] += complete.ranges.map { RecordedInterval(shard: 0, interval: $0) }
+        closed = earlier.removeValue(forKey: count) ?? []
+        earlier = earlier.filter { !$0.value.isEmpty }
         (shardCount, open) = (count, [:])
     }
+
+    /// All holdings, in a number of shards that is a multiple of each number with which the wanted ones were recorded.
+    func survey(seen: Range<Int64>, isWanted: (Range<Int64>) -> Bool) -> (shardCount: Int, holdings: [RecordedInterval]) {
+        var groups = [(count: shardCount, holdings: all(seen: seen))], common = shardCount
+        for (count, holdings) in earlier.ordered(by: { $0.key < $1.key }) {
+            let wanted = holdings.filter { isWanted($0.interval) }
+            guard !wanted.isEmpty, let multiple = RecordedIntervals.commonShardCount(common, count) else { continue }
+            groups.append((count, wanted.suffix(RecordedIntervals.closedMax)))
+            common = multiple
+        }
+        return (common, groups.flatMap { $0.holdings.divided(from: $0.count, into: common) })
+    }
+
+    /// The least common multiple; nil if it exceeds what messages allow.
+    static func commonShardCount(_ a: Int, _ b: Int) -> Int? { stride(from: a, through: shardsMax, by: a).first { $0.isMultiple(of: b) } }
+
+    /// Converts the starts that were given before the timeline had a span for them.
+    mutating func shiftStarts(by offset: Int64, floor: Int64) { open = open.mapValues { $0.shifted(by: offset, floor: floor) } }
 
     private func byShard() -> [Intervals] {
         closed.reduce(into: Array(repeating: Intervals(), count: shardCount)) { $0[$1.shard].insert($1.interval) }
@@ -56,13 +83,6 @@ package struct RecordedIntervals: Sendable {
         guard let start = open.removeValue(forKey: shard), let seen, let holding = holding(shard, start, seen) else { return }
         closed.append(holding)
         if closed.count > RecordedIntervals.closedMax { closed.removeFirst(RecordedIntervals.closedMax / 4) }
-    }
-
-    /// Forgets all times from `time` on; shards that are being recorded continue with the next datagram.
-    mutating func restart(forgettingFrom time: Int64, seen: Range<Int64>?) {
-        closed = all(seen: seen).filter { $0.interval.lowerBound < time }
-        for index in closed.indices { closed[index].interval = closed[index].interval.clamped(to: 0..<time) }
-        open = open.mapValues { $0 == .original ? .original : .next }
     }
 
     /// - Parameter seen: the times that open holdings cover.
@@ -92,6 +112,19 @@ package struct RecordedIntervals: Sendable {
     }
 }
 
+extension [RecordedInterval] {
+    /// The same holdings for a multiple of their number of shards. An agent's shard is its hash modulo that number. The oldest are
+    /// left out if there would be too many.
+    func divided(from count: Int, into multiple: Int) -> [RecordedInterval] {
+        guard multiple > count else { return self }
+        return suffix((1 << 18) / (multiple / count)).flatMap { holding in
+            stride(from: holding.shard, to: multiple, by: count).map {
+                RecordedInterval(shard: $0, interval: holding.interval, isOriginal: holding.isOriginal, isPrimary: holding.isPrimary)
+            }
+        }
+    }
+}
+
 extension RecordedInterval: WireCodable {
     package func encode(into writer: inout WireWriter) {
         writer.write(shard)
@@ -108,18 +141,24 @@ extension RecordedInterval: WireCodable {
 }
 
 /// Only ended holdings are encoded.
-extension RecordedIntervals: WireCodable {
+extension RecordedIntervals {
     static let shardsMax = 16_384
 
     package func encode(into writer: inout WireWriter) {
         writer.write(shardCount)
         writer.write(closed)
+        writer.write(earlier)
     }
 
-    package init(from reader: inout WireReader) throws(WireError) {
+    init(from reader: inout WireReader, format: Int) throws(WireError) {
         let count = try reader.integer(in: 1...RecordedIntervals.shardsMax)
         shardCount = count
         closed = try reader.value()
-        guard closed.allSatisfy({ $0.shard < count }) else { throw reader.fault(.badValue) }
+        if format > 1 { earlier = try reader.value() }
+        for (count, holdings) in [(count, closed)] + earlier.map({ ($0.key, $0.value) }) {
+            guard (1...RecordedIntervals.shardsMax).contains(count), holdings.allSatisfy({ $0.shard < count }) else {
+                throw reader.fault(.badValue)
+            }
+        }
     }
 }

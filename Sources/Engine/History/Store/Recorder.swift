@@ -7,21 +7,23 @@ package import ShardEngine
 
 package final class Recorder: DatagramRecorder {
     package let store: HistoryStore
+    package var clock: RecordingClock
     private var open = [Block?](repeating: nil, count: Layer.count)
 
-    package init(_ store: HistoryStore) { self.store = store }
+    /// - Parameter writer: the index of the executor.
+    package init(_ store: HistoryStore, writer: Int = 0) { (self.store, clock) = (store, RecordingClock(store, writer: writer)) }
 
     package func record(_ bytes: RawSpan, _ datagram: AcceptedDatagram, inferred: [InferredSample], ports: [PortReading]) {
-        guard datagram.arrival < historyTimeMax else { return }
+        guard let arrival = clock.storedTime(datagram.arrival) else { return }
         let entry = Entry(
-            arrival: datagram.arrival, agent: datagram.header.agent, weight: datagram.weight, rarity: Int(datagram.rarity),
+            arrival: arrival, agent: datagram.header.agent, weight: datagram.weight, rarity: Int(datagram.rarity),
             rank: Layer.rank(of: datagram.header, rarity: datagram.rarity),
             payloadBytes: RecordedDatagram.prefixBytes(inferredCount: inferred.count) + bytes.byteCount)
-        append(entry, to: entry.rank) { output in
+        append(entry, to: DatagramForm.compact.layer(rank: entry.rank)) { output in
             RecordedDatagram.writePrefix(udpSource: datagram.udpSource, inferred, to: &output)
             output.put(bytes)
         }
-        if !ports.isEmpty { record(ports, of: datagram.header.agent, at: datagram.arrival) }
+        if !ports.isEmpty { record(ports, of: datagram.header.agent, at: arrival) }
     }
 
     private func record(_ ports: [PortReading], of agent: IPAddress, at arrival: Int64) {
@@ -42,11 +44,5 @@ package final class Recorder: DatagramRecorder {
         let block = store.replace(open[layer], in: layer, minimumBytes: entry.byteCount)
         open[layer] = block
         return block
-    }
-
-    /// Called when the clock was set back: the recorded times would be recorded a second time.
-    package func restart() {
-        for layer in open.indices { if let block = open[layer].take() { store.seal(block, in: layer) } }
-        store.clear()
     }
 }

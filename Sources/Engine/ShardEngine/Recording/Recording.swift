@@ -7,8 +7,6 @@ package import SFlow
 /// Called on the executor's thread only.
 package protocol DatagramRecorder: AnyObject {
     func record(_ bytes: RawSpan, _ datagram: AcceptedDatagram, inferred: [InferredSample], ports: [PortReading])
-    /// Called when the clock was set back.
-    func restart()
 }
 
 package struct AcceptedDatagram: Sendable, BitwiseCopyable {
@@ -28,6 +26,13 @@ package struct InferredSample: Sendable, BitwiseCopyable {
     package let sequenceNumber: UInt32
     package let samplingRate: UInt32
     package let isEgress: Bool
+
+    package init(dataSource: DataSource, sequenceNumber: UInt32, samplingRate: UInt32, isEgress: Bool) {
+        self.dataSource = dataSource
+        self.sequenceNumber = sequenceNumber
+        self.samplingRate = samplingRate
+        self.isEgress = isEgress
+    }
 }
 
 /// Collects these facts while a datagram is processed.
@@ -58,10 +63,6 @@ final class Recording {
         if !inferred.isEmpty { inferred.removeAll(keepingCapacity: true) }
         if !ports.isEmpty { ports.removeAll(keepingCapacity: true) }
     }
-}
-
-extension IngestMemory {
-    package var recorder: (any DatagramRecorder)? { recording?.recorder }
 }
 
 extension Shard {

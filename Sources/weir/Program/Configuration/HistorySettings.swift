@@ -1,5 +1,6 @@
 // The history of a single server or a worker, from the settings.
 
+internal import Clocks
 internal import Glibc
 internal import HistoryStorage
 internal import Logging
@@ -12,21 +13,39 @@ func checkHistory(_ settings: Settings) throws {
     let bytes = historyMemory(settings)
     guard bytes > 0 || settings.historyDir == nil else { throw CommandError("--history-dir requires a --history-memory above 0") }
     guard bytes == 0 || bytes >= 256 << 10 else { throw CommandError("--history-memory must be 0 or at least 256K") }
+    guard settings.historyDiskMax == 0 || settings.historyDiskMax >= 1 << 20 else {
+        throw CommandError("--history-disk-max must be 0 or at least 1M")
+    }
     // Near the memory limit agents are evicted, and the history is not.
     guard bytes <= memoryMax(settings) / 4 * 3 else {
         throw CommandError("--history-memory must not exceed three quarters of --memory-max (\(memoryMax(settings) >> 20)M)")
     }
 }
 
+/// nil if the history is not persisted.
+private func historyDirectory(_ settings: Settings) -> String? {
+    guard settings.historyDiskMax > 0 else { return nil }
+    // A pod cannot see the size limit of its emptyDir, and is evicted for exceeding it.
+    let hasUnknownRoom = getenv("KUBERNETES_SERVICE_HOST") != nil && settings.origin(of: \.historyDiskMax) == .default
+    return settings.historyDir ?? (hasUnknownRoom ? nil : settings.dataDir.map { $0 + "/history" })
+}
+
 /// nil if the history is disabled.
-func historyService(_ settings: Settings, logger: Logger) throws -> HistoryService? {
+func historyService(_ settings: Settings, clock: StateClock = StateClock(.machine), logger: Logger) throws -> HistoryService? {
     try checkHistory(settings)
     guard historyMemory(settings) > 0 else { return nil }
+    let directory = historyDirectory(settings)
     // A limit on the size of files must fail the write, not end the process.
-    if settings.historyDir != nil { signal(SIGXFSZ, SIG_IGN) }
+    if directory != nil { signal(SIGXFSZ, SIG_IGN) }
     var configuration = HistoryService.Configuration(
-        memoryMax: historyMemory(settings), directory: settings.historyDir, diskMax: settings.historyDiskMax,
+        memoryMax: historyMemory(settings), directory: directory, diskMax: settings.historyDiskMax,
         executors: executorCount(settings))
     configuration.processMemoryMax = memoryMax(settings)
+    // In 0.2, history.dir was the way to request payload on disk.
+    configuration.writesPayload = settings.historyPayload ?? (settings.historyDir != nil)
+    configuration.retention = settings.historyRetention
+    configuration.clock = clock
+    // A directory that was not requested must not prevent the start.
+    configuration.requiresDirectory = settings.historyDir != nil
     return try HistoryService(configuration, logger: logger)
 }

@@ -22,8 +22,7 @@ struct BenchServer: Sendable {
 
     static var cores: Int { max(1, sysconf(Int32(_SC_NPROCESSORS_ONLN))) }
 
-    /// - Parameter rounds: how often the capture is played.
-    init(_ load: BenchLoad, _ definitions: BenchDefinitions, history: HistoryService? = nil, rounds: Int = 1) async {
+    init(_ load: BenchLoad, _ definitions: BenchDefinitions, history: HistoryService? = nil) async {
         history?.store.beginHoldingAll()
         let cores = BenchServer.cores
         pool = ExecutorPool(executors: cores, shards: cores, expiry: .standard, catalogue: .standard, history: history)
@@ -32,11 +31,9 @@ struct BenchServer: Sendable {
         let clock = StateClock(.capture)
         let counters = IngestCounters()
         var filler = BatchFiller(sink: pool, counters: counters)
-        for round in 0..<rounds {
-            (round == 0 ? load : load.repeated(load.datagrams.indices, round: round)).forEach { bytes, source, arrival in
-                clock.advance(to: arrival)
-                filler.add(bytes, udpSource: source, arrival: arrival)
-            }
+        load.forEach { bytes, source, arrival in
+            clock.advance(to: arrival)
+            filler.add(bytes, udpSource: source, arrival: arrival)
         }
         filler.flush()
         await pool.drain()

@@ -1,4 +1,5 @@
-// `weir bench history`: measures what recording adds to a datagram, and the queries of a full history.
+// `weir bench history`: measures the size of a capture in the history, the queries of it, what recording adds to a datagram, and how
+// far back the default budget reaches.
 
 internal import Bytes
 internal import History
@@ -13,38 +14,56 @@ struct HistoryBench {
 
     private static let memoryBytes = 256 << 20
 
+    /// Totals over all samples, as a column store would compute them.
+    private static let exactQueries = [
+        "keys=or:ipsource:ip6source,or:ipdestination:ip6destination", "keys=or:ipsource:ip6source", "keys=tcpdestinationport",
+    ].map { "/history/flows/ALL/csv?\($0)&aggMode=sum&exact=true&from=0" }
+
     init(_ load: BenchLoad, _ definitions: BenchDefinitions) { (self.load, self.definitions) = (load, definitions) }
 
     func run(_ query: String?, seconds: Double) async throws -> [String] {
-        let recording = recordingCost(seconds: seconds / 2)
+        let querySeconds = min(seconds / 2, 30)
+        return try await queries(query, seconds: querySeconds) + recording(seconds: seconds - querySeconds)
+    }
+
+    private func queries(_ query: String?, seconds: Double) async throws -> [String] {
         let service = try HistoryService(
             .init(memoryMax: HistoryBench.memoryBytes, executors: BenchServer.cores), logger: Logger(label: "weir.bench"))
-        // Repeat the capture until it fills the memory twice over, or as long as the queries reach back.
-        let rounds = min(2 * HistoryBench.memoryBytes / load.bytes.count + 1, Int(900_000_000_000 / load.span) + 1)
-        let server = await BenchServer(load, definitions, history: service, rounds: rounds)
+        let server = await BenchServer(load, definitions, history: service)
+        defer {
+            server.stop()
+            service.stop()
+        }
         var agent = ""
         load.repeated(0..<1, round: 0).forEach { bytes, source, _ in
             agent = ((try? readAgent(bytes, udpSource: source)) ?? source).description
         }
-        let queries =
-            query.map { [$0] } ?? [
-                "/history/flows/ALL/json?keys=ipsource,ipdestination",
-                "/history/flows/ALL/json?keys=ipsource,ipdestination,ipprotocol,tcpsourceport,tcpdestinationport&aggMode=sum",
-                "/history/flows/ALL/json?keys=ipdestination&value=count:ipsource&aggMode=sum",
-                "/history/flows/\(agent)/json?keys=ipsource,ipdestination",
-                "/history/metric/ALL/sum:ifinoctets,ifinutilization/json?n=10",
-                "/history/metric/\(agent)/ifinoctets,ifoutoctets/json",
-            ]
-        let lines = try await QueryBench.measure(queries, server.router, seconds: seconds / 2)
-        server.stop()
-        service.stop()
-        return [recording] + lines
+        let usual = [
+            "/history/flows/ALL/json?keys=ipsource,ipdestination",
+            "/history/flows/ALL/json?keys=ipsource,ipdestination,ipprotocol,tcpsourceport,tcpdestinationport&aggMode=sum",
+            "/history/flows/ALL/json?keys=ipdestination&value=count:ipsource&aggMode=sum",
+            "/history/flows/\(agent)/json?keys=ipsource,ipdestination",
+            "/history/metric/ALL/sum:ifinoctets,ifinutilization/json?n=10",
+            "/history/metric/\(agent)/ifinoctets,ifoutoctets/json",
+        ]
+        let lines = try await QueryBench.measure(query.map { [$0] } ?? HistoryBench.exactQueries + usual, server.router, seconds: seconds)
+        return [size(in: service.store)] + lines
+    }
+
+    private func size(in store: HistoryStore) -> String {
+        let shard = Shard()
+        load.forEach { shard.ingest($0, udpSource: $1, arrival: $2) }
+        store.compact()
+        let samples = Double(max(1, shard.counters.flowSamples)), usage = store.usage
+        return "samples=\(shard.counters.flowSamples) original_bytes_per_sample=\(decimals(Double(load.bytes.count) / samples, 1))"
+            + " bytes_per_sample=\(decimals(Double(usage.sampleBytes) / samples, 1)) port_bytes=\(usage.portBytes)"
+            + " complete=\(usage.tiers.count == 1)\n"
     }
 
     /// Feeds the same datagrams to a shard that records and one that does not, in turns, once the memory is full.
-    private func recordingCost(seconds: Double) -> String {
-        let store = HistoryStore(bytesMax: HistoryBench.memoryBytes, writers: 1)
-        let shards = [Shard(), Shard(memory: IngestMemory(recorder: Recorder(store)))]
+    private func recording(seconds: Double) -> [String] {
+        let store = HistoryStore(bytesMax: HistoryBench.memoryBytes, writers: 1), recorder = Recorder(store)
+        let shards = [Shard(), Shard(memory: IngestMemory(recorder: recorder))], maintenance = HistoryMaintenance(store)
         for shard in shards { shard.setFlows(definitions.flows) }
         var cpu = [0.0, 0.0], datagrams = 0, round = 0
         let start = BenchResult.wallSeconds()
@@ -55,17 +74,31 @@ struct HistoryBench {
                 let batch = load.repeated(first..<min(first + 256, load.datagrams.count), round: round)
                 for index in first / 256 % 2 == 0 ? [0, 1] : [1, 0] {
                     let before = BenchResult.threadSeconds()
-                    batch.forEach { shards[index].ingest($0, udpSource: $1, arrival: $2) }
+                    batch.forEach { bytes, source, arrival in
+                        if index == 1 { recorder.clock.note(arrival: arrival) }
+                        shards[index].ingest(bytes, udpSource: source, arrival: arrival)
+                    }
+                    if index == 1, first % 4096 == 0 {
+                        recorder.clock.note(processed: .max)
+                        maintenance.run()
+                    }
                     if isMeasured { cpu[index] += BenchResult.threadSeconds() - before }
                 }
             }
             if isMeasured { datagrams += load.datagrams.count }
             round += 1
         }
-        let microseconds = cpu.map { $0 * 1e6 / Double(datagrams) }
-        return
+        recorder.clock.note(processed: .max)
+        let microseconds = cpu.map { $0 * 1e6 / Double(datagrams) }, usage = store.usage
+        func reach(_ tiers: [(oneIn: Int, reach: Int64)]) -> String {
+            tiers.map { " one_in_\($0.oneIn)_s=\($0.reach / 1_000_000_000)" }.joined()
+        }
+        return [
             "datagrams=\(datagrams) bytes_per_datagram=\(load.bytes.count / load.datagrams.count) ingest_us=\(decimals(microseconds[0], 3))"
-            + " record_us=\(decimals(max(0, microseconds[1] - microseconds[0]), 3))\n"
+                + " record_us=\(decimals(max(0, microseconds[1] - microseconds[0]), 3))\n",
+            "reach=samples\(reach(usage.tiers))\n", "reach=payload\(reach(usage.payloadTiers))\n",
+            "reach=ports" + usage.portReach.map { " step_\($0.step / 1_000_000_000)_s=\($0.reach / 1_000_000_000)" }.joined() + "\n",
+        ]
     }
 }
 

@@ -40,7 +40,7 @@ struct ServeCommand {
         let exports = flowExports(logger)
         let events = EventLog(eventsMax: settings.eventsMax, flowsMax: settings.flowsMax, exports: exports)
         let order = settings.replay == nil ? nil : ReplayOrder(events)
-        let history = try historyService(settings, logger: logger)
+        let history = try historyService(settings, clock: clock, logger: logger)
         history?.store.beginHoldingAll()
         let pool = makePool(order ?? events, history)
         let counters = IngestCounters(allowLists: allowLists(settings))
@@ -145,7 +145,7 @@ struct ServeCommand {
         if !set.thresholds.isEmpty || set.flows.contains(where: { $0.value.log }) {
             await pool.drain()
             await pool.advance(to: settings.replayPace == .fast ? time : time - arrivalDelayNanoseconds)
-        } else if settings.historyDir != nil {
+        } else if pool.history?.service.isPersistent == true {
             // Otherwise the shards may process a backlog faster than the history is written, and evict it first.
             await pool.drain()
         }

@@ -1,0 +1,128 @@
+// Growable bytes for encoding and decoding frames. Values are stored in the byte order of the machine, which is little-endian on all
+// supported platforms. Every access is checked.
+
+internal import CPrefetch
+
+@safe
+struct Buffer: ~Copyable {
+    private var base = UnsafeMutableRawPointer.allocate(byteCount: 0, alignment: 16)
+    private var capacity = 0
+    private(set) var count = 0
+
+    init() {}
+
+    deinit { unsafe base.deallocate() }
+
+    /// The type must have no padding and no invalid bit patterns.
+    subscript<Value: BitwiseCopyable>(offset: Int, as type: Value.Type = Value.self) -> Value {
+        @inline(__always) get { unsafe address(offset, MemoryLayout<Value>.size).loadUnaligned(as: Value.self) }
+        @inline(__always) set { unsafe address(offset, MemoryLayout<Value>.size).storeBytes(of: newValue, as: Value.self) }
+    }
+
+    /// For a buffer that is a table of values.
+    subscript<Value: BitwiseCopyable>(row row: Int, as type: Value.Type = Value.self) -> Value {
+        @inline(__always) get { self[row &* MemoryLayout<Value>.size] }
+        @inline(__always) set { self[row &* MemoryLayout<Value>.size] = newValue }
+    }
+
+    @inline(__always)
+    mutating func append<Value: BitwiseCopyable>(_ value: Value) {
+        unsafe extend(by: MemoryLayout<Value>.size).storeBytes(of: value, as: Value.self)
+    }
+
+    /// Appends a word in the byte order of sFlow.
+    @inline(__always)
+    mutating func append(word: UInt32) { append(word.bigEndian) }
+
+    @inline(__always)
+    mutating func append(bytes: RawSpan) {
+        let target = unsafe extend(by: bytes.byteCount)
+        unsafe bytes.withUnsafeBytes { if let source = $0.baseAddress { unsafe target.copyMemory(from: source, byteCount: $0.count) } }
+    }
+
+    @inline(__always)
+    mutating func append(_ range: Range<Int>, of other: borrowing Buffer) {
+        unsafe extend(by: range.count).copyMemory(from: other.address(range.lowerBound, range.count), byteCount: range.count)
+    }
+
+    @inline(__always)
+    mutating func append(zeros added: Int) { unsafe extend(by: added).initializeMemory(as: UInt8.self, repeating: 0, count: added) }
+
+    /// Appends zeros up to a multiple of `alignment`, which is 4 or 8.
+    @inline(__always)
+    mutating func pad(to alignment: Int) {
+        let padded = (count &+ alignment &- 1) & -alignment
+        append(0 as UInt64)
+        count = padded
+    }
+
+    /// - Parameter body: writes exactly `byteCount` bytes.
+    @inline(__always)
+    mutating func append(byteCount: Int, _ body: (inout BlockOutput) -> Void) {
+        var output = unsafe BlockOutput(position: extend(by: byteCount), room: byteCount)
+        body(&output)
+    }
+
+    @inline(__always)
+    mutating func zero(at offset: Int, count: Int) {
+        unsafe address(offset, count).initializeMemory(as: UInt8.self, repeating: 0, count: count)
+    }
+
+    @inline(__always)
+    mutating func removeAll(from offset: Int = 0) { count = max(0, min(count, offset)) }
+
+    @inline(__always)
+    func withBytes<Result>(_ body: (RawSpan) throws -> Result) rethrows -> Result {
+        let bytes = unsafe UnsafeRawBufferPointer(start: base, count: count)
+        return try body(unsafe RawSpan(_unsafeBytes: bytes))
+    }
+
+    /// Not an access: any offset is allowed.
+    @inline(__always)
+    func prefetch(_ offset: Int) { unsafe prefetch_line(base + offset) }
+
+    var array: [UInt8] { unsafe Array(UnsafeRawBufferPointer(start: base, count: count)) }
+
+    /// Valid for `byteCount` bytes until the buffer grows.
+    @inline(__always)
+    func address(_ offset: Int, _ byteCount: Int) -> UnsafeMutableRawPointer {
+        precondition(offset | byteCount >= 0 && offset <= count &- byteCount, "BUG: an access outside a history buffer")
+        return unsafe base + offset
+    }
+
+    /// Adds bytes that the caller initializes.
+    @inline(__always)
+    mutating func extend(by added: Int) -> UnsafeMutableRawPointer {
+        if UInt(bitPattern: added) > UInt(bitPattern: capacity &- count) { grow(by: added) }
+        defer { count &+= added }
+        return unsafe base + count
+    }
+
+    @inline(never)
+    private mutating func grow(by added: Int) {
+        precondition(added > 0, "BUG: a negative size")
+        capacity = max(count + added, capacity + capacity / 2, 256)
+        let larger = UnsafeMutableRawPointer.allocate(byteCount: capacity, alignment: 16)
+        unsafe larger.copyMemory(from: base, byteCount: count)
+        unsafe base.deallocate()
+        unsafe base = larger
+    }
+}
+
+extension Array {
+    /// Prefetches an element of up to 64 bytes. Not an access: any index is allowed.
+    @inline(__always)
+    func prefetch(element index: Int) {
+        unsafe withUnsafeBytes { bytes in
+            guard let base = bytes.baseAddress else { return }
+            unsafe prefetch_line(base + index &* MemoryLayout<Element>.stride)
+            if MemoryLayout<Element>.stride > 8 { unsafe prefetch_line(base + (index &+ 1) &* MemoryLayout<Element>.stride - 1) }
+        }
+    }
+}
+
+extension FixedWidthInteger where Self: UnsignedInteger {
+    /// Maps the differences 0, -1, 1, -2 … to 0, 1, 2, 3 …, so that the high bytes of small ones are zero.
+    @inline(__always) var zigzag: Self { self &<< 1 ^ (0 &- self &>> Self(Self.bitWidth - 1)) }
+    @inline(__always) var unzigzag: Self { self &>> 1 ^ (0 &- self & 1) }
+}

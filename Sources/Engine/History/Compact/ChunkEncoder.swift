@@ -1,0 +1,123 @@
+// Encodes the entries of some blocks as frames. They are sorted by the hash of their agent, which puts similar samples next to each
+// other, and lets a query for one agent skip frames.
+
+internal import Bytes
+
+/// The raw values are stored on disk.
+package enum FrameEncoding: UInt8, Sendable {
+    /// Entries as they are in a block.
+    case uncompressed = 1
+    /// The same as the head of a `ColumnWriter`'s frame.
+    case entries
+    case samples, polls, rollups
+}
+
+package struct FrameSummary: Sendable {
+    package let hashes: ClosedRange<UInt64>
+    package let agentCount: Int
+    /// Size of the entries in their blocks, and of the frame.
+    package let bytes: Int, encodedBytes: Int
+
+    package init(hashes: ClosedRange<UInt64>, agentCount: Int, bytes: Int, encodedBytes: Int) {
+        self.hashes = hashes
+        self.agentCount = agentCount
+        self.bytes = bytes
+        self.encodedBytes = encodedBytes
+    }
+
+    /// - Parameter agentHashes: nil for all agents.
+    package func mayContain(_ agentHashes: [ClosedRange<UInt64>]?) -> Bool { agentHashes?.contains { $0.overlaps(hashes) } ?? true }
+
+    /// An estimate of the share of the work of scanning these frames that some agents cause.
+    package static func share(of agentHashes: [ClosedRange<UInt64>]?, in frames: [FrameSummary], _ encoding: FrameEncoding) -> Double {
+        guard let agentHashes else { return 1 }
+        // Decoding samples takes a small part of the time that evaluating them does.
+        let decoding = encoding == .samples ? 1.0 / 12 : 1
+        let bytes = frames.reduce(0.0) { sum, frame in
+            let count = agentHashes.count { $0.overlaps(frame.hashes) }
+            return count == 0 ? sum : sum + Double(frame.bytes) * min(1, decoding + Double(count) / Double(max(1, frame.agentCount)))
+        }
+        return bytes / Double(max(1, frames.reduce(0) { $0 + $1.bytes }))
+    }
+}
+
+package struct EncodedChunk: Sendable {
+    package let encoding: FrameEncoding
+    package var extent: Extent
+    package var frames: [(summary: FrameSummary, bytes: [UInt8])] = []
+}
+
+/// Used by one thread at a time.
+package final class ChunkEncoder {
+    private struct Item: BitwiseCopyable {
+        let hash: UInt64
+        let slice: Int32, start: Int32, end: Int32
+
+        var range: Range<Int> { Int(start)..<Int(end) }
+    }
+
+    private let writer = ColumnWriter()
+    private var samples = SampleEncoder()
+    private var entries = EntryTable(), ports = PortTable()
+
+    /// Larger frames of samples repeat more headers, but need more memory to write and to read. Unit: bytes of entries.
+    static let frameBytesMax = 12 << 20
+
+    package init() {}
+
+    /// nil without entries.
+    package func encode(_ slices: [BlockSlice], as encoding: FrameEncoding) -> EncodedChunk? {
+        var items: [Item] = [], extent: Extent?
+        for (number, slice) in slices.enumerated() {
+            slice.withBytes { bytes in
+                Entry.forEach(in: bytes) { entry, offset in
+                    items.append(
+                        Item(hash: entry.agent.stableHash, slice: Int32(number), start: Int32(offset), end: Int32(offset + entry.byteCount))
+                    )
+                    let own = Extent(interval: entry.arrival..<entry.arrival + 1, bytes: entry.byteCount, rarity: entry.rarity)
+                    extent = extent?.adding(own) ?? own
+                }
+            }
+        }
+        guard let extent else { return nil }
+        items.sort { $0.hash < $1.hash }
+        let limit = encoding == .samples ? ChunkEncoder.frameBytesMax : encoding == .entries ? 64 << 10 : 256 << 10
+        let frameBytes = extent.bytes / (extent.bytes / limit + 1)
+        var chunk = EncodedChunk(encoding: encoding, extent: extent), first = 0, bytes = 0, agentCount = 0
+        for (index, item) in items.enumerated() {
+            if index + 1 < items.count {
+                slices[Int(items[index + 1].slice)].withBytes { $0.extracting(items[index + 1].range).prefetch() }
+            }
+            slices[Int(item.slice)].withBytes { add($0.extracting(item.range), encoding) }
+            bytes += item.range.count
+            if index == first || item.hash != items[index - 1].hash { agentCount += 1 }
+            guard bytes >= frameBytes || index == items.count - 1 else { continue }
+            let frame = finish(encoding), hashes = items[first].hash...item.hash
+            chunk.frames.append((FrameSummary(hashes: hashes, agentCount: agentCount, bytes: bytes, encodedBytes: frame.count), frame))
+            (first, bytes, agentCount) = (index + 1, 0, 0)
+        }
+        return chunk
+    }
+
+    private func add(_ bytes: RawSpan, _ encoding: FrameEncoding) {
+        Entry.forEach(in: bytes) { entry, _ in
+            let payload = bytes.extracting(Entry.headerBytes..<bytes.byteCount)
+            switch encoding {
+            case .samples: samples.add(entry, payload)
+            case .polls, .rollups: entries.append(entry, itemCount: ports.add(entry, payload, isRollup: encoding == .rollups))
+            case .entries, .uncompressed: writer.write(bytes: bytes)
+            }
+        }
+    }
+
+    private func finish(_ encoding: FrameEncoding) -> [UInt8] {
+        switch encoding {
+        case .samples: samples.move(to: writer)
+        case .polls, .rollups:
+            entries.move(to: writer)
+            ports.move(to: writer, isRollup: encoding == .rollups)
+        case .entries, .uncompressed: break
+        }
+        return writer.finish()
+    }
+}

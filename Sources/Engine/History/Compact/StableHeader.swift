@@ -1,0 +1,144 @@
+// A sampled packet reduced to what the packets of its flow have in common: all headers, those in tunnels too, without the payload and
+// with zeros in the fields that change with every packet. `FlowInputs.readsPayload` lists the keys that are lost.
+//
+//     0   header protocol
+//     1   half the offset of a RoCE packet sequence number, which is stored with the sample; 0 for none
+//     2   half the offsets of up to six length fields, which hold their difference from the frame length; then zeros
+//     8   the headers
+
+internal import Bytes
+internal import Packets
+internal import SFlow
+
+struct StableHeader: ~Copyable {
+    var bytes = Buffer()
+    private let stack = LayerStack()
+    private var prefix: UInt64 = 0, lengthCount = 0
+
+    static let prefixBytes = 8
+    private static let lengthsMax = 6
+
+    /// Replaces ``bytes``, and sets the fields of the sample that come from its packet.
+    @inline(__always)
+    mutating func set(_ packet: RawSpan, _ header: SampledHeader, of sample: inout CompactSample) {
+        sample.flags.insert(.hasHeader)
+        sample.predicted.frameLength = header.frameLength
+        sample.predicted.stripped = header.stripped
+        (prefix, lengthCount) = (UInt64(min(header.protocolNumber, 255)), 0)
+        bytes.removeAll()
+        bytes.append(prefix)
+        if header.protocolNumber == 1, let common = FastPathPacket(packet),
+            common.frameBytes(frameLength: header.frameLength, capturedLength: packet.byteCount) == header.frameLength
+        {
+            let shape = common.shape, transport = shape.transportOffset
+            let length = shape.isUDP ? 8 : 4 * Int(((try? packet.uint8(at: transport + 12)) ?? 0) >> 4)
+            bytes.append(bytes: packet.extracting(0..<transport + length))
+            if shape.isIPv6 { mask(.ipv6, at: shape.networkOffset, 40, &sample) } else { mask(.ipv4, at: shape.networkOffset, 20, &sample) }
+            if shape.isUDP { mask(.udp, at: transport, 8, &sample) } else { mask(.tcp, at: transport, max(20, length), &sample) }
+        } else {
+            dissect(packet, header, &sample)
+        }
+        bytes[0] = prefix
+    }
+
+    @inline(never)
+    private mutating func dissect(_ packet: RawSpan, _ header: SampledHeader, _ sample: inout CompactSample) {
+        stack.dissect(packet, headerProtocol: header.protocolNumber, frameLength: header.frameLength)
+        var end = 0
+        for index in 0..<stack.count {
+            // These layers include their whole message.
+            let layer = stack[index], isMessage = layer.kind == .dns || layer.kind == .icmp || layer.kind == .icmp6
+            let length = Int(isMessage ? min(layer.length, 4) : layer.length), next = max(end, Int(layer.offset) + length)
+            bytes.append(bytes: packet.extracting(end..<next))
+            end = next
+            mask(layer.kind, at: Int(layer.offset), length, &sample)
+        }
+        let outermostIP = stack.outermostIP(in: packet)
+        func length(captured: Int) -> FrameLength {
+            frameBytes(
+                headerProtocol: header.protocolNumber, frameLength: header.frameLength, stripped: header.stripped, capturedLength: captured,
+                outermostIP: outermostIP)
+        }
+        let original = length(captured: packet.byteCount)
+        guard original.isCorrected else { return }
+        sample.flags.insert(.hasWrongLength)
+        if length(captured: end).bytes != original.bytes { bytes.append(zeros: packet.byteCount - end) }
+    }
+
+    @inline(__always)
+    private mutating func mask(_ kind: LayerKind, at offset: Int, _ length: Int, _ sample: inout CompactSample) {
+        let start = StableHeader.prefixBytes &+ offset
+        @inline(__always) func zero(_ first: Int, _ count: Int) {
+            if first < length { bytes.zero(at: start &+ first, count: min(count, length &- first)) }
+        }
+        @inline(__always) func makeRelative(_ field: Int) {
+            guard field + 2 <= length, offset & 1 == 0, lengthCount < StableHeader.lengthsMax else { return }
+            bytes.subtractLength(at: start &+ field, from: sample.predicted.frameLength)
+            prefix |= UInt64((offset &+ field) / 2) &<< UInt64(16 + 8 * lengthCount)
+            lengthCount += 1
+        }
+        switch kind {
+        case .ipv4:
+            makeRelative(2)
+            zero(4, 2)  // identification
+            zero(10, 2)  // checksum
+        case .ipv6, .pppoe: makeRelative(4)
+        case .gtp: makeRelative(2)
+        case .tcp:
+            zero(4, 8)  // sequence and acknowledgment numbers
+            zero(14, 6)  // window, checksum, urgent pointer
+            zero(20, .max)  // options
+        case .udp, .udpLite:
+            makeRelative(4)
+            zero(6, 2)  // checksum
+        case .icmp, .icmp6, .igmp: zero(2, 2)  // checksum
+        case .dns: zero(0, 2)  // identifier
+        case .sctp, .dccp, .esp, .ipv6Fragment: zero(4, .max)  // all after the ports, the SPI or the fragment offset
+        case .ah: zero(8, .max)  // sequence number, integrity check value
+        case .geneve: zero(8, .max)  // options, or the payload of whatever else uses the port
+        case .ospf: zero(12, .max)  // checksum, authentication
+        case .gre where length > 4:
+            let flags: UInt8 = bytes[start], key = flags & 0xC0 != 0 ? 8 : 4
+            zero(4, key - 4)  // checksum
+            zero(flags & 0x20 != 0 ? key + 4 : key, .max)  // sequence number
+        case .infinibandBTH where length >= 12 && offset & 1 == 0:
+            let opcode = InfiniBandOpcode(rawValue: bytes[start])
+            sample.predicted.packetSequence = UInt32(bigEndian: bytes[start + 8])
+            prefix |= UInt64((offset + 8) / 2) << 8
+            zero(8, 4)
+            if let reth = opcode.rethOffset { zero(reth, 12) }  // remote address and key
+            if let aeth = opcode.aethOffset { zero(aeth + 1, 3) }  // message sequence number
+        default: break
+        }
+    }
+
+    /// Appends a sample's `sampled_header` record.
+    /// - Parameter stored: the position of its stable header in `headers`.
+    @inline(__always)
+    static func restore(_ stored: Range<Int>, of headers: borrowing Buffer, for sample: CompactSample, to output: inout Buffer) {
+        let prefix: UInt64 = headers[stored.lowerBound], count = stored.count &- prefixBytes
+        output.append(word: 1)
+        output.append(word: UInt32(truncatingIfNeeded: 16 &+ (count &+ 3) & -4))
+        output.append(word: UInt32(prefix & 0xFF))
+        output.append(word: sample.predicted.frameLength)
+        output.append(word: sample.predicted.stripped)
+        output.append(word: UInt32(truncatingIfNeeded: count))
+        let start = output.count, sequence = 2 * Int(prefix >> 8 & 0xFF)
+        output.append(stored.dropFirst(prefixBytes), of: headers)
+        output.pad(to: 4)
+        if sequence > 0, sequence + 4 <= count { output[start + sequence] = sample.predicted.packetSequence.bigEndian }
+        var lengths = prefix >> 16
+        while lengths != 0, 2 * Int(lengths & 0xFF) + 2 <= count {
+            output.subtractLength(at: start &+ 2 * Int(lengths & 0xFF), from: sample.predicted.frameLength)
+            lengths >>= 8
+        }
+    }
+}
+
+extension Buffer {
+    /// Its own inverse.
+    @inline(__always)
+    fileprivate mutating func subtractLength(at offset: Int, from frameLength: UInt32) {
+        self[offset] = (UInt16(truncatingIfNeeded: frameLength) &- UInt16(bigEndian: self[offset])).bigEndian
+    }
+}

@@ -1,0 +1,114 @@
+// Adds the samples that match a definition to their cells or series.
+
+internal import Bytes
+internal import FlowLanguage
+internal import Queries
+internal import SFlow
+internal import ShardEngine
+
+final class FlowCounter: HitConsumer {
+    /// Whether the cell of a sample depends on more than its key.
+    let readsSource: Bool
+    private let scan: FlowScan
+    private let portClasses: [PortClass]
+    private let series: SeriesLayout?
+    private let stepCount: Int
+    private(set) var cells: FlowCells
+    private(set) var points: Tallies
+    private var datagram = CountedDatagram()
+    private var agent: ScannedAgent?
+    private var roles: [SourceName: PortRoles.Directions] = [:]
+    private var origin = CellOrigin()
+    private var step = 0
+
+    init(_ scan: FlowScan, _ selection: Selection, cells: FlowCells, series: SeriesLayout?) {
+        self.scan = scan
+        self.cells = cells
+        self.series = series
+        portClasses = [selection.agents.portClass, scan.isEdge ? .edge : nil, scan.isCore ? .core : nil].compactMap(\.self)
+        readsSource = scan.grouping != .none || scan.source != nil || !portClasses.isEmpty
+        stepCount = series?.steps.count ?? 0
+        points = Tallies(cells.tallies.function, count: ((series?.count ?? 0) + 1) * stepCount)
+    }
+
+    /// Changes whenever the results of ``cell(of:source:named:isIngress:)`` become invalid.
+    var generation: Int { cells.generation }
+
+    func begin(_ scanned: ScannedDatagram) {
+        let entry = scanned.entry, weight = scanned.weight
+        datagram = CountedDatagram(number: datagram.number + 1, arrival: entry.arrival, weight: weight)
+        datagram.clusterFactor = scan.ignoresDownsampling ? 0 : Double(weight) * Double(weight - 1)
+        step = series?.steps.index(of: entry.arrival) ?? 0
+        guard readsSource, agent !== scanned.agent else { return }
+        agent = scanned.agent
+        if scan.grouping != .none, scan.grouping != .direction { origin = CellOrigin(agent: entry.agent, kind: .numbered) }
+        if scan.grouping == .role { roles = scan.roles.byAgent[entry.agent] ?? [:] }
+    }
+
+    func consume(_ hit: SampleHit, key: RawSpan, label: Int) {
+        add(hit.operand, scale: hit.scale, to: cell(of: key, source: hit.source, named: hit.sourceName, isIngress: hit.isIngress))
+    }
+
+    @inline(__always)
+    func add(_ operand: FlowOperand, scale: UInt32, to cell: Int?) {
+        datagram.samples += 1
+        guard let cell else { return }
+        if stepCount == 0 {
+            cells.add(operand, scale: scale, of: datagram, to: cell)
+        } else {
+            points.add(operand, scale: scale, of: datagram, to: cell * stepCount + step)
+        }
+    }
+
+    /// Finds the cells of several keys at once, which is faster. Does nothing if a cell depends on more than its key.
+    /// - Parameter found: called with the index of a key, and its cell.
+    @inline(__always)
+    func findCells(_ ranges: [Range<Int>], of keys: RawSpan, found: (Int, Int?) -> Void) {
+        guard !readsSource else { return }
+        if cells.index.count > 1024 { cells.index.prefetch(ranges, of: keys, origin) }
+        // Cells that have no samples yet would be the first to be dropped.
+        for index in ranges.indices where !cells.isFull { found(index, cell(of: keys.extracting(ranges[index]), origin)) }
+    }
+
+    @inline(__always)
+    func prefetch(cell: Int) { cells.tallies.items.prefetch(element: cell) }
+
+    /// The cell or series of a sample of the current agent; nil if it is not counted.
+    /// - Parameter name: the data source of a custom flow.
+    func cell(of key: RawSpan, source: DataSource, named name: String?, isIngress: Bool) -> Int? {
+        guard readsSource else { return cell(of: key, origin) }
+        for portClass in portClasses where agent?.portClass(source) != portClass { return nil }
+        if let wanted = scan.source, wanted != name.map(SourceName.named) ?? .numbered(source) { return nil }
+        var origin = origin
+        switch scan.grouping {
+        case .none, .agent: break
+        case .direction: origin.kind = isIngress ? .ingress : .egress
+        case .role:
+            let port = name == nil ? roles[.numbered(source)] : nil
+            switch (isIngress ? port?.ingress : port?.egress) ?? scan.roles.unlisted {
+            case .edge: return cell(of: key, CellOrigin())
+            case .transit: return nil
+            case .unknown: break
+            }
+            fallthrough
+        case .source:
+            if let name { return cell(of: key, named: name) }
+            origin.source = UInt64(source.classNumber) << 32 | UInt64(source.index)
+        }
+        return cell(of: key, origin)
+    }
+
+    private func cell(of key: RawSpan, named name: String) -> Int? {
+        // Any bytes are valid values, and the buffer is only read during the call.
+        let bytes = unsafe Array(name.utf8) + key.withUnsafeBytes { unsafe Array($0) }
+        return cell(of: unsafe bytes.span.bytes, CellOrigin(agent: origin.agent, kind: .named, source: UInt64(name.utf8.count)))
+    }
+
+    private func cell(of key: RawSpan, _ origin: CellOrigin) -> Int? {
+        guard stepCount > 0, let count = series?.count else { return cells.insert(key, origin) }
+        let listed = series?.cells.number(of: key, origin)
+        // By role, the rest is the traffic at edge ports whose flows are not listed.
+        if scan.grouping == .role, listed.map({ $0 >= count }) ?? (origin.kind != .anywhere) { return nil }
+        return listed.map { min($0, count) } ?? (series?.restHasAll == true ? count : nil)
+    }
+}

@@ -1,0 +1,62 @@
+// A scan of the selected datagrams, which gives each the weight that downsampling requires.
+
+internal import Bytes
+internal import SFlow
+
+struct ScannedDatagram {
+    let entry: Entry
+    let agent: ScannedAgent
+    /// The number of datagrams that it represents.
+    let weight: Int
+}
+
+final class DatagramScan {
+    private let context: ScanContext
+    private let snapshot: HistorySnapshot
+    private let listed: Set<IPAddress>?
+    private let parts: [HistorySnapshot.Part], pinnedParts: [HistorySnapshot.Part]
+    private let levelMax: Int, oneInMax: Int
+    private var agents: ScannedAgents
+    private var levelSeen = 0
+    private var report = ScanReport()
+
+    init(_ selection: Selection, _ context: ScanContext, for use: DatagramUse) {
+        let bounds = selection.bounds ?? 0..<0
+        self.context = context
+        snapshot = HistorySnapshot(context.store)
+        listed = context.addresses(selection.agents)
+        // A few agents are a small part of each frame.
+        let levels = snapshot.levels(in: bounds, for: use == .frames && listed != nil ? .datagrams : use)
+        let pinned = snapshot.pinned(of: levels, level: selection.level)
+        (parts, pinnedParts) = (snapshot.parts(of: levels, level: selection.level), pinned.parts)
+        levelMax = parts.map(\.level).max() ?? 0
+        oneInMax = levelMax > 0 ? snapshot.oneIn(level: levelMax, in: bounds) : 1
+        agents = ScannedAgents(context, selection, pins: pinned.times)
+        let absent = levels.reduce(Intervals(bounds)) { $0.subtracting(Intervals($1.interval)) }
+        for times in selection.times where !absent.isEmpty { report.unreadable.formUnion(times.intersection(absent)) }
+    }
+
+    /// Calls `body` with each datagram and its payload; see ``RecordedDatagram``. Can be called once.
+    func run(frames: HistorySnapshot.FrameConsumer? = nil, _ body: (ScannedDatagram, RawSpan) -> Void) -> ScanReport {
+        let damaged = snapshot.read(parts + pinnedParts, agents: listed, isCancelled: context.isCancelled, frames: frames) {
+            if let datagram = select($0, of: $2) { body(datagram, $1) }
+        }
+        report.unreadable.formUnion(damaged)
+        // Downsampling may have left nothing, which must not look like a complete result.
+        if levelSeen == 0 { report.coarsest = max(report.coarsest, oneInMax) }
+        return report
+    }
+
+    /// nil if the entry does not count.
+    func select(_ entry: Entry, of part: HistorySnapshot.Part) -> ScannedDatagram? {
+        guard let agent = agents[entry.agent], agent.times.contains(entry.arrival) else { return nil }
+        let isPinned = agent.pins.contains(entry.arrival), level = max(part.level, entry.level)
+        guard isPinned == Layer.isPinned(part.layer), entry.rank >= level else { return nil }
+        let weight = Int(entry.weight) * Layer.oneIn(level: level, rarity: entry.rarity)
+        // Downsampling may have left none of the agent's datagrams in the coarsest interval.
+        let coarsest = levelMax == 0 ? 1 : Layer.oneIn(level: agent.coarsestLevel(among: parts), rarity: entry.rarity)
+        report.coarsest = max(report.coarsest, weight, coarsest)
+        levelSeen = max(levelSeen, isPinned ? levelMax : level)
+        return ScannedDatagram(entry: entry, agent: agent, weight: weight)
+    }
+}

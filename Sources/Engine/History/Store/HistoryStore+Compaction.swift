@@ -1,0 +1,134 @@
+// Compacts pending blocks, and evicts what exceeds the budget. The executor that fills the staging memory does the work, so a backlog
+// cannot arise, and nothing is evicted before it has been compacted.
+
+internal import Synchronization
+
+extension HistoryStore {
+    /// The size that full blocks reach together before the layer with most of them is compacted.
+    package var stagingBytes: Int { min(bytesMax / 12, 24 << 20) }
+
+    /// Seals a block and returns a new one.
+    func replace(_ full: Block?, in layer: Int, minimumBytes: Int) -> Block {
+        let capacity = max(memory.blockBytes, minimumBytes)
+        let staged = state.withLock { state in
+            if let full { state.seal(full, in: layer) }
+            return state.stagedBytes
+        }
+        // While one executor compacts, the others continue as long as there is room.
+        if staged > 2 * stagingBytes {
+            encoder.withLock { compactLargest(with: $0) }
+        } else if staged > stagingBytes {
+            encoder.withLockIfAvailable { compactLargest(with: $0) }
+        }
+        return state.withLock { state in
+            makeRoom(for: capacity, in: &state)
+            let block = Block(capacity: capacity, in: memory)
+            state.layers[layer].pending.append(LayerContents.Pending(block: block))
+            return block
+        }
+    }
+
+    /// Compacts each layer whose pending entries meet a condition.
+    package func compact(where isDue: ([BlockSlice]) -> Bool = { _ in true }) {
+        for layer in 0..<Layer.count where !Layer.isOriginal(layer) {
+            let slices = state.withLock { $0.layers[layer].pending.map(\.slice) }.filter { !$0.range.isEmpty }
+            if !slices.isEmpty, isDue(slices) { encoder.withLock { compact(layer, with: $0) } }
+        }
+    }
+
+    private func compactLargest(with encoder: ChunkEncoder) {
+        let staged = state.withLock { $0.layers.map(\.stagedBytes) }
+        guard staged.reduce(0, +) > stagingBytes, let layer = staged.indices.max(by: { staged[$0] < staged[$1] }) else { return }
+        compact(layer, with: encoder)
+    }
+
+    /// The chunk gets all pending entries, also those of open blocks: on disk it replaces the layer's journal.
+    private func compact(_ layer: Int, with encoder: ChunkEncoder) {
+        let (slices, generation) = state.withLock { ($0.layers[layer].pending.map(\.slice), $0.layers[layer].generation) }
+        let chunk = encoder.encode(slices, as: Layer.encoding(of: layer)).map { Chunk($0, generation: generation, in: memory) }
+        state.withLock { state in
+            // Meanwhile, blocks have only been added.
+            for (index, slice) in slices.enumerated() { state.layers[layer].pending[index].start = slice.range.upperBound }
+            state.releaseCompacted(in: layer)
+            guard let chunk else { return }
+            makeRoom(for: chunk.byteCount, in: &state)
+            state.layers[layer].append(chunk)
+        }
+    }
+
+    private func makeRoom(for byteCount: Int, in state: inout State) {
+        state.bytes += byteCount
+        // The agents' names count as well, but must not displace everything else.
+        state.bytesMax = bytesMax - workingBytes - min(state.profiles.byteCount, bytesMax / 4)
+        while state.bytes > state.bytesMax, let layer = state.layerToShrink {
+            state.evict(from: layer)
+        }
+    }
+
+    /// Hides what is older than a time of the clock, and evicts it.
+    package func expire(before time: Int64) {
+        let seen = seen
+        state.withLock { state in
+            let recorded = max(state.floor, seen?.upperBound ?? 0)
+            let until = max(state.metadata.expiredUntil, min(state.metadata.timeline.storedTime(before: time), recorded))
+            state.metadata.expiredUntil = until
+            for layer in 0..<Layer.count {
+                while let oldest = state.layers[layer].oldest, oldest.interval.upperBound <= until { state.evict(from: layer) }
+            }
+        }
+    }
+}
+
+extension HistoryStore.State {
+    fileprivate var stagedBytes: Int { layers.reduce(0) { $0 + $1.stagedBytes } }
+
+    /// The size of a layer's port counters that exist nowhere else: neither as rollups nor on a disk with much more room.
+    func unrolledBytes(of layer: Int) -> Int {
+        guard Layer.ports.dropLast().contains(layer), (disk?.bytesMax ?? 0) / 4 < bytesMax || disk?.error != nil else { return 0 }
+        let rolledUntil = metadata.rolledUntil[layer + 1 - Layer.ports.lowerBound]
+        return layers[layer].chunks.reversed().prefix { $0.extent.interval.upperBound > rolledUntil }.reduce(0) { $0 + $1.byteCount }
+    }
+
+    fileprivate var layerToShrink: Int? {
+        Layer.toShrink(bytes: layers.map(\.sealedBytes), oldest: { layers[$0].oldest?.interval }, sparing: { awaitsRollup($0) })
+    }
+
+    private func awaitsRollup(_ layer: Int) -> Bool {
+        layers[layer].sealedBytes < bytesMax / 5 && unrolledBytes(of: layer) == layers[layer].sealedBytes
+    }
+
+    fileprivate mutating func evict(from layer: Int) {
+        let hasDisk = disk != nil
+        bytes -= layers[layer].evictOldest(hasDisk: hasDisk)
+    }
+
+    fileprivate mutating func seal(_ block: Block, in layer: Int) {
+        guard let index = layers[layer].pending.lastIndex(where: { $0.block === block }) else { return }
+        if Layer.isOriginal(layer) {
+            layers[layer].pending.remove(at: index)
+            layers[layer].append(block)
+        } else {
+            layers[layer].pending[index].isFull = true
+            layers[layer].stagedBytes += block.capacity
+        }
+    }
+
+    fileprivate mutating func releaseCompacted(in layer: Int) {
+        func isDone(_ pending: LayerContents.Pending) -> Bool { pending.isFull && pending.start == pending.block.usedBytes }
+        for pending in layers[layer].pending where isDone(pending) {
+            layers[layer].stagedBytes -= pending.block.capacity
+            if let rank = DatagramForm.compact.rank(of: layer) {
+                layers[DatagramForm.original.layer(rank: rank)].append(pending.block)
+            } else {
+                bytes -= pending.block.capacity
+            }
+        }
+        layers[layer].pending.removeAll(where: isDone)
+    }
+
+    /// The entries of a layer that are not in chunks.
+    func slices(of layer: Int) -> [BlockSlice] {
+        let shared = DatagramForm.original.rank(of: layer).map { layers[DatagramForm.compact.layer(rank: $0)].pending.map(\.block) } ?? []
+        return (layers[layer].blocks + shared).map { BlockSlice($0, from: 0) } + layers[layer].pending.map(\.slice)
+    }
+}

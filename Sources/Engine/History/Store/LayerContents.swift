@@ -1,0 +1,64 @@
+// What one layer has in memory. Entries are appended to pending blocks, and compaction turns those into chunks. A block of datagrams
+// then stays in the layer of their original form.
+
+internal import Synchronization
+
+struct LayerContents {
+    struct Pending {
+        let block: Block
+        /// The entries before this offset are in chunks.
+        var start = 0
+        var isFull = false
+
+        var slice: BlockSlice { BlockSlice(block, from: start) }
+    }
+
+    var pending: [Pending] = []
+    /// Oldest first. A layer has only one of the two.
+    private(set) var blocks: [Block] = [], chunks: [Chunk] = []
+    /// The size of those, which can be evicted, and of the pending blocks that are full.
+    private(set) var sealedBytes = 0
+    var stagedBytes = 0
+    /// The part of `sealedBytes` that comes from the allocator.
+    private(set) var allocatedBytes = 0
+    /// That of the next chunk.
+    private(set) var generation = 0
+    /// Earlier entries may have been evicted, or were recorded before a restart. They are read from disk only.
+    var horizon: Int64 = 0
+    /// Entries that were evicted before they were written to disk.
+    var lost = Intervals()
+
+    var oldest: Extent? { chunks.first?.extent ?? blocks.first?.extent }
+
+    mutating func append(_ block: Block) {
+        blocks.append(block)
+        sealedBytes += block.capacity
+    }
+
+    mutating func append(_ chunk: Chunk) {
+        chunks.append(chunk)
+        sealedBytes += chunk.byteCount
+        allocatedBytes += chunk.allocatedBytes
+        generation += 1
+    }
+
+    /// Requires `sealedBytes > 0`.
+    /// - Returns: the number of bytes freed.
+    mutating func evictOldest(hasDisk: Bool) -> Int {
+        let extent = oldest, bytes: Int, isPersisted: Bool
+        if chunks.isEmpty {
+            let block = blocks.removeFirst()
+            (bytes, isPersisted) = (block.capacity, block.persistedBytes.load(ordering: .relaxed) == block.usedBytes)
+        } else {
+            let chunk = chunks.removeFirst()
+            (bytes, isPersisted) = (chunk.byteCount, chunk.isPersisted.load(ordering: .relaxed))
+            allocatedBytes -= chunk.allocatedBytes
+        }
+        sealedBytes -= bytes
+        guard let interval = extent?.interval else { return bytes }
+        horizon = max(horizon, interval.upperBound)
+        // One interval until the disk accepts writes again, however long that takes.
+        if hasDisk, !isPersisted { lost = Intervals(from: min(lost.bounds?.lowerBound ?? .max, interval.lowerBound), to: horizon) }
+        return bytes
+    }
+}

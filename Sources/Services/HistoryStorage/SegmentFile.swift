@@ -1,0 +1,80 @@
+// Reads the batches of one segment; see SegmentFormat.swift.
+
+internal import DataFiles
+internal import History
+
+struct SegmentFile {
+    struct Batch {
+        let header: BatchHeader
+        let offset: Int
+    }
+
+    private let file: Descriptor
+    private let byteCount: Int
+    private let isTruncated: Bool
+
+    /// - Parameter byteCount: the valid part of the file; nil for all.
+    init(_ name: String, byteCount: Int? = nil, in files: SegmentFiles) throws {
+        file = try files.open(name)
+        self.byteCount = min(byteCount ?? .max, try file.identity.sizeBytes)
+        isTruncated = self.byteCount < byteCount ?? 0
+    }
+
+    /// Throws at the first batch that cannot be found.
+    /// - Parameter body: returns whether to continue.
+    func forEachBatch(_ body: (Batch) throws -> Bool) throws {
+        var offset = 0
+        while offset < byteCount {
+            let header = try BatchHeader(bytes(BatchHeader.byteCount, at: offset))
+            guard header.batchBytes <= byteCount - offset else { throw DamagedSegment() }
+            guard try body(Batch(header: header, offset: offset)) else { return }
+            offset += header.batchBytes
+        }
+        if isTruncated { throw DamagedSegment() }
+    }
+
+    func bytes(of batch: Batch) throws -> [UInt8] { try bytes(batch.header.batchBytes, at: batch.offset) }
+
+    func frames(of batch: Batch) throws -> [Frame] {
+        try Frame.all(in: bytes(batch.header.tableBytes, at: batch.offset + BatchHeader.byteCount), of: batch.header)
+    }
+
+    /// The frame in the encoding of its batch.
+    func contents(of frame: Frame, in batch: Batch) throws -> [UInt8] {
+        let stored = try bytes(
+            frame.summary.encodedBytes, at: batch.offset + BatchHeader.byteCount + batch.header.tableBytes + frame.offset)
+        guard let expected = frame.checksum else { return try decompressed(stored, count: frame.summary.bytes) }
+        guard checksum(stored) == expected else { throw DamagedSegment() }
+        return stored
+    }
+
+    private func bytes(_ count: Int, at offset: Int) throws -> [UInt8] {
+        guard count <= byteCount - offset, let bytes = try file.read(count, at: offset) else { throw DamagedSegment() }
+        return bytes
+    }
+}
+
+extension Segment {
+    /// Calls `body` with each batch of entries.
+    /// - Returns: the times of those that cannot be found.
+    func forEachBatch(
+        of layer: Int, in files: SegmentFiles, onError: (any Error) -> Void = { _ in },
+        _ body: (SegmentFile, SegmentFile.Batch, FrameEncoding) throws -> Bool
+    ) -> Intervals {
+        var readUntil = extent.interval.lowerBound
+        do {
+            let file = try SegmentFile(name, byteCount: fileBytes, in: files)
+            try file.forEachBatch { batch in
+                guard let encoding = batch.header.encoding else { return true }
+                let continues = try body(file, batch, encoding)
+                // Batches are only roughly in order of time, so the last good one counts as well. Those of pins are in no order.
+                if !Layer.isPinned(layer) { readUntil = batch.header.interval.lowerBound }
+                return continues
+            }
+            return Intervals()
+        } catch {
+            onError(error)
+            return Intervals(from: readUntil, to: extent.interval.upperBound)
+        }
+    }
+}

@@ -1,0 +1,223 @@
+// The segments of a directory while they are written: appends to them, and removes them within the size limit and the retention
+// period. Nothing is final until `commit` has written the index.
+
+internal import DataFiles
+internal import History
+internal import Logging
+
+struct SegmentSet {
+    /// A sequence of segments. A journal has the entries that await compaction, in small batches.
+    struct Stream: Hashable {
+        let layer: Int
+        var isJournal = false
+    }
+
+    let directory: DataDirectory
+    let bytesMax: Int, segmentBytes: Int
+    var index: SegmentIndex
+    private var files: SegmentFiles
+    private let logger: Logger
+    private var budget: DiskBudget
+    /// The last segment of each stream, while it grows.
+    private var open: [Stream: (number: Int, file: Descriptor)] = [:]
+    /// Segments that have left the index. Those that others replace stay until the index on disk lists these.
+    private var evicted: [Int] = [], replaced: [Int] = []
+    private var hasReportedLowSpace = false
+
+    /// Limits for the number of segments, which the index lists, and for the batches of one, which a scan walks through.
+    private static let segmentsMax = 16_384, batchesMax = 4_096
+
+    /// Throws if the directory cannot be used at all.
+    init(path: String, bytesMax: Int, logger: Logger) throws {
+        (self.bytesMax, self.logger) = (bytesMax, logger)
+        directory = try DataDirectory(path: path)
+        files = SegmentFiles(directory)
+        index = try SegmentIndex.recover(directory, logger: logger)
+        budget = DiskBudget(directory, bytes: index.fileBytes)
+        segmentBytes = min(max(min(bytesMax, budget.totalBytes) / 256, 16 << 10), 64 << 20)
+    }
+
+    /// The size to which the disk lets the history grow now.
+    var diskLimit: Int { budget.limit(at: index.fileBytes, fileCount: index.segments.joined().count) }
+
+    func reader(error: String?) -> SegmentReader { SegmentReader(files: files, index: index, bytesMax: bytesMax, error: error) }
+
+    // MARK: Writing
+
+    /// - Returns: the number of the segment.
+    @discardableResult
+    mutating func append(_ chunk: EncodedChunk, to stream: Stream) throws(StoreError) -> Int {
+        try append(BatchHeader.batch(of: chunk), chunk.extent, to: stream)
+    }
+
+    /// Appends a copy of the index to a segment. A journal is best, because it is deleted soon.
+    mutating func appendCheckpoint() throws(StoreError) {
+        let stream = open.keys.min { ($0.isJournal ? 0 : 1, $0.layer) < ($1.isJournal ? 0 : 1, $1.layer) }
+        var checkpoint = index
+        if stream == nil { checkpoint.nextNumber += 1 }
+        _ = try append(
+            BatchHeader.checkpoint(VersionedFile.bytes(checkpoint.wireBytes)), nil, to: stream ?? Stream(layer: Layer.ports.lowerBound))
+    }
+
+    private mutating func append(_ bytes: [UInt8], _ extent: Extent?, to stream: Stream) throws(StoreError) -> Int {
+        try budget.checkRoom(for: bytes.count)
+        // After an error the file may end with a part of a batch, so it is not continued.
+        let current = open.removeValue(forKey: stream), number = current?.number ?? takeNumber()
+        let file = try write(bytes, to: number, file: current?.file), layer = stream.layer
+        if current == nil {
+            index.segments[layer].append(Segment(number: number, extent: Extent(interval: index.until..<index.until, bytes: 0, rarity: 0)))
+        }
+        guard let position = index.segments[layer].lastIndex(where: { $0.number == number }) else {
+            fatalError("BUG: an unlisted segment is open")
+        }
+        index.segments[layer][position].add(batchBytes: bytes.count, extent)
+        let segment = index.segments[layer][position]
+        if segment.fileBytes < segmentBytes, segment.batchCount < SegmentSet.batchesMax { open[stream] = (number, file) }
+        return number
+    }
+
+    private mutating func takeNumber() -> Int {
+        index.nextNumber += 1
+        return index.nextNumber - 1
+    }
+
+    /// - Parameter existing: nil to create the file.
+    private func write(_ bytes: [UInt8], to number: Int, file existing: Descriptor?) throws(StoreError) -> Descriptor {
+        do throws(SystemError) {
+            let file = if let existing { existing } else { try directory.create(Segment.name(number)) }
+            try file.writeAll(bytes)
+            // The index must not list what a power failure can still lose.
+            try file.synchronize()
+            return file
+        } catch {
+            if existing == nil { try? directory.remove(Segment.name(number)) }
+            throw StoreError(cannot: "write \(directory.path)/\(Segment.name(number))", error)
+        }
+    }
+
+    mutating func close(_ stream: Stream) { open[stream] = nil }
+
+    /// Writes the index.
+    /// - Parameter publish: called before files are deleted, whether or not the index could be written.
+    mutating func commit(publish: (SegmentSet, StoreError?) -> Void) {
+        var failure: StoreError?
+        do {
+            try index.write(to: directory)
+            files = files.replacing(replaced.map(Segment.name))
+        } catch {
+            failure = error
+        }
+        publish(self, failure)
+        // A full disk may have room for the index only afterwards.
+        for number in evicted + (failure == nil ? replaced : []) { try? directory.remove(Segment.name(number)) }
+        (evicted, replaced) = ([], failure == nil ? [] : replaced)
+    }
+
+    // MARK: Removing
+
+    /// Removes segments whose entries are in others now.
+    mutating func removeReplaced(_ numbers: Set<Int>, of layer: Int) { replaced += remove(of: layer) { numbers.contains($0.number) } }
+
+    private mutating func remove(of layer: Int, where isRemoved: (Segment) -> Bool) -> [Int] {
+        let numbers = index.segments[layer].filter(isRemoved).map(\.number)
+        index.segments[layer].removeAll(where: isRemoved)
+        open = open.filter { !numbers.contains($0.value.number) }
+        return numbers
+    }
+
+    /// Removes the oldest segments until the history is within its own limit, with room for a checkpoint, and that of the disk.
+    mutating func shrink(diskLimit: Int) {
+        let limit = bytesMax - min(BatchHeader.checkpoint(index.wireBytes).count + 64, bytesMax / 2)
+        while layerBytes.reduce(0, +) > limit, evictOldest(by: layerBytes) {}
+        if index.fileBytes > diskLimit, !hasReportedLowSpace {
+            hasReportedLowSpace = true
+            logger.warning(
+                "The disk has less room than history.disk.max; replacing the oldest segments of the history",
+                metadata: ["directory": "\(directory.path)", "limitBytes": "\(diskLimit)"])
+        }
+        // The newest segment of each layer stays. Without room even for those, writing fails, which is reported.
+        var olderBytes: [Int] { index.segments.map { $0.dropLast().reduce(0) { $0 + $1.fileBytes } } }
+        while index.fileBytes > diskLimit, evictOldest(by: olderBytes) {}
+        budget.note(bytes: index.fileBytes)
+    }
+
+    private var layerBytes: [Int] { index.segments.map { $0.reduce(0) { $0 + max($1.fileBytes, bytesMax / SegmentSet.segmentsMax) } } }
+
+    /// - Parameter bytes: the size of each layer.
+    private mutating func evictOldest(by bytes: [Int]) -> Bool {
+        guard let layer = Layer.toShrink(bytes: bytes, oldest: { index.segments[$0].first?.extent.interval }),
+            let oldest = index.segments[layer].first
+        else { return false }
+        evicted += remove(of: layer) { $0.number == oldest.number }
+        if oldest.extent.bytes > 0 { index.missing[layer].insert(0..<oldest.extent.interval.upperBound) }
+        return true
+    }
+
+    /// Removes the segments that end before a stored time. This needs no room on the disk.
+    mutating func expireSegments(before time: Int64) {
+        for layer in 0..<Layer.count {
+            index.missing[layer].insert(0..<time)
+            evicted += remove(of: layer) { $0.extent.interval.upperBound <= time }
+        }
+    }
+
+    /// Replaces the segments that begin before a stored time by copies without their expired batches.
+    mutating func expireBatches(before time: Int64, sparing spared: Set<Int>) throws(StoreError) {
+        for layer in 0..<Layer.count {
+            for segment in index.segments[layer] where segment.extent.interval.lowerBound < time && !spared.contains(segment.number) {
+                let copy = try copy(segment, of: layer, from: time)
+                if copy.fileBytes > 0, let position = index.segments[layer].firstIndex(where: { $0.number == segment.number }) {
+                    index.segments[layer].insert(copy, at: position)
+                }
+                removeReplaced([segment.number], of: layer)
+            }
+        }
+    }
+
+    private mutating func copy(_ segment: Segment, of layer: Int, from time: Int64) throws(StoreError) -> Segment {
+        try budget.checkRoom(for: segment.fileBytes)
+        var retained: [(file: SegmentFile, batch: SegmentFile.Batch)] = []
+        var failure: SystemError?
+        func note(_ error: any Error) { failure = error as? SystemError }
+        let unreadable = segment.forEachBatch(of: layer, in: files, onError: note) { file, batch, _ in
+            if batch.header.interval.upperBound > time { retained.append((file, batch)) }
+            return true
+        }
+        // Only damage is a reason to lose batches.
+        if let error = failure.map({ StoreError(cannot: "read \(directory.path)/\(segment.name)", $0) }), error.reason != .notFound {
+            throw error
+        }
+        var copy = Segment(number: takeNumber(), extent: Extent(interval: time..<time, bytes: 0, rarity: 0))
+        var target: Descriptor?, bytes: [UInt8] = []
+        do throws(StoreError) {
+            for (position, (file, batch)) in retained.enumerated() {
+                guard let stored = try? file.bytes(of: batch) else {
+                    throw StoreError(.system, "cannot read \(directory.path)/\(segment.name)")
+                }
+                var extent = segment.extent
+                extent.interval = batch.header.interval.clamped(to: extent.interval)
+                extent.bytes = max(1, (try? file.frames(of: batch))?.reduce(0) { $0 + $1.summary.bytes } ?? 0)
+                copy.add(batchBytes: stored.count, extent)
+                bytes += stored
+                guard bytes.count >= 1 << 20 || position == retained.count - 1 else { continue }
+                (target, bytes) = (try write(bytes, to: copy.number, file: target), [])
+            }
+        } catch {
+            try? directory.remove(copy.name)
+            throw error
+        }
+        index.missing[layer].formUnion(unreadable)
+        return copy
+    }
+
+    /// Deletes the segments that recovery has renamed, if they were last written before a time of the clock.
+    func expireRenamed(before time: Int64) {
+        for name in fileNames(in: directory.path)
+        where name.split(separator: ".").dropFirst().joined(separator: ".").hasPrefix("segment.damaged-") {
+            guard let file = FileIdentity(path: "\(directory.path)/\(name)"), file.modifiedSeconds < time / 1_000_000_000,
+                (try? directory.remove(name)) != nil
+            else { continue }
+            logger.notice("Deleted a renamed segment that is older than history.retention", metadata: ["file": "\(directory.path)/\(name)"])
+        }
+    }
+}

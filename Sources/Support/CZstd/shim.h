@@ -1,0 +1,2 @@
+/* Makes libzstd visible to Swift. */
+#include <zstd.h>

@@ -1,0 +1,232 @@
+// Random sequences of writes, crashes, failing writes, damage, expiry and clock steps against a model. Every datagram is returned
+// once, accounted for by downsampling, or inside a reported gap; and without damage, what was flushed is in no gap.
+
+import Bytes
+import DataFiles
+import DatagramBuilding
+import Glibc
+import Logging
+import Queries
+import SFlow
+import SeededRandom
+import ShardEngine
+import Testing
+
+@testable import History
+@testable import HistoryStorage
+
+private final class Simulation {
+    struct Sent {
+        let number: UInt32, rank: Int
+        var isDurable = false
+    }
+
+    private let path = "/dev/shm/weir-model-\(UInt64.random(in: 0 ... .max))"
+    private var random: SeededGenerator
+    private let writesPayload: Bool, diskMax: Int
+    private var process: (history: RecordedHistory, writer: SegmentWriter)?
+    private var now = start, number: UInt32 = 0
+    /// By arrival. The clock has ticks of one second, and each has one datagram. A clock that returns adds another; a crash may lose it.
+    private var sent: [Int64: [Sent]] = [:]
+    private var unflushed: [Int64] = []
+    private var log: [String] = []
+
+    init(seed: UInt64) throws {
+        random = SeededGenerator(seed: seed)
+        (writesPayload, diskMax) = (seed % 2 == 0, seed % 3 == 0 ? 128 << 10 : 1 << 30)
+        try restart()
+    }
+
+    deinit {
+        for name in fileNames(in: path) { remove("\(path)/\(name)") }
+        rmdir(path)
+    }
+
+    private func files() throws -> [String: [UInt8]] {
+        try fileNames(in: path).reduce(into: [:]) { $0[$1] = try Descriptor.file(path: "\(path)/\($1)").readAll(sizeMax: 1 << 24) }
+    }
+
+    /// Continues in a copy of the files: a task of the last query may still hold the lock of the directory.
+    private func restart(with contents: [String: [UInt8]]? = nil) throws {
+        let contents = try contents ?? files()
+        for name in fileNames(in: path) { remove("\(path)/\(name)") }
+        rmdir(path)
+        let directory = try DataDirectory(path: path, shared: true)
+        for (name, bytes) in contents { try directory.create(name).writeAll(bytes) }
+        let history = RecordedHistory(bytesMax: 128 << 10), logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+        process = (
+            history, try SegmentWriter(path: path, bytesMax: diskMax, writesPayload: writesPayload, store: history.store, logger: logger)
+        )
+        history.store.beginHoldingAll()
+        unflushed = []
+        now += 5 * second
+    }
+
+    private func write(_ history: RecordedHistory) throws {
+        for _ in 0..<Int.random(in: 1...60, using: &random) {
+            (now, number) = (now + second, number + 1)
+            let samples = (0..<3).map { _ in
+                Framed.packet(number, DataSource(classNumber: 0, index: 1), from: .random(in: 0 ... .max, using: &random), to: number)
+            }
+            let bytes = Datagram(agent: IPAddress(v4: 1 + number % 3), sequence: number, uptime: number, samples).bytes
+            let header = try DatagramHeader(bytes.span.bytes, udpSource: IPAddress(v4: 1))
+            history.recorder.clock.note(announced: now)
+            history.ingest(bytes, at: now)
+            sent[now, default: []].append(Sent(number: number, rank: Layer.rank(of: header, rarity: 0)))
+            unflushed.append(now)
+        }
+    }
+
+    private func flush(_ writer: SegmentWriter, isLast: Bool = false) {
+        writer.flush(isLast: isLast)
+        guard !writer.hasFailed else { return }
+        for time in unflushed { if let last = sent[time]?.indices.last { sent[time]?[last].isDurable = diskMax == 1 << 30 } }
+        unflushed = []
+    }
+
+    private func allowGaps(in times: Range<Int64>) {
+        for time in sent.keys where times.contains(time) { sent[time] = sent[time]?.map { Sent(number: $0.number, rank: $0.rank) } }
+        unflushed.removeAll(where: times.contains)
+    }
+
+    /// Each file has a part of what the flush wrote, and nothing has been deleted yet.
+    private func crashWhileFlushing(_ writer: SegmentWriter) throws {
+        var contents = try files()
+        writer.flush()
+        let hasIndex = random.chance(2)
+        for (name, bytes) in try files().sorted(by: { $0.key < $1.key }) where name.hasSuffix(".segment") || hasIndex && name == "index" {
+            contents[name] = hasIndex ? bytes : Array(bytes.prefix(.random(in: (contents[name]?.count ?? 0)...bytes.count, using: &random)))
+        }
+        try restart(with: contents)
+    }
+
+    /// As on a full disk, one of the next files cannot be written.
+    private func flushAndFail(_ writer: SegmentWriter) {
+        let next = (fileNames(in: path).compactMap(Segment.number).max() ?? 0) + .random(in: 1...3, using: &random)
+        let blocked = (next..<next + 8).map { "\(path)/\(Segment.name($0))" }
+        for name in blocked { mkdir(name, 0o700) }
+        flush(writer, isLast: random.chance(2))
+        for name in blocked { rmdir(name) }
+    }
+
+    private func damage() throws {
+        var contents = try files()
+        let names = contents.keys.filter { $0.hasSuffix(".segment") && contents[$0] != [] }.sorted()
+        guard let name = names.randomElement(using: &random), let count = contents[name]?.count else { return }
+        let position = Int.random(in: 0..<count, using: &random)
+        switch Int.random(in: 0..<3, using: &random) {
+        case 0: contents[name]?[position] ^= 4
+        case 1: contents[name]?.removeLast(count - position)
+        default: contents[name] = nil
+        }
+        if random.chance(3) { for name in SegmentIndex.fileNames { contents[name] = nil } }
+        allowGaps(in: 0..<historyTimeMax)
+        try restart(with: contents)
+    }
+
+    func step() throws {
+        let (history, writer) = try #require(process), action = Int.random(in: 0..<20, using: &random)
+        try write(history)
+        log.append("\(action) at \((now - start) / second)")
+        switch action {
+        case 0: try restart()
+        case 1, 2: try crashWhileFlushing(writer)
+        case 3, 4: flushAndFail(writer)
+        case 5:
+            flushAndFail(writer)
+            try restart()
+        case 6:
+            flush(writer, isLast: true)
+            try restart(with: try files().filter { !SegmentIndex.fileNames.contains($0.key) })
+        case 7: try damage()
+        case 8, 9, 10:
+            if action == 8 { try restart() }
+            now += ([86_400, -86_400, 700, -700].randomElement(using: &random) ?? 0) * second
+            // The seconds before a step are hidden, and so is a downtime that follows.
+            allowGaps(in: now - 5 * second..<now + 2000 * second)
+        case 11:
+            history.store.expire(before: now - 200 * second)
+            writer.flush(expiry: now - 200 * second)
+            allowGaps(in: 0..<now - 200 * second)
+            allowGaps(in: now + 1..<historyTimeMax)
+        case 12, 13: history.store.compact()
+        default: flush(writer)
+        }
+    }
+
+    /// - Returns: the number of datagrams that were found.
+    func verify(needsPayload: Bool) async throws -> Int {
+        let history = try #require(process).history
+        try write(history)
+        let coordinator = RecordedHistory.coordinator([history], now: now), status = try await coordinator.status()
+        let pages = try await coordinator.datagrams(of: .all, in: 1..<now + 1, needsPayload: needsPayload)
+        var found: [Int64: Int] = [:], faults: [String] = []
+        while let page = try await pages.next() {
+            for datagram in page {
+                let bytes = datagram.bytes, number = try bytes.span.bytes.uint32(at: 16)
+                if found.updateValue(datagram.weight, forKey: datagram.arrival) != nil { faults.append("\(number) is returned twice") }
+                if sent[datagram.arrival]?.contains(where: { $0.number == number }) != true { faults.append("\(number) has a wrong time") }
+            }
+        }
+        let gaps = await pages.gaps.reduce(into: Intervals()) { $0.insert($1.interval) }
+        for (time, versions) in sent where time <= now {
+            let oneIn = (needsPayload ? status.payloadTiers : status.tiers).first { $0.value.contains(time) }?.key ?? 1
+            if gaps.contains(time) {
+                if versions.last?.isDurable == true, writesPayload || !needsPayload { faults.append("\((time - start) / second) is lost") }
+            } else if let weight = found[time] {
+                if weight != oneIn { faults.append("\((time - start) / second) has the weight \(weight) instead of \(oneIn)") }
+            } else if versions.allSatisfy({ 1 << (2 * $0.rank) >= oneIn }) {
+                faults.append("\((time - start) / second) is missing without a gap")
+            }
+        }
+        for range in Intervals(1..<now + 1).subtracting(gaps).ranges {
+            let ticks = stride(from: (range.lowerBound + second - 1) / second * second, to: range.upperBound, by: Int(second))
+            if let time = ticks.first(where: { sent[$0] == nil }) { faults.append("\((time - start) / second) is a false zero") }
+        }
+        try #require(faults.prefix(5) == [], "needsPayload \(needsPayload), after \(log)")
+        return found.count
+    }
+}
+
+@Suite struct StorageModel {
+    @Test(arguments: seeds(getenv("SCENARIOS").flatMap { UInt64(String(cString: $0)) } ?? 16))
+    func nothingIsSilentlyWrong(seed: UInt64) async throws {
+        let simulation = try Simulation(seed: seed)
+        for round in 0..<4 {
+            for _ in 0..<8 { try simulation.step() }
+            #expect(try await simulation.verify(needsPayload: round == 2) > 0)
+        }
+    }
+
+    @Test func aDatagramBeforeAStepBackIsDetectedClaimsNoTime() async throws {
+        let history = RecordedHistory(), early = start - 86_400 * second
+        history.ingest(Datagram(sequence: 1, uptime: 1).bytes, at: start)
+        history.ingest(Datagram(sequence: 2, uptime: 2).bytes, at: early)
+        for time in [early + second, start + 5 * second] { history.recorder.clock.note(announced: time) }
+        #expect(try await RecordedHistory.coordinator([history]).status().gaps.first?.interval == early + second + 1..<start)
+    }
+
+    @Test func retentionContinuesAfterAClockThatWasAhead() {
+        var timeline = Timeline()
+        let ahead = start + 365 * 86_400 * second
+        timeline.resume(at: ahead, until: 0)
+        let span = timeline.step(from: 0, at: ahead + second, to: start, newest: ahead + second)
+        timeline.end(at: span.base + 100 * second)
+        timeline.resume(at: start + 110 * second, until: span.base + 100 * second)
+        #expect(timeline.storedTime(before: start + 50 * second) == span.base + 50 * second)
+    }
+
+    @Test func evictingACoarseLayerHidesNoFinerOne() {
+        var bytes = Array(repeating: 0, count: Layer.count)
+        (bytes[0], bytes[9]) = (100, 10)
+        #expect(Layer.toShrink(bytes: bytes, oldest: { $0 == 9 ? 0..<95 : 90..<91 }) == 0)
+        #expect(Layer.toShrink(bytes: bytes, oldest: { $0 == 9 ? 0..<85 : 90..<91 }) == 9)
+    }
+
+    @Test func retentionDistrustsAStepForward() {
+        var retention = Retention(period: 100 * second)
+        #expect(retention.cutoff(now: start, monotonic: 0) == start - 100 * second)
+        #expect(retention.cutoff(now: start + 86_400 * second, monotonic: 5 * second) == start - 95 * second)
+        #expect(retention.cutoff(now: start + 87_000 * second, monotonic: 605 * second) == start + 86_900 * second)
+    }
+}
