@@ -111,7 +111,7 @@ package final class HistoryService: Sendable {
         let before = maintenance.clockOffset
         maintenance.clockOffset = store.clockOffset
         guard let before, let after = maintenance.clockOffset, after != before else { return }
-        logger.warning(
+        logger.notice(
             after < before
                 ? "The time of arriving datagrams stepped forward; the history has a gap for the skipped time"
                 : "The time of arriving datagrams stepped backward; the history replaces the times that it records again")
