@@ -85,6 +85,8 @@ extension RecordedHistory {
         #expect(result.series[0].maxima == [100e6, 1e6, 1e6, 1e6, 1e6, 1e6, 1e6])
         #expect(isNear(result.series[0].points[0] ?? 0, 2.98e6, within: 1e-3))
         #expect(result.series[1].points.allSatisfy { isNear($0 ?? 0, 5e6, within: 1e-6) }, "without holes between tiers")
+        let sums = try #require(try await history.metrics("sum:ifinoctets", in: 1500..<7100).series.first).points
+        #expect(sums.allSatisfy { isNear($0 ?? 0, 210e6, within: 1e-5) }, "no poll counts twice where the tiers meet")
     }
 
     @Test(arguments: ["load_one", "med:ifinoctets", "x.ifinoctets", ""]) func invalidTerm(text: String) {

@@ -1,5 +1,6 @@
 """Drops are ranked by their rate, located at the port that drops, and have the counters of the requested time."""
 
+import random
 import struct
 
 from weirtest import CAPTURE_START, capture, check, counters_sample, datagram, equal, framed, opaque
@@ -86,6 +87,11 @@ def test_rare_notifications_do_not_explain_a_counter(directory):
 
 
 def test_downsampled_notifications(directory):
-    with replayed_port(directory, 60, lambda _: [[notification(1, ACL, 1)] * 10] * 100, "--history-memory", "1M") as server:
+    noise = random.Random(1)
+
+    def incompressible(sequence):
+        return framed(5, struct.pack(">8I", sequence, 0, 1, 0, 1, 0, ACL, 2) + header(1) + framed(1001, noise.randbytes(16)))
+
+    with replayed_port(directory, 60, lambda _: [[incompressible] * 10] * 100, "--history-memory", "1M") as server:
         drops = server.json("/fabric/drops/json?source=10.1.0.1")
     check("the rate makes up for downsampling", drops["history"]["oneIn"] > 1 and 700 < drops["reasons"][0]["packetsPerSecond"] < 1300, drops)

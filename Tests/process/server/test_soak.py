@@ -120,9 +120,9 @@ class Rude(Client):
 
 
 def descriptors(server):
-    """Without the one open segment that each of the history's 14 layers may have."""
+    """Without the one open segment that each of the history's 25 layers and 14 journals may have."""
     targets = [os.path.realpath(path) for path in pathlib.Path(f"/proc/{server.process.pid}/fd").iterdir()]
-    return len(targets) - min(14, sum(target.endswith(".segment") for target in targets))
+    return len(targets) - min(25 + 14, sum(target.endswith(".segment") for target in targets))
 
 
 def watch(server, clients):
