@@ -326,7 +326,7 @@ let package = Package(
             name: "HistoryTests",
             dependencies: [
                 "Bytes", "Capture", "DataFiles", "DatagramBuilding", "FlowLanguage", "History", "HistoryStorage", "NetworkTopology",
-                "PacketBuilding", "Queries", "SeededRandom", "SFlow", "ShardEngine", "Wire", logging,
+                "PacketBuilding", "Packets", "Queries", "SeededRandom", "SFlow", "ShardEngine", "Wire", logging,
             ], swiftSettings: common),
         .testTarget(
             name: "FabricHealthTests",
@@ -353,14 +353,15 @@ let package = Package(
         .testTarget(
             name: "RecordStorageTests", dependencies: ["ClusterStore", "JSON", "RecordStorage", "SeededRandom", logging, memoryLog],
             swiftSettings: common),
-        .testTarget(name: "GPUJobsTests", dependencies: ["GPUJobs", "SeededRandom"], swiftSettings: common),
+        .testTarget(name: "GPUJobsTests", dependencies: ["FabricHealth", "GPUJobs", "SeededRandom"], swiftSettings: common),
         .testTarget(name: "JSONTests", dependencies: ["JSON", "SeededRandom"], swiftSettings: common),
         .testTarget(name: "DiagnosisTests", dependencies: ["Diagnosis", "JSON"], swiftSettings: common),
         .testTarget(name: "ExactStatisticsTests", dependencies: ["ExactStatistics", "SeededRandom"], swiftSettings: common),
         .testTarget(
             name: "FlowLanguageTests",
             dependencies: [
-                "BGP", "Bytes", "Capture", "DatagramBuilding", "FlowLanguage", "PacketBuilding", "SeededRandom", "SFlow", "Workloads",
+                "BGP", "Bytes", "Capture", "DatagramBuilding", "FlowLanguage", "PacketBuilding", "Packets", "SeededRandom", "SFlow",
+                "Workloads",
             ],
             swiftSettings: common),
         .testTarget(

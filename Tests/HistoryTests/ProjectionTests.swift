@@ -5,6 +5,7 @@ import Bytes
 import DatagramBuilding
 import FlowLanguage
 import PacketBuilding
+import Packets
 import SFlow
 import SeededRandom
 import ShardEngine
@@ -109,11 +110,13 @@ private struct HistoryPair {
         let flow = try CompiledFlow(FlowDefinition(keys: ["ipsource"], value: "bytes"), environment: FlowEnvironment(seed: 1))
         let projection = try #require(HeaderProjection(flow))
         let frame = ProjectedFrame(projection), pair = HistoryPair()
-        var shapes: Set<UInt8> = [], headerCounts: [Int] = [], generalCount = 0
+        var shapes: Set<UInt8?> = [], headerCounts: [Int] = [], generalCount = 0
         let consumer = HistorySnapshot.FrameConsumer(records: FlowLayoutSet()) { _, sampleCount, reader, _ in
-            try frame.read(from: reader, sampleCount: sampleCount)
-            shapes.formUnion(frame.shapes.array)
-            headerCounts.append(frame.headers.count)
+            try frame.readSamples(from: reader, count: sampleCount)
+            try frame.readHeaders(from: reader) { table in
+                shapes.insert(table.shape?.number)
+                headerCounts.append(table.headers.count)
+            }
             return true
         } body: { _, _, _ in
             generalCount += 1
@@ -173,6 +176,10 @@ private struct HistoryPair {
             let largest = try #require(result.flows.first)
             #expect(result.isTruncated, "\(value)")
             #expect(largest.key == "1" && largest.samples == 640, "\(value)")
+            guard value == "bytes" else { continue }
+            query.mode = .max
+            let other = try #require(try await history.flows(query).other)
+            #expect(other.error == nil, "the rest lacks the discarded flows")
         }
     }
 }

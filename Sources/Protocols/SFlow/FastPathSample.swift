@@ -2,7 +2,7 @@
 // complete, and at most one interface on either side. They are read in one step, in a third of the time that a call for each part
 // takes.
 
-internal import Bytes
+public import Bytes
 
 /// 64 bytes, one cache line of a slab.
 public struct FastPathSample: Sendable, BitwiseCopyable {
@@ -15,7 +15,7 @@ public struct FastPathSample: Sendable, BitwiseCopyable {
     public let frameLength: UInt32
     /// Offset of the sampled bytes in the datagram, and their number.
     @usableFromInline let packetOffset: UInt32, packetByteCount: UInt32
-    private let recordCount: UInt32
+    @usableFromInline let recordCount: UInt32
     /// The formats of all records.
     public let layouts: FlowLayoutSet
 
@@ -133,6 +133,16 @@ public struct FastPathSample: Sendable, BitwiseCopyable {
         FlowSample(
             sequenceNumber: sequenceNumber, dataSource: dataSource, samplingRate: samplingRate, samplePool: samplePool, drops: drops,
             input: Interface(plain: input), output: Interface(plain: output), isACLTriggered: false)
+    }
+
+    /// The body of the first record, and the other records with their tags and lengths.
+    @inlinable
+    @inline(__always)
+    public func records(in datagram: RawSpan) throws(OutOfBounds) -> (header: Range<Int>, others: Range<Int>, otherCount: UInt32) {
+        let start = Int(packetOffset) &- 16, headerEnd = start &+ Int(try datagram.uint32(at: start &- 4))
+        var end = headerEnd
+        for _ in 1..<recordCount { end &+= 8 &+ Int(try datagram.uint32(at: end &+ 4)) }
+        return (start..<headerEnd, headerEnd..<end, recordCount &- 1)
     }
 
     /// Calls `body` with each record, as the decoder would.

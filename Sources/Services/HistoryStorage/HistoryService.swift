@@ -1,4 +1,4 @@
-// Runs the history of one process: the thread that maintains and persists it, and the threads of scans. None of them is an executor.
+// Runs the history of one process: the threads that compact, maintain and persist it, and those of scans. None of them is an executor.
 
 package import Clocks
 internal import Datagrams
@@ -45,6 +45,7 @@ package final class HistoryService: Sendable {
     private let clock: StateClock
     private let maintenance: Mutex<Maintenance>
     private let stopping = Semaphore(), stopped = Semaphore()
+    private let compactions = DeferringQueue<Void>()
     private let logger: Logger
 
     /// Time between two writes, which is what a crash loses; longer while there is nothing to write. Unit: nanoseconds.
@@ -52,7 +53,9 @@ package final class HistoryService: Sendable {
 
     /// Throws if the directory cannot be used.
     package init(_ configuration: Configuration, logger: Logger) throws {
-        let store = HistoryStore(bytesMax: configuration.memoryMax, writers: configuration.executors)
+        let store = HistoryStore(bytesMax: configuration.memoryMax, writers: configuration.executors) { [compactions] in
+            compactions.add((), isDeferrable: false)
+        }
         (self.store, self.logger) = (store, logger)
         scans = ScanThreads(processMemoryMax: configuration.processMemoryMax)
         var writer: SegmentWriter?
@@ -69,6 +72,11 @@ package final class HistoryService: Sendable {
         let retention = configuration.retention.map { Retention(period: Int64($0) * 1_000_000_000) }
         maintenance = Mutex(Maintenance(tasks: HistoryMaintenance(store), writer: writer, retention: retention))
         maintenance.withLock { _ = expire(&$0) }
+        startThread(named: "weir-compaction") { [self] in
+            while compactions.take(interval: .zero) != nil { store.compactIfFull() }
+            // The last write must not overlap with a compaction.
+            stopping.signal()
+        }
         startThread(named: "weir-history") { [self] in
             while !stopping.wait(atMost: .milliseconds(250)) { maintain() }
             maintain(isLast: true)
@@ -76,16 +84,16 @@ package final class HistoryService: Sendable {
         }
     }
 
-    /// Writes what is left and ends the thread. Blocks.
+    /// Writes what is left and ends the threads. Blocks.
     package func stop() {
-        stopping.signal()
+        compactions.close()
         stopped.wait()
     }
 
     /// Does what is due. A replay calls this as well, because it may be much faster than the thread. Blocks.
     package func maintain(isLast: Bool = false) {
         maintenance.withLock { maintenance in
-            maintenance.tasks.run()
+            maintenance.tasks.run(isLast: isLast)
             reportClockStep(&maintenance)
             let expiry = expire(&maintenance).flatMap { maintenance.retention?.isDeletionDue(at: $0) == true ? $0 : nil }
             guard let writer = maintenance.writer else { return expiry == nil ? () : store.compact() }

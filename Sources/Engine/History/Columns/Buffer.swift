@@ -48,10 +48,6 @@ struct Buffer: ~Copyable {
     @inline(__always)
     mutating func append(zeros added: Int) { unsafe extend(by: added).initializeMemory(as: UInt8.self, repeating: 0, count: added) }
 
-    mutating func append(repeating byte: UInt8, count: Int) {
-        unsafe extend(by: count).initializeMemory(as: UInt8.self, repeating: byte, count: count)
-    }
-
     /// Appends zeros up to a multiple of `alignment`, which is 4 or 8.
     @inline(__always)
     mutating func pad(to alignment: Int) {
@@ -79,6 +75,23 @@ struct Buffer: ~Copyable {
     func withBytes<Result>(_ body: (RawSpan) throws -> Result) rethrows -> Result {
         let bytes = unsafe UnsafeRawBufferPointer(start: base, count: count)
         return try body(unsafe RawSpan(_unsafeBytes: bytes))
+    }
+
+    /// All values of a buffer that is a table.
+    @inline(always)
+    func view<Value>(of type: Value.Type = Value.self) -> BufferView<Value> { view(from: 0, count: count / MemoryLayout<Value>.size) }
+
+    @inline(always)
+    func view<Value>(from offset: Int, count: Int) -> BufferView<Value> {
+        unsafe BufferView(base: address(offset, count * MemoryLayout<Value>.size), count: count)
+    }
+
+    /// Replaces the bytes by a table of zeros.
+    @inline(always)
+    mutating func reset<Value>(to count: Int, of type: Value.Type) -> BufferView<Value> {
+        removeAll()
+        append(zeros: count * MemoryLayout<Value>.size)
+        return view(from: 0, count: count)
     }
 
     /// Not an access: any offset is allowed.
@@ -110,6 +123,26 @@ struct Buffer: ~Copyable {
         unsafe larger.copyMemory(from: base, byteCount: count)
         unsafe base.deallocate()
         unsafe base = larger
+    }
+}
+
+/// Values in a buffer, valid until that grows or ends. A loop has a view in registers, but would load a buffer again after each store.
+@safe
+struct BufferView<Value: BitwiseCopyable> {
+    fileprivate let base: UnsafeMutableRawPointer
+    let count: Int
+
+    var indices: Range<Int> { @inline(always) get { 0..<count } }
+
+    subscript(index: Int) -> Value {
+        @inline(always) get { unsafe address(index).loadUnaligned(as: Value.self) }
+        @inline(always) nonmutating set { unsafe address(index).storeBytes(of: newValue, as: Value.self) }
+    }
+
+    @inline(always)
+    private func address(_ index: Int) -> UnsafeMutableRawPointer {
+        precondition(UInt(bitPattern: index) < UInt(bitPattern: count), "BUG: an access outside a history buffer")
+        return unsafe base + index &* MemoryLayout<Value>.size
     }
 }
 

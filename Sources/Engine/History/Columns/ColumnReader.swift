@@ -7,20 +7,10 @@ struct DamagedFrame: Error {}
 
 @safe
 final class ColumnReader {
-    /// Where the columns of a table are.
-    struct Table {
-        let count: Int, width: Int
-        /// The offset of the first row in the head.
-        fileprivate var first = 0
-        /// By byte of the row: the position in the head, or in the frame for a long column; nil if it is constant.
-        fileprivate var columns: [Range<Int>?] = []
-    }
-
-    /// A byte of a stored row, and its offset in a decoded one.
-    typealias Offset = (stored: Int, decoded: Int)
-
     private let context = unsafe ZSTD_createDCtx()
-    private var frame = Buffer(), scratch = Buffer()
+    private var frame = Buffer()
+    /// Of the table that was read last.
+    private(set) var columns = TableColumns()
     private(set) var head = Buffer()
     private var headOffset = 0, frameOffset = 0
     /// What the rest of the frame may still expand to.
@@ -58,70 +48,25 @@ final class ColumnReader {
     /// - Returns: the number of rows.
     @discardableResult
     func read(table rows: inout Buffer, width: Int, isWanted: (_ offset: Int) -> Bool = { _ in true }) throws -> Int {
-        let table = try nextTable(width: width)
-        try append(table, to: &rows, isWanted: isWanted)
-        return table.count
+        let count = try readColumns(width: width, isWanted: isWanted)
+        columns.appendRows(to: &rows)
+        return count
     }
 
-    /// The same for rows that have only some of the stored bytes.
-    func read(table rows: inout Buffer, width: Int, offsets: [Offset], narrowWidth: Int) throws -> Int {
-        let table = try nextTable(width: width), start = rows.count
-        appendConstants(offsets, of: table, to: &rows, width: narrowWidth)
-        try decode(offsets, of: table, into: &rows, at: start, width: narrowWidth)
-        return table.count
-    }
-
-    func nextTable(width: Int) throws -> Table {
-        var table = Table(count: Int(head[try take(4), as: UInt32.self]), width: width)
-        guard table.count > 0 else { return table }
-        table.first = try take(2 * width)
-        try spend(table.count * width)
-        table.columns = try (table.first + width..<table.first + 2 * width).map { difference in
-            guard head[difference, as: UInt8.self] != 0 else { return nil }
-            guard table.count < ColumnWriter.longColumnRows else { return try takeCompressed(Int(head[try take(4), as: UInt32.self])) }
-            return try take(table.count)..<headOffset
-        }
-        return table
-    }
-
-    func append(_ table: Table, to rows: inout Buffer, isWanted: (_ offset: Int) -> Bool = { _ in true }) throws {
-        let start = rows.count, all: [Offset] = (0..<table.width).map { ($0, $0) }
-        appendConstants(all, of: table, to: &rows, width: table.width)
-        try decode(all.filter { isWanted($0.stored) }, of: table, into: &rows, at: start, width: table.width)
-    }
-
-    /// Sets some bytes of the rows that begin at `start`.
-    func decode(_ offsets: [Offset], of table: Table, into rows: inout Buffer, at start: Int, width: Int) throws {
-        var varying: [Int] = []
-        scratch.removeAll()
-        for offset in offsets where table.count > 0 && offset.decoded < width {
-            guard let column = table.columns[offset.stored] else { continue }
-            varying.append(offset.decoded)
-            if table.count < ColumnWriter.longColumnRows {
-                scratch.append(column, of: head)
-            } else {
-                try unsafe decompress(column, to: scratch.extend(by: table.count), table.count)
+    /// The same, but it only sets ``columns``.
+    func readColumns(width: Int, isWanted: (_ offset: Int) -> Bool = { _ in true }) throws -> Int {
+        let count = Int(head[try take(4), as: UInt32.self]), width = count == 0 ? 0 : width, first = try take(2 * width)
+        try spend(count * width)
+        columns.begin(count: count, firstRow: first..<first + width, of: head)
+        for offset in 0..<width where head[first + width + offset, as: UInt8.self] != 0 {
+            let isShort = count < ColumnWriter.longColumnRows
+            let range = try isShort ? take(count)..<headOffset : takeCompressed(Int(head[take(4), as: UInt32.self]))
+            guard isWanted(offset) else { continue }
+            try columns.addColumn(at: offset) { cells in
+                if isShort { cells.append(range, of: head) } else { try unsafe decompress(range, to: cells.extend(by: count), count) }
             }
         }
-        let target = unsafe rows.address(start, table.count * width), columns = unsafe scratch.address(0, varying.count * table.count)
-        forEachCell(of: varying, rows: table.count, width: width) { inTable, inColumns in
-            unsafe target.storeBytes(of: columns.load(fromByteOffset: inColumns, as: UInt8.self), toByteOffset: inTable, as: UInt8.self)
-        }
-    }
-
-    /// Appends the first row as often as the table has rows.
-    private func appendConstants(_ offsets: [Offset], of table: Table, to rows: inout Buffer, width: Int) {
-        guard table.count > 0 else { return }
-        let start = rows.count, target = unsafe rows.extend(by: table.count * width)
-        rows.zero(at: start, count: width)
-        for offset in offsets { rows[start + offset.decoded] = head[table.first + offset.stored, as: UInt8.self] }
-        var filled = 1
-        while filled < table.count {
-            let copied = min(filled, table.count - filled, 128)
-            // In bounds: rows of the table.
-            unsafe (target + filled * width).copyMemory(from: target, byteCount: copied * width)
-            filled += copied
-        }
+        return count
     }
 
     private func takeCompressed(_ size: Int) throws -> Range<Int> {

@@ -41,12 +41,17 @@ final class ColumnWriter {
         guard count > 0 else { return }
         head.append(0..<width, of: rows)
         let differences = head.count, table = unsafe rows.address(0, count * width)
-        for offset in stride(from: 0, to: width, by: 8) {
-            let first: UInt64 = rows[offset]
-            var bits: UInt64 = 0
-            // In bounds: within a row of the table.
-            for row in 0..<count { bits |= first ^ (unsafe table.loadUnaligned(fromByteOffset: row &* width &+ offset, as: UInt64.self)) }
-            head.append(bits)
+        head.append(zeros: width)
+        for start in stride(from: 0, to: count, by: 64) {
+            for offset in stride(from: 0, to: width, by: 8) {
+                let first: UInt64 = rows[offset]
+                var bits: UInt64 = head[differences + offset]
+                for row in start..<min(start + 64, count) {
+                    // In bounds: within a row of the table.
+                    bits |= first ^ (unsafe table.loadUnaligned(fromByteOffset: row &* width &+ offset, as: UInt64.self))
+                }
+                head[differences + offset] = bits
+            }
         }
         let varying = (0..<width).filter { head[differences + $0, as: UInt8.self] != 0 }
         scratch.removeAll()

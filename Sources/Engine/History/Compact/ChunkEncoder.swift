@@ -57,6 +57,7 @@ package final class ChunkEncoder {
     }
 
     private let writer = ColumnWriter()
+    private var items = Buffer(), scratch = Buffer()
     private var samples = SampleEncoder()
     private var entries = EntryTable(), ports = PortTable()
 
@@ -67,28 +68,17 @@ package final class ChunkEncoder {
 
     /// nil without entries.
     package func encode(_ slices: [BlockSlice], as encoding: FrameEncoding) -> EncodedChunk? {
-        var items: [Item] = [], extent: Extent?
-        for (number, slice) in slices.enumerated() {
-            slice.withBytes { bytes in
-                Entry.forEach(in: bytes) { entry, offset in
-                    items.append(
-                        Item(hash: entry.agent.stableHash, slice: Int32(number), start: Int32(offset), end: Int32(offset + entry.byteCount))
-                    )
-                    let own = Extent(interval: entry.arrival..<entry.arrival + 1, bytes: entry.byteCount, rarity: entry.rarity)
-                    extent = extent?.adding(own) ?? own
-                }
-            }
-        }
-        guard let extent else { return nil }
-        items.sort { $0.hash < $1.hash }
+        let blocks = slices.map { Uncounted($0.block) }
+        defer { extendLifetime(slices) }
+        guard let extent = list(slices.map(\.range), of: blocks) else { return nil }
+        let items = sortedItems(sliceCount: slices.count)
         let limit = encoding == .samples ? ChunkEncoder.frameBytesMax : encoding == .entries ? 64 << 10 : 256 << 10
         let frameBytes = extent.bytes / (extent.bytes / limit + 1)
         var chunk = EncodedChunk(encoding: encoding, extent: extent), first = 0, bytes = 0, agentCount = 0
         for (index, item) in items.enumerated() {
-            if index + 1 < items.count {
-                slices[Int(items[index + 1].slice)].withBytes { $0.extracting(items[index + 1].range).prefetch() }
-            }
-            slices[Int(item.slice)].withBytes { add($0.extracting(item.range), encoding) }
+            let next = items[min(index + 2, items.count - 1)]
+            blocks[Int(next.slice)].with { $0.withBytes { $0.extracting(next.range).prefetch() } }
+            blocks[Int(item.slice)].with { $0.withBytes { add($0.extracting(item.range), encoding) } }
             bytes += item.range.count
             if index == first || item.hash != items[index - 1].hash { agentCount += 1 }
             guard bytes >= frameBytes || index == items.count - 1 else { continue }
@@ -97,6 +87,42 @@ package final class ChunkEncoder {
             (first, bytes, agentCount) = (index + 1, 0, 0)
         }
         return chunk
+    }
+
+    /// Sets `items`. Each entry's position follows from the one before, so the blocks take turns, and their cache misses overlap.
+    private func list(_ ranges: [Range<Int>], of blocks: [Uncounted<Block>]) -> Extent? {
+        var ranges = ranges, open = Array(ranges.indices), extent: Extent?
+        items.removeAll()
+        while !open.isEmpty {
+            for slice in open {
+                let start = ranges[slice].lowerBound, limit = ranges[slice].upperBound
+                let entry = blocks[slice].with { block in
+                    block.withBytes { bytes in
+                        let entry = Entry.read(bytes.extracting(first: limit), at: start)
+                        bytes.extracting(droppingFirst: start + (entry?.byteCount ?? 0)).extracting(first: 65).prefetch()
+                        return entry
+                    }
+                }
+                ranges[slice] = ranges[slice].dropFirst(entry?.byteCount ?? limit)
+                guard let entry else { continue }
+                items.append(
+                    Item(hash: entry.agent.stableHash, slice: Int32(slice), start: Int32(start), end: Int32(start + entry.byteCount)))
+                let own = Extent(interval: entry.arrival..<entry.arrival + 1, bytes: entry.byteCount, rarity: entry.rarity)
+                extent = extent?.adding(own) ?? own
+            }
+            open.removeAll { ranges[$0].isEmpty }
+        }
+        return extent
+    }
+
+    /// By hash, and then in the order of recording. The radix passes leave next to nothing for the comparisons.
+    private func sortedItems(sliceCount: Int) -> [Item] {
+        items.sort(keyCount: sliceCount, scratch: &scratch) { (item: Item) in Int(item.slice) }
+        for shift in [40, 48, 56] as [UInt64] {
+            items.sort(keyCount: 256, scratch: &scratch) { (item: Item) in Int(item.hash &>> shift & 255) }
+        }
+        let all = items.view(of: Item.self)
+        return all.indices.map { all[$0] }.sorted { $0.hash < $1.hash }
     }
 
     private func add(_ bytes: RawSpan, _ encoding: FrameEncoding) {

@@ -47,8 +47,8 @@ struct CompactSample: BitwiseCopyable {
     var poolOrReason: UInt32 = 0
     var predicted = Predicted()
 
-    /// The bytes of the row that hold `predicted.records`.
-    static let recordsBytes = 44..<48
+    /// The bytes of the row that hold some fields. The first has the flags up to `hasWrongLength`.
+    static let kindBytes = 0..<1, samplingRateBytes = 12..<16, frameLengthBytes = 32..<36, recordsBytes = 44..<48
 
     var dataSource: DataSource { DataSource(classNumber: sourceClass, index: sourceIndex) }
 
@@ -89,6 +89,14 @@ extension CompactSample {
         if sample.isInferredEgress { flags.insert(.isInferredEgress) }
         (inputFormat, predicted.input) = CompactSample.expanded(sample.input)
         (outputFormat, predicted.output) = CompactSample.expanded(sample.output)
+        (samplingRate, drops) = (sample.samplingRate, sample.drops)
+        if drops > 0 { poolOrReason = sample.samplePool }
+    }
+
+    @inline(always)
+    init(_ sample: FastPathSample) {
+        self.init([], of: sample.dataSource)
+        (predicted.input, predicted.output) = (sample.input, sample.output)
         (samplingRate, drops) = (sample.samplingRate, sample.drops)
         if drops > 0 { poolOrReason = sample.samplePool }
     }

@@ -20,6 +20,9 @@ struct EntryFilter {
     func forEach(in bytes: RawSpan, _ body: (Entry, RawSpan) -> Void) {
         Entry.forEach(in: bytes) { entry, start in
             guard interval.contains(entry.arrival), includes(entry.agent) else { return }
+            if agents == nil {
+                bytes.extracting(droppingFirst: start + entry.byteCount).extracting(first: entry.byteCount + 256).prefetch()
+            }
             var entry = entry
             entry.arrival -= offset
             body(entry, bytes.extracting(start + Entry.headerBytes..<start + entry.byteCount))

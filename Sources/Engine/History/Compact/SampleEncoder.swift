@@ -16,26 +16,28 @@ internal import SFlow
 struct SampleEncoder: DatagramVisitor, ~Copyable {
     private struct Waiting: BitwiseCopyable {
         let sample: CompactSample
-        let header: ByteDictionary.Waiting, records: ByteDictionary.Waiting
+        var header: PendingString, records: PendingString
     }
 
     private typealias Flags = CompactSample.Flags
 
-    private static let waitingMax = 24
+    private static let waitingMax = 32
 
     private var waiting = Slab<Waiting>()
     private var entries = EntryTable()
     private var layouts = FlowLayoutSet()
     private var headerNumbers = Buffer(), firsts = Buffer(), repeats = Buffer()
-    private var headers = ByteDictionary(), allRecords = ByteDictionary()
-    /// By header.
-    private var predictions = Buffer()
+    /// With the fields of each header's latest sample.
+    private var headers = DictionaryWriter<CompactSample.Predicted>()
+    private var allRecords = DictionaryWriter<Void>()
+    /// The strings of the waiting samples.
+    private var header = StableHeader(), records = Buffer()
     // Of the current datagram and sample.
     private var inferred = InferredSamples()
     private var sampleCount = 0
     private var sample = CompactSample()
-    private var header = StableHeader()
-    private var records = Buffer(), recordCount: UInt32 = 0
+    private var ahead = SamplesAhead(count: 64)
+    private var recordsStart = 0, recordCount: UInt32 = 0
 
     /// - Parameter payload: see ``RecordedDatagram``.
     mutating func add(_ entry: Entry, _ payload: RawSpan) {
@@ -43,7 +45,14 @@ struct SampleEncoder: DatagramVisitor, ~Copyable {
         guard let header = try? DatagramHeader(bytes, udpSource: entry.agent) else { return }
         inferred.read(payload)
         sampleCount = 0
-        decodeSamples(bytes, header, into: &self)
+        ahead.removeAll()
+        if inferred.isEmpty, let indices = ahead.read(bytes, header) {
+            for index in indices where ahead[index].kind != .plainFlow || !addCommon(ahead.flow(index), in: bytes) {
+                decodeSample(bytes, at: Int(ahead[index].offset), into: &self)
+            }
+        } else {
+            decodeSamples(bytes, header, into: &self)
+        }
         entries.append(
             CompactEntry(
                 entry: entry, itemCount: sampleCount, subAgent: header.subAgent, sequenceNumber: header.sequenceNumber,
@@ -65,74 +74,97 @@ struct SampleEncoder: DatagramVisitor, ~Copyable {
         headerNumbers.removeAll()
         firsts.removeAll()
         repeats.removeAll()
-        predictions.removeAll()
+    }
+
+    /// - Returns: false if the sample has to be decoded.
+    @inline(always)
+    private mutating func addCommon(_ common: FastPathSample, in datagram: RawSpan) -> Bool {
+        guard !common.layouts.contains(FlowLayoutID.extended80211Payload.index),
+            !common.layouts.contains(FlowLayoutID.extended80211Aggregation.index), let parts = try? common.records(in: datagram)
+        else { return false }
+        _ = begin(CompactSample(common))
+        addHeader(datagram.extracting(parts.header))
+        if parts.otherCount > 0 {
+            records.append(word: parts.otherCount)
+            records.append(bytes: datagram.extracting(parts.others))
+            // The first layout is that of the header.
+            (layouts.low, layouts.high) = (layouts.low | common.layouts.low & ~1, layouts.high | common.layouts.high)
+        }
+        end()
+        return true
+    }
+
+    @inline(always)
+    private mutating func addHeader(_ record: RawSpan) {
+        guard !sample.flags.contains(.hasHeader), let sampled = try? SampledHeader.read(record) else { return }
+        header.set(record.extracting(sampled.headerRange), sampled, of: &sample)
     }
 
     @inline(__always)
     private mutating func begin(_ next: CompactSample) -> Bool {
         sample = next
-        header.bytes.removeAll()
-        records.removeAll()
-        records.append(word: 0)
-        recordCount = 0
+        header.begin()
+        (recordsStart, recordCount) = (records.count, 0)
         return true
     }
 
     @inline(__always)
     private mutating func addRecord(tag: UInt32, _ body: RawSpan, byteCount: Int) {
+        if recordCount == 0 { records.append(word: 0) }
         records.append(word: tag)
         records.append(word: UInt32(truncatingIfNeeded: (byteCount &+ 3) & -4))
         records.append(bytes: body)
         if byteCount > body.byteCount { records.append(zeros: byteCount - body.byteCount) }
         records.pad(to: 4)
         recordCount += 1
-        records[0] = recordCount.bigEndian
+        records[recordsStart] = recordCount.bigEndian
     }
 
+    @inline(always)
     private mutating func end() {
         sampleCount += 1
         if !sample.isCommon, !sample.flags.contains(.description) { layouts = .all }
-        if recordCount == 0 { records.removeAll() }
-        waiting.append(Waiting(sample: sample, header: headers.prepare(&header.bytes), records: allRecords.prepare(&records)))
+        waiting.append(Waiting(sample: sample, header: header.finish(), records: PendingString(from: recordsStart, of: &records)))
         if waiting.count == SampleEncoder.waitingMax { insertWaiting() }
     }
 
     @inline(never)
     private mutating func insertWaiting() {
         for index in waiting.indices {
-            predictions.prefetch(headers.guess(waiting[index].header) &* MemoryLayout<CompactSample.Predicted>.size)
-            _ = allRecords.guess(waiting[index].records)
+            headers.prepare(&waiting[index].header, in: header.bytes)
+            allRecords.prepare(&waiting[index].records, in: records)
         }
         for index in waiting.indices {
-            headers.prefetch(headers.guess(waiting[index].header))
-            allRecords.prefetch(allRecords.guess(waiting[index].records))
+            headers.prefetch(waiting[index].header)
+            allRecords.prefetch(waiting[index].records)
         }
         for index in waiting.indices { insert(waiting[index]) }
         waiting.removeAll()
-        headers.removeWaiting()
-        allRecords.removeWaiting()
+        header.removeAll()
+        records.removeAll()
     }
 
     @inline(__always)
     private mutating func insert(_ next: Waiting) {
-        let headerCount = headers.count, number = headers.insert(next.header), isFirst = number == headerCount
-        if isFirst { predictions.append(CompactSample.Predicted()) }
-        let prediction: CompactSample.Predicted = predictions[row: number]
+        let (offset, isFirst) = headers.insert(next.header, in: header.bytes, value: CompactSample.Predicted())
+        let number = headers[offset].number, prediction = headers[offset].value
         var row = next.sample
         row.predicted.records = prediction.records
         if !next.records.isEmpty {
-            let known = allRecords.count
-            row.predicted.records = UInt32(allRecords.insert(next.records))
-            row.flags.formUnion(allRecords.count > known ? Flags.hasRecords.union(.hasNewRecords) : .hasRecords)
+            let (offset, isNew) = allRecords.insert(next.records, in: records, value: ())
+            row.predicted.records = allRecords[offset].number
+            row.flags.formUnion(isNew ? Flags.hasRecords.union(.hasNewRecords) : .hasRecords)
         }
         if row.sourceIndex == row.predicted.input || row.sourceIndex == row.predicted.output {
             row.flags.formUnion(row.sourceIndex == row.predicted.input ? .sourceIsInput : .sourceIsOutput)
             row.sourceIndex = 0
         }
-        predictions[row: number] = row.predicted
+        headers[offset].value = row.predicted
         row.predicted.xor(prediction)
         if row.flags.contains(.hasNewRecords) { row.predicted.records = 0 }
         headerNumbers.append(UInt64(isFirst ? 0 : number + 1))
+        firsts.prefetch(firsts.count &+ 512)
+        repeats.prefetch(repeats.count &+ 512)
         if isFirst { firsts.append(row) } else { repeats.append(row) }
     }
 
@@ -148,8 +180,7 @@ struct SampleEncoder: DatagramVisitor, ~Copyable {
     mutating func flowRecord(_ layout: FlowLayoutID, at body: Range<Int>, in datagram: RawSpan) {
         let record = datagram.extracting(body)
         if layout == .sampledHeader {
-            guard !sample.flags.contains(.hasHeader), let sampled = try? SampledHeader.read(record) else { return }
-            header.set(record.extracting(sampled.headerRange), sampled, of: &sample)
+            addHeader(record)
         } else if layout != .extended80211Payload, layout != .extended80211Aggregation {
             // Those two contain payload.
             layouts.insert(layout.index)
@@ -162,9 +193,7 @@ struct SampleEncoder: DatagramVisitor, ~Copyable {
 
     mutating func namedFlow(_ body: RawSpan) {
         _ = begin(CompactSample(flags: .named))
-        records.removeAll()
         records.append(bytes: body)
-        recordCount = 1
         end()
     }
 

@@ -11,26 +11,39 @@ internal import Packets
 internal import SFlow
 
 struct StableHeader: ~Copyable {
-    var bytes = Buffer()
+    /// Several headers, of which the last begins at `origin`.
+    private(set) var bytes = Buffer()
+    private var origin = 0, kind: UInt32 = 0
     private let stack = LayerStack()
     private var prefix: UInt64 = 0, lengthCount = 0
 
     static let prefixBytes = 8
     private static let lengthsMax = 6
 
-    /// Replaces ``bytes``, and sets the fields of the sample that come from its packet.
-    @inline(__always)
+    /// A header's kind in the dictionary is the number of its shape plus one, or 0 if it has none.
+    static func shape(ofKind kind: UInt32) -> FastPathShape? { (1...8).contains(kind) ? FastPathShape(number: UInt8(kind - 1)) : nil }
+
+    /// Begins an empty header.
+    mutating func begin() { (origin, kind) = (bytes.count, 0) }
+
+    @inline(always)
+    mutating func finish() -> PendingString { PendingString(from: origin, of: &bytes, kind: kind) }
+
+    mutating func removeAll() { bytes.removeAll() }
+
+    /// Fills the empty header, and sets the fields of the sample that come from its packet.
+    @inline(always)
     mutating func set(_ packet: RawSpan, _ header: SampledHeader, of sample: inout CompactSample) {
         sample.flags.insert(.hasHeader)
         sample.predicted.frameLength = header.frameLength
         sample.predicted.stripped = header.stripped
         (prefix, lengthCount) = (UInt64(min(header.protocolNumber, 255)), 0)
-        bytes.removeAll()
         bytes.append(prefix)
         if header.protocolNumber == 1, let common = FastPathPacket(packet),
             common.frameBytes(frameLength: header.frameLength, capturedLength: packet.byteCount) == header.frameLength
         {
             let shape = common.shape, transport = shape.transportOffset
+            kind = UInt32(shape.number) &+ 1
             let length = shape.isUDP ? 8 : 4 * Int(((try? packet.uint8(at: transport + 12)) ?? 0) >> 4)
             bytes.append(bytes: packet.extracting(0..<transport + length))
             if shape.isIPv6 { mask(.ipv6, at: shape.networkOffset, 40, &sample) } else { mask(.ipv4, at: shape.networkOffset, 20, &sample) }
@@ -38,7 +51,7 @@ struct StableHeader: ~Copyable {
         } else {
             dissect(packet, header, &sample)
         }
-        bytes[0] = prefix
+        bytes[origin] = prefix
     }
 
     @inline(never)
@@ -65,13 +78,13 @@ struct StableHeader: ~Copyable {
         if length(captured: end).bytes != original.bytes { bytes.append(zeros: packet.byteCount - end) }
     }
 
-    @inline(__always)
+    @inline(always)
     private mutating func mask(_ kind: LayerKind, at offset: Int, _ length: Int, _ sample: inout CompactSample) {
-        let start = StableHeader.prefixBytes &+ offset
-        @inline(__always) func zero(_ first: Int, _ count: Int) {
+        let start = origin &+ StableHeader.prefixBytes &+ offset
+        @inline(always) func zero(_ first: Int, _ count: Int) {
             if first < length { bytes.zero(at: start &+ first, count: min(count, length &- first)) }
         }
-        @inline(__always) func makeRelative(_ field: Int) {
+        @inline(always) func makeRelative(_ field: Int) {
             guard field + 2 <= length, offset & 1 == 0, lengthCount < StableHeader.lengthsMax else { return }
             bytes.subtractLength(at: start &+ field, from: sample.predicted.frameLength)
             prefix |= UInt64((offset &+ field) / 2) &<< UInt64(16 + 8 * lengthCount)

@@ -31,6 +31,11 @@ struct FlowCells: Sendable {
         tallies.add(operand, scale: scale, of: datagram, to: number)
     }
 
+    @inline(always)
+    mutating func addRates(_ samples: Range<Int>, of datagram: CountedDatagram, _ sample: (Int) -> RateTerm) {
+        tallies.addRates(samples, of: datagram, sample)
+    }
+
     mutating func merge(_ other: FlowCells) {
         isTruncated = isTruncated || other.isTruncated
         for number in 0..<other.index.count {

@@ -35,14 +35,33 @@ final class FlowCounter: HitConsumer {
     var generation: Int { cells.generation }
 
     func begin(_ scanned: ScannedDatagram) {
-        let entry = scanned.entry, weight = scanned.weight
-        datagram = CountedDatagram(number: datagram.number + 1, arrival: entry.arrival, weight: weight)
-        datagram.clusterFactor = scan.ignoresDownsampling ? 0 : Double(weight) * Double(weight - 1)
-        step = series?.steps.index(of: entry.arrival) ?? 0
+        let entry = scanned.entry
+        begin(arrival: entry.arrival, weight: scanned.weight)
         guard readsSource, agent !== scanned.agent else { return }
         agent = scanned.agent
         if scan.grouping != .none, scan.grouping != .direction { origin = CellOrigin(agent: entry.agent, kind: .numbered) }
         if scan.grouping == .role { roles = scan.roles.byAgent[entry.agent] ?? [:] }
+    }
+
+    /// Sufficient unless `readsSource`.
+    @inline(__always)
+    func begin(arrival: Int64, weight: Int) {
+        datagram = CountedDatagram(number: datagram.number + 1, arrival: arrival, weight: weight)
+        datagram.clusterFactor = scan.ignoresDownsampling ? 0 : Double(weight) * Double(weight - 1)
+        if stepCount > 0 { step = series?.steps.index(of: arrival) ?? 0 }
+    }
+
+    /// Adds samples of the current datagram to a rate.
+    /// - Parameter sample: returns a negative cell for one that is not counted.
+    @inline(always)
+    func addRates(_ samples: Range<Int>, _ sample: (Int) -> RateTerm) {
+        guard stepCount > 0 else { return cells.addRates(samples, of: datagram, sample) }
+        let (stepCount, step) = (stepCount, step)
+        points.addRates(samples, of: datagram) { index in
+            var term = sample(index)
+            term.cell = term.cell &* stepCount &+ step
+            return term
+        }
     }
 
     func consume(_ hit: SampleHit, key: RawSpan, label: Int) {
@@ -72,6 +91,13 @@ final class FlowCounter: HitConsumer {
 
     @inline(__always)
     func prefetch(cell: Int) { cells.tallies.items.prefetch(element: cell) }
+
+    /// Retains the table once, not for each cell.
+    @inline(never)
+    func prefetchCells(of terms: BufferView<RateTerm>) {
+        let items = cells.tallies.items
+        for index in terms.indices { items.prefetch(element: terms[index].cell) }
+    }
 
     /// The cell or series of a sample of the current agent; nil if it is not counted.
     /// - Parameter name: the data source of a custom flow.

@@ -38,7 +38,7 @@ struct FlowScan: Sendable {
         let consumer = HistorySnapshot.FrameConsumer(records: inputs.records) { entries, sampleCount, reader, part in
             // The counter takes one datagram at a time.
             evaluator.flush()
-            return try projected?.count(entries, sampleCount: sampleCount, from: reader) { scan.select($0, of: part) } ?? false
+            return try projected?.count(entries, sampleCount: sampleCount, from: reader, of: part, in: scan) ?? false
         } body: { frame, entries, part in
             evaluator.flush()
             frames.count(entries, of: frame, with: &ofFrames) { scan.select($0, of: part) }

@@ -92,6 +92,8 @@ private struct FlowQueryRun {
         let means = ranking.rest.reduce(into: FixedSum()) { $0.add($1.value) }.value
         let sum = measured(ranking.top.count, divisor: 1)
         result.other = mode == .avg && means != 0 ? measured(ranking.top.count, divisor: sum.total / means) : sum
+        // Without the discarded flows it is only a lower bound.
+        if result.isTruncated, ![.sum, .ports, .dedup].contains(mode) { result.other?.error = nil }
         return result
     }
 

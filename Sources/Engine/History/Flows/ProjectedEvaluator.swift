@@ -6,23 +6,21 @@ internal import FlowLanguage
 internal import Packets
 
 final class ProjectedEvaluator {
-    private struct Lookup: BitwiseCopyable {
-        let header: Int, start: Int, shape: Int, hash: Int
+    private struct Datagram: BitwiseCopyable {
+        let arrival: Int64, weight: Int, firstSample: Int, endSample: Int
     }
-
-    private typealias Sample = ProjectedFrame.Sample
 
     private let counter: FlowCounter
     private let frame: ProjectedFrame
     /// By shape.
     private let caches: [HeaderCache]
-    private var references = Slab<Uncounted<HeaderCache>>()
-    private let bytesFactor: Double?, isCount: Bool
-    private var datagrams: [(datagram: ScannedDatagram, samples: Range<Int>)] = []
+    private let bytesFactor: Double?, function: ValueFunction
+    private var datagrams = Slab<Datagram>()
     /// By header: the number of a selected sample plus one, and the result.
     private var examples = Buffer(), results = Buffer()
-    private var lookups = Slab<Lookup>(), missed = Slab<Lookup>()
-    private var restored = Buffer()
+    /// Rows of the current table.
+    private var missed = Slab<Int>()
+    private var header = Buffer(), restored = Buffer(), terms = Buffer()
     private let matches = Matches()
     private var evaluator: DatagramEvaluator<Matches>
 
@@ -33,111 +31,122 @@ final class ProjectedEvaluator {
             let projection = HeaderProjection(definition)
         else { return nil }
         (self.counter, frame) = (counter, ProjectedFrame(projection))
-        (bytesFactor, isCount) = (inputs.bytesFactor, definition.valueFunction == .count)
+        (bytesFactor, function) = (inputs.bytesFactor, definition.valueFunction)
         evaluator = DatagramEvaluator(definition, context, consumer: matches)
-        caches = (0..<ProjectedFrame.noShape).map { HeaderCache(offsets: projection.offsets(of: FastPathShape(number: $0))) }
-        for cache in caches { references.append(Uncounted(cache)) }
+        caches = FastPathShape.all.map { HeaderCache(offsets: projection.offsets(of: $0)) }
     }
 
     /// - Returns: false, and nothing is counted, once there are so many cells that they are renumbered.
-    func count(
-        _ entries: [CompactEntry], sampleCount: Int, from reader: ColumnReader,
-        select: (Entry) -> ScannedDatagram?
-    ) throws -> Bool {
+    func count(_ entries: [CompactEntry], sampleCount: Int, from reader: ColumnReader, of part: HistorySnapshot.Part, in scan: DatagramScan)
+        throws -> Bool
+    {
         guard counter.generation == 0, !counter.cells.isFull else { return false }
-        try frame.read(from: reader, sampleCount: sampleCount)
-        findExamples(in: entries, select)
-        guard let first = datagrams.first else { return true }
-        evaluator.begin(first.datagram)
-        results.removeAll()
-        results.append(zeros: frame.headers.count * MemoryLayout<HeaderResult>.size)
-        for start in stride(from: 0, to: frame.headers.count, by: 32) {
-            lookUp(start..<min(start + 32, frame.headers.count))
-            if missed.count >= 32 { evaluateMissed() }
-        }
-        evaluateMissed()
+        guard let first = entries.lazy.compactMap({ scan.select($0.entry, of: part) }).first else { return true }
+        try frame.readSamples(from: reader, count: sampleCount)
+        findExamples(in: entries, of: part, scan)
+        evaluator.begin(first)
+        _ = results.reset(to: frame.headerCount, of: HeaderResult.self)
+        try frame.readHeaders(from: reader) { findResults(of: $0, reader.columns) }
         guard !counter.cells.isFull else { return false }
-        if let anyOperand = matches.anyOperand { countSamples(anyOperand) }
+        if function == .rate { countRates() } else if let anyOperand = matches.anyOperand { countSamples(anyOperand) }
         return true
     }
 
-    @inline(__always)
-    private func isFlowSample(_ sample: Sample) -> Bool { sample.flags.rawValue & 7 == 0 }
-
     @inline(never)
-    private func findExamples(in entries: [CompactEntry], _ select: (Entry) -> ScannedDatagram?) {
-        datagrams.removeAll(keepingCapacity: true)
-        examples.removeAll()
-        examples.append(zeros: 4 * frame.headers.count)
-        for entry in entries {
-            guard let datagram = select(entry.entry) else { continue }
-            datagrams.append((datagram, entry.items))
-            for index in entry.items {
-                let sample: Sample = frame.samples[row: index]
-                if isFlowSample(sample) { examples[row: Int(sample.header)] = UInt32(truncatingIfNeeded: index &+ 1) }
+    private func findExamples(in entries: [CompactEntry], of part: HistorySnapshot.Part, _ scan: DatagramScan) {
+        let samples = frame.samples, examples = examples.reset(to: frame.headerCount, of: UInt32.self)
+        datagrams.removeAll()
+        for one in entries {
+            guard let weight = scan.weight(of: one.entry, in: part) else { continue }
+            datagrams.append(
+                Datagram(arrival: one.entry.arrival, weight: weight, firstSample: one.firstItem, endSample: one.items.upperBound))
+            for index in one.items where samples[index].isFlowSample {
+                examples[Int(samples[index].header)] = UInt32(truncatingIfNeeded: index &+ 1)
             }
         }
     }
 
     @inline(never)
-    private func lookUp(_ headers: Range<Int>) {
-        lookups.removeAll()
-        for header in headers where examples[row: header, as: UInt32.self] != 0 {
-            let shape = Int(frame.shapes[header, as: UInt8.self]), start = frame.headers[header].lowerBound
-            guard shape < references.count else {
-                missed.append(Lookup(header: header, start: start, shape: shape, hash: 0))
-                continue
+    private func findResults(of table: ProjectedFrame.HeaderTable, _ columns: borrowing TableColumns) {
+        let cache = table.shape.map { caches[Int($0.number)] }, headers = table.headers
+        let examples = examples.view(of: UInt32.self), results = results.view(of: HeaderResult.self)
+        cache?.begin(columns)
+        for start in stride(from: 0, to: headers.count, by: 32) {
+            let rows = start..<min(start + 32, headers.count)
+            if let cache {
+                cache.lookUp(rows) { row, result in
+                    results[Int(headers[row])] = result
+                    if result.code == 0, examples[Int(headers[row])] != 0 { missed.append(row) }
+                }
+            } else {
+                for row in rows where examples[Int(headers[row])] != 0 { missed.append(row) }
             }
-            let hash = references[shape].with { $0.hash(ofHeaderAt: start, in: frame.headers.bytes) }
-            lookups.append(Lookup(header: header, start: start, shape: shape, hash: hash))
-        }
-        for index in lookups.indices {
-            let one = lookups[index],
-                result = references[one.shape].with { $0.result(hash: one.hash, ofHeaderAt: one.start, in: frame.headers.bytes) }
-            results[row: one.header] = result
-            if result.code == 0 { missed.append(one) }
+            if missed.count >= 32 || rows.upperBound == headers.count { evaluateMissed(of: table, columns, cache) }
         }
     }
 
     @inline(never)
-    private func evaluateMissed() {
+    private func evaluateMissed(of table: ProjectedFrame.HeaderTable, _ columns: borrowing TableColumns, _ cache: HeaderCache?) {
+        let isCount = function == .count
         for index in missed.indices {
-            let header = missed[index].header, sample: Sample = frame.samples[row: Int(examples[row: header, as: UInt32.self]) - 1]
-            results[row: header] = HeaderResult(code: 1)
+            let number = Int(table.headers[missed[index]]), sample = frame.samples[Int(examples[row: number, as: UInt32.self]) - 1]
+            results[row: number] = HeaderResult(code: 1)
+            header.removeAll()
             restored.removeAll()
-            SampleFrame.restore(sample.compact, header: frame.headers[header], of: frame.headers.bytes, to: &restored)
-            restored.withBytes { evaluator.add(sample: $0, isInferredEgress: false, label: header) }
+            columns.appendRow(missed[index], to: &header)
+            SampleFrame.restore(sample.compact, header: 0..<table.length, of: header, to: &restored)
+            restored.withBytes { evaluator.add(sample: $0, isInferredEgress: false, label: number) }
         }
         evaluator.flush()
         matches.keys.withBytes { keys in
             counter.findCells(matches.keyRanges, of: keys) { index, cell in
                 let (header, operand) = matches.items[index]
                 results[row: header] = HeaderResult(
-                    code: UInt64((cell ?? -1) + 3), operand: isCount ? operand.hash : operand.number.bitPattern)
+                    operand: isCount ? operand.hash : operand.number.bitPattern, code: UInt32((cell ?? -1) + 3))
             }
         }
-        for index in missed.indices where missed[index].shape < references.count {
-            let one = missed[index]
-            references[one.shape].with { $0.insert(results[row: one.header], forHeaderAt: one.start, in: frame.headers.bytes) }
-        }
+        for index in missed.indices { cache?.insert(results[row: Int(table.headers[missed[index]])], forRow: missed[index]) }
         missed.removeAll()
         matches.removeAll()
     }
 
+    /// Takes a few datagrams at a time: the first pass finds and prefetches their cells, and the second adds to them.
+    @inline(never)
+    private func countRates() {
+        let samples = frame.samples, results = results.view(of: HeaderResult.self), bytesFactor = bytesFactor, counter = counter
+        for start in stride(from: 0, to: datagrams.count, by: 16) {
+            let group = start..<min(start + 16, datagrams.count), first = datagrams[start].firstSample
+            let terms = terms.reset(to: datagrams[group.upperBound - 1].endSample - first, of: RateTerm.self)
+            for index in terms.indices {
+                let sample = samples[first &+ index], result = results[Int(sample.header)]
+                terms[index] = RateTerm(
+                    cell: sample.isFlowSample ? result.cell : -1,
+                    value: bytesFactor.map { Double(sample.frameLength) * $0 } ?? Double(bitPattern: result.operand),
+                    scale: Double(sample.compact.scale))
+            }
+            counter.prefetchCells(of: terms)
+            for number in group {
+                let datagram = datagrams[number]
+                counter.begin(arrival: datagram.arrival, weight: datagram.weight)
+                counter.addRates(datagram.firstSample &- first..<datagram.endSample &- first) { terms[$0] }
+            }
+        }
+    }
+
     @inline(never)
     private func countSamples(_ anyOperand: FlowOperand) {
-        let last = frame.samples.count / MemoryLayout<Sample>.size - 1, bytesFactor = bytesFactor
-        @inline(__always) func result(_ index: Int) -> HeaderResult { results[row: Int(frame.samples[row: index, as: Sample.self].header)] }
+        let samples = frame.samples, results = results.view(of: HeaderResult.self), isCount = function == .count
         for number in datagrams.indices {
-            counter.begin(datagrams[number].datagram)
-            for index in datagrams[number].samples {
-                counter.prefetch(cell: Int(truncatingIfNeeded: result(min(index &+ 16, last)).code) &- 3)
-                let sample: Sample = frame.samples[row: index], found = result(index)
-                guard isFlowSample(sample), found.code >= 2 else { continue }
+            let datagram = datagrams[number]
+            counter.begin(arrival: datagram.arrival, weight: datagram.weight)
+            for index in datagram.firstSample..<datagram.endSample {
+                counter.prefetch(cell: results[Int(samples[min(index &+ 16, samples.count &- 1)].header)].cell)
+                let sample = samples[index], found = results[Int(sample.header)]
+                guard sample.isFlowSample, found.code >= 2 else { continue }
                 var operand = anyOperand
                 if isCount { operand.hash = found.operand } else { operand.number = Double(bitPattern: found.operand) }
                 if let bytesFactor { operand.number = Double(sample.frameLength) * bytesFactor }
-                counter.add(operand, scale: sample.compact.scale, to: found.code == 2 ? nil : Int(truncatingIfNeeded: found.code) &- 3)
+                counter.add(operand, scale: sample.compact.scale, to: found.cell < 0 ? nil : found.cell)
             }
         }
     }

@@ -17,6 +17,12 @@ struct CountedDatagram {
     var samples = 0
 }
 
+/// A sample for `Tallies.addRates`.
+struct RateTerm: BitwiseCopyable {
+    var cell: Int
+    let value: Double, scale: Double
+}
+
 struct Tally: Sendable, BitwiseCopyable {
     var samples = 0
     var lastArrival: Int64 = 0
@@ -45,8 +51,12 @@ struct Tally: Sendable, BitwiseCopyable {
     fileprivate mutating func addRate(_ value: Double, scale: Double, _ current: CountedDatagram) {
         let x = min(max(value * scale, -FixedSum.termMax), FixedSum.termMax), weight = Double(current.weight)
         sum.add(x, times: current.weight)
+        samples &+= 1
+        lastArrival = max(lastArrival, current.arrival)
+        number += weight * x * (x - x / scale)
+        guard current.clusterFactor > 0 else { return }
         if datagram != current.number { (datagram, datagramSum) = (current.number, 0) }
-        number += current.clusterFactor * (2 * datagramSum + x) * x + weight * x * (x - x / scale)
+        number += current.clusterFactor * (2 * datagramSum + x) * x
         datagramSum += x
     }
 
@@ -100,8 +110,16 @@ struct Tallies: Sendable {
         guard !operand.number.isNaN else { return }
         guard case .rate = function else { return addOther(operand, scale, datagram, index) }
         items[index].addRate(operand.number, scale: Double(scale), datagram)
-        items[index].samples &+= 1
-        items[index].lastArrival = max(items[index].lastArrival, datagram.arrival)
+    }
+
+    /// The same for several samples of a rate. Those with a negative cell are skipped.
+    @inline(always)
+    mutating func addRates(_ samples: Range<Int>, of datagram: CountedDatagram, _ sample: (Int) -> RateTerm) {
+        var items = items.mutableSpan
+        for index in samples {
+            let term = sample(index)
+            if term.cell >= 0, !term.value.isNaN { items[term.cell].addRate(term.value, scale: term.scale, datagram) }
+        }
     }
 
     private mutating func addOther(_ operand: FlowOperand, _ scale: UInt32, _ datagram: CountedDatagram, _ index: Int) {

@@ -17,6 +17,8 @@ final class DatagramScan {
     private let parts: [HistorySnapshot.Part], pinnedParts: [HistorySnapshot.Part]
     private let levelMax: Int, oneInMax: Int
     private var agents: ScannedAgents
+    /// That of the latest entry, if it is selected; `agents` retains it. Frames have the entries of an agent in a row.
+    private var agent: Uncounted<ScannedAgent>?
     private var levelSeen = 0
     private var report = ScanReport()
 
@@ -49,7 +51,19 @@ final class DatagramScan {
 
     /// nil if the entry does not count.
     func select(_ entry: Entry, of part: HistorySnapshot.Part) -> ScannedDatagram? {
-        guard let agent = agents[entry.agent], agent.times.contains(entry.arrival) else { return nil }
+        guard let weight = weight(of: entry, in: part), let agent else { return nil }
+        return ScannedDatagram(entry: entry, agent: agent.object, weight: weight)
+    }
+
+    /// The same without the agent.
+    func weight(of entry: Entry, in part: HistorySnapshot.Part) -> Int? {
+        if agent?.with({ $0.address == entry.agent }) != true { agent = agents[entry.agent].map(Uncounted.init) }
+        return agent?.with { weight(of: entry, $0, part) }
+    }
+
+    @inline(__always)
+    private func weight(of entry: Entry, _ agent: ScannedAgent, _ part: HistorySnapshot.Part) -> Int? {
+        guard agent.times.contains(entry.arrival) else { return nil }
         let isPinned = agent.pins.contains(entry.arrival), level = max(part.level, entry.level)
         guard isPinned == Layer.isPinned(part.layer), entry.rank >= level else { return nil }
         let weight = Int(entry.weight) * Layer.oneIn(level: level, rarity: entry.rarity)
@@ -57,6 +71,6 @@ final class DatagramScan {
         let coarsest = levelMax == 0 ? 1 : Layer.oneIn(level: agent.coarsestLevel(among: parts), rarity: entry.rarity)
         report.coarsest = max(report.coarsest, weight, coarsest)
         levelSeen = max(levelSeen, isPinned ? levelMax : level)
-        return ScannedDatagram(entry: entry, agent: agent, weight: weight)
+        return weight
     }
 }

@@ -16,6 +16,7 @@ struct FixedSum: Sendable, BitwiseCopyable {
     @inline(__always)
     mutating func add(_ term: Double, times factor: Int = 1) {
         let bounded = min(max(term, -FixedSum.termMax), FixedSum.termMax), whole = Int64(bounded)
+        if factor == 1, Double(whole) == bounded { return add(Int128(whole) << 32) }
         let fixed = Int128(whole) << 32 &+ Int128(Int64((bounded - Double(whole)) * 0x1p32))
         add(fixed &* Int128(factor))
     }

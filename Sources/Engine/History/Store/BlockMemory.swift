@@ -54,7 +54,7 @@ final class BlockMemory: @unchecked Sendable {
         }
         // A few blocks stay resident for the next allocations.
         let isSpare = unused.withLock { unused in
-            guard unused.resident.count <= regionBytes / blockBytes / 256 else { return false }
+            guard unused.resident.count <= regionBytes / blockBytes / 64 else { return false }
             unused.resident.append(offset)
             return true
         }

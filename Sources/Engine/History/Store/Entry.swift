@@ -30,13 +30,18 @@ package struct Entry: Sendable, BitwiseCopyable {
         output.put(UInt64(nibbles) << 40 | UInt64(weight) << 32 | UInt64(payloadBytes))
     }
 
+    /// nil at the end, or if it is malformed.
+    @inline(__always)
+    static func read(_ bytes: RawSpan, at offset: Int) -> Entry? {
+        guard let entry = try? Entry(bytes, at: offset), entry.byteCount <= bytes.byteCount - offset else { return nil }
+        return (0..<historyTimeMax).contains(entry.arrival) ? entry : nil
+    }
+
     /// Calls `body` with each entry and its offset, up to the first malformed one.
     @inline(__always)
     package static func forEach(in bytes: RawSpan, _ body: (Entry, _ offset: Int) -> Void) {
         var offset = 0
-        while let entry = try? Entry(bytes, at: offset), entry.byteCount <= bytes.byteCount - offset,
-            (0..<historyTimeMax).contains(entry.arrival)
-        {
+        while let entry = read(bytes, at: offset) {
             body(entry, offset)
             offset += entry.byteCount
         }

@@ -7,18 +7,24 @@ internal import Synchronization
 package final class HistoryMaintenance {
     let store: HistoryStore
     let recorder: Recorder
+    /// When pins were last copied from compact frames.
+    private var lastDecoding: Int64?
 
     /// Datagrams from other ingest nodes may be this much older than the newest one.
     private static let lateness = 3 * second
     /// A slow layer is compacted after this time, which bounds its journal on disk.
     private static let pendingAgeMax = 600 * second
+    /// Copying from compact frames decodes those of all agents, so it is done for many pins and seconds together.
+    private static let decodingInterval = 10 * second
 
     package init(_ store: HistoryStore) {
         self.store = store
         recorder = Recorder(store)
     }
 
-    package func run() {
+    /// - Parameter isLast: whether nothing may be postponed.
+    package func run(isLast: Bool = false) {
+        if isLast { lastDecoding = nil }
         guard let now = store.seen?.upperBound else { return }
         let settled = max(0, now - HistoryMaintenance.lateness)
         for tier in Layer.portSteps.indices.dropFirst() { rollUp(tier, until: settled) }
@@ -29,9 +35,13 @@ package final class HistoryMaintenance {
     private func copyPins(settled: Int64, now: Int64) {
         let (pending, floor, horizon) = store.state.withLock { ($0.pendingPins, $0.floor, $0.layers[0].horizon) }
         guard !pending.isEmpty else { return }
-        copy(pending, as: .compact, in: floor..<max(floor, settled))
+        let reach = now - store.state.withLock { $0.layers[DatagramForm.compact.layer(rank: 0)].horizon }
+        let pause = min(HistoryMaintenance.decodingInterval, (reach - HistoryMaintenance.lateness) / 4)
+        let isDue = lastDecoding.map { now - $0 >= pause } ?? true
+        if isDue { lastDecoding = copy(pending, as: .compact, in: floor..<max(floor, settled)) ? now : nil }
         // At high rates, waiting for late datagrams would lose the originals of all others.
         copy(pending, as: .original, in: floor..<max(floor, settled, horizon > floor ? min(now, horizon / 2 + now / 2) : 0))
+        guard isDue else { return }
         store.state.withLock { state in
             // Pins that were requested meanwhile remain.
             for (agent, wanted) in pending {
@@ -41,7 +51,9 @@ package final class HistoryMaintenance {
         }
     }
 
-    private func copy(_ pending: [IPAddress: Intervals], as form: DatagramForm, in interval: Range<Int64>) {
+    /// - Returns: whether compact frames were read.
+    @discardableResult
+    private func copy(_ pending: [IPAddress: Intervals], as form: DatagramForm, in interval: Range<Int64>) -> Bool {
         // Scans would not find copies of earlier times before they are on disk.
         let snapshot = HistorySnapshot(store, inStoredTime: true),
             readable = snapshot.timesInMemory(of: form.pinned).subtracting(snapshot.expired)
@@ -62,5 +74,6 @@ package final class HistoryMaintenance {
         }
         for (agent, times) in due { pins[agent, default: Intervals()].formUnion(times.subtracting(unreadable)) }
         store.state.withLock { $0.metadata[pins: form] = pins }
+        return levels.contains { $0.form == .compact }
     }
 }

@@ -1,5 +1,5 @@
-// Compacts pending blocks, and evicts what exceeds the budget. The executor that fills the staging memory does the work, so a backlog
-// cannot arise, and nothing is evicted before it has been compacted.
+// Compacts pending blocks, and evicts what exceeds the budget. A thread of its own does the work, so that events are not delayed. If it
+// falls behind, the executors wait or take over: the backlog is bounded, and nothing is evicted before it has been compacted.
 
 internal import Synchronization
 
@@ -14,11 +14,8 @@ extension HistoryStore {
             if let full { state.seal(full, in: layer) }
             return state.stagedBytes
         }
-        // While one executor compacts, the others continue as long as there is room.
-        if staged > 2 * stagingBytes {
-            encoder.withLock { compactLargest(with: $0) }
-        } else if staged > stagingBytes {
-            encoder.withLockIfAvailable { compactLargest(with: $0) }
+        if staged > stagingBytes {
+            if let requestCompaction, staged <= 2 * stagingBytes { requestCompaction() } else { compactIfFull() }
         }
         return state.withLock { state in
             makeRoom(for: capacity, in: &state)
@@ -36,10 +33,12 @@ extension HistoryStore {
         }
     }
 
-    private func compactLargest(with encoder: ChunkEncoder) {
-        let staged = state.withLock { $0.layers.map(\.stagedBytes) }
-        guard staged.reduce(0, +) > stagingBytes, let layer = staged.indices.max(by: { staged[$0] < staged[$1] }) else { return }
-        compact(layer, with: encoder)
+    package func compactIfFull() {
+        encoder.withLock { encoder in
+            let staged = state.withLock { $0.layers.map(\.stagedBytes) }
+            guard staged.reduce(0, +) > stagingBytes, let layer = staged.indices.max(by: { staged[$0] < staged[$1] }) else { return }
+            compact(layer, with: encoder)
+        }
     }
 
     /// The chunk gets all pending entries, also those of open blocks: on disk it replaces the layer's journal.

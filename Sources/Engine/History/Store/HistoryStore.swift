@@ -11,6 +11,7 @@ package final class HistoryStore: Sendable {
     let memory: BlockMemory
     let encoder = Mutex(ChunkEncoder())
     let state = Mutex(State())
+    let requestCompaction: (@Sendable () -> Void)?
     /// The earliest arrival, and for each executor the time up to which it has recorded everything.
     private let oldest = Atomic(Int64.max)
     private let progress: [Progress]
@@ -37,9 +38,11 @@ package final class HistoryStore: Sendable {
         var start: (span: Timeline.Span, time: Int64)?
     }
 
-    /// - Parameter writers: number of executors. Their open blocks should take a small part of the budget.
-    package init(bytesMax: Int, writers: Int) {
-        self.bytesMax = bytesMax
+    /// - Parameters:
+    ///   - writers: number of executors. Their open blocks should take a small part of the budget.
+    ///   - requestCompaction: wakes a thread that calls ``compactIfFull()``. If nil, the executors do that.
+    package init(bytesMax: Int, writers: Int, requestCompaction: (@Sendable () -> Void)? = nil) {
+        (self.bytesMax, self.requestCompaction) = (bytesMax, requestCompaction)
         progress = (0..<writers).map { _ in Progress() }
         let blockBytes = min(bytesMax / (writers + 1) / (8 * Layer.count), 64 << 10)
         memory = BlockMemory(blockBytes: blockBytes, bytesMax: bytesMax)

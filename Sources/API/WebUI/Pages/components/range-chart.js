@@ -61,6 +61,6 @@ export function caveats({from, to, gaps, oneIn = 1, truncated}) {
     missing > 0 && (missing >= to - from ? 'Nothing was recorded in this range.' : `Nothing was recorded for ${duration(missing)} of this range.`),
     partial > 0 && `Partial data: some shards are missing for ${duration(partial)}.`,
     oneIn > 1 && `Estimated from 1 in ${count(oneIn)} datagrams.`,
-    truncated && 'There were too many flows or ports to rank them all.',
+    truncated && 'There were too many flows or ports to rank them all. Their sum may be too low.',
   ].filter(Boolean).join(' ');
 }

@@ -34,6 +34,8 @@ struct HistoryBench {
             server.stop()
             service.stop()
         }
+        // Otherwise up to a tenth of a capture would still await compaction, depending on the timing.
+        service.store.compact()
         var agent = ""
         load.repeated(0..<1, round: 0).forEach { bytes, source, _ in
             agent = ((try? readAgent(bytes, udpSource: source)) ?? source).description
@@ -53,7 +55,6 @@ struct HistoryBench {
     private func size(in store: HistoryStore) -> String {
         let shard = Shard()
         load.forEach { shard.ingest($0, udpSource: $1, arrival: $2) }
-        store.compact()
         let samples = Double(max(1, shard.counters.flowSamples)), usage = store.usage
         return "samples=\(shard.counters.flowSamples) original_bytes_per_sample=\(decimals(Double(load.bytes.count) / samples, 1))"
             + " bytes_per_sample=\(decimals(Double(usage.sampleBytes) / samples, 1)) port_bytes=\(usage.portBytes)"
