@@ -245,8 +245,8 @@ class Run:
         """It reuses the optimized modules of the program."""
         if self.build("incident bench", "release", ["-c", "release", "--static-swift-stdlib", "--product", INCIDENT_BENCH.name], []):
             self.report("incident bench", self.sessions.run([str(INCIDENT_BENCH), "--seeds", "0..<300"], 600, {}, low_priority=True))
-            # GPU scenarios are expensive, so these are small ones: a failed NIC link, and a healthy fabric with a successor job.
-            for seeds in ("3..<4", "58..<59"):
+            # GPU scenarios are expensive, so these are few: a failed NIC link, errors that a checkpoint interrupts, and a successor job.
+            for seeds in ("3..<4", "11..<12", "58..<59"):
                 command = [str(INCIDENT_BENCH), "--gpu-seeds", seeds]
                 self.report(f"incident bench, GPU seeds {seeds}", self.sessions.run(command, 600, {}, low_priority=True))
 

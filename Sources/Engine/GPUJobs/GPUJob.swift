@@ -43,6 +43,8 @@ package struct GPUJob: Sendable {
     var ports: Set<SwitchPort>
     /// Its first and last data sample.
     let active: Range<Int64>
+    /// The time of its tenth data sample from the end.
+    let lastExchange: Int64
     /// A silence that is this long is neither the gap between two bursts nor a lack of samples.
     let silenceLimit: Int64
     /// Whether it has exchanged data in most of at least three minutes.
@@ -62,10 +64,17 @@ package struct GPUJob: Sendable {
     var slowedSince: Int64?
     /// Why its current silence was found to be a stall. This outlasts a gap in the evidence.
     var stallReason: String?
+    var suspectMemory = SuspectMemory()
 
     package var stepSeconds: Double? { steps.seconds }
     package var nicCount: Int { nics.count }
     var hosts: [IPAddress] { Set(nics.compactMap(\.host)).ordered() }
+
+    /// Whether this job is stalled, and the later samples of another on its NICs are so rare that they are probably retransmissions.
+    func remainsStalled(despite other: GPUJob) -> Bool {
+        stallReason != nil && status != .ended && (other.id == id || !other.isWorkload) && other.active.upperBound > active.upperBound
+            && other.lastExchange < max(active.upperBound, other.active.upperBound - silenceLimit)
+    }
 
     /// The ports at both ends of the links that it uses, with the members of LAGs.
     package func pathPorts(in survey: FabricSurvey) -> Set<SwitchPort> {

@@ -69,9 +69,19 @@ struct JobAnalysis {
         return GPUJob(
             id: isWorkload ? set.workloads.values[number] : "rdma-" + nics[0].address.description.lowercased(), isWorkload: isWorkload,
             nics: nics, ports: Set(flows.map(set.input)).union(flows.map(set.output)).filter { $0.ifIndex != 0 }, active: active,
+            lastExchange: lastExchange(counts).map { set.time(of: bins.lowerBound + $0) } ?? .min,
             silenceLimit: limit, isSustained: isSustained, recentPause: Int64(pauses.max() ?? 0) * binLength, steps: steps,
             lastCheckpoint: lastCheckpoint(external, training: bins),
             traffic: JobTraffic(samples, flows, in: self, interval: interval, lifetime: lifetime, step: steps.seconds))
+    }
+
+    /// The bin of the tenth sample from the end.
+    private func lastExchange(_ counts: [Int]) -> Int? {
+        var sum = 0
+        return counts.lastIndex {
+            sum += $0
+            return sum >= 10
+        }
     }
 
     /// - Parameter counts: the samples in each bin.

@@ -72,13 +72,16 @@ extension JobReport {
 
     private func summary(of job: GPUJob, _ suspects: Suspects) -> JSONObject {
         let traffic = job.traffic, gpus = gpus(of: job)
-        let problems = isCurrent && job.status != .ended ? [suspects.problem(of: job)].compactMap(\.self) + suspects.problems(on: job) : []
+        var problems: [String] = []
+        if isCurrent, job.status != .ended {
+            problems = suspects.problem(of: job).map { [$0.id] + ($0.job?.suspects ?? []) } ?? suspects.problems(on: job).map(\.id)
+        }
         return JSONValue.members([
             "id": .string(job.id), "name": .string(job.id), "source": .string(job.isWorkload ? "workload" : "inferred"),
             "addresses": .array(job.nics.map { .string($0.address.description) }),
             "hosts": .array(job.hosts.map(name(ofHost:)).ordered().map(JSONValue.string)), "bitsPerSecond": .rounded(traffic.bitsPerSecond),
             "stepSeconds": .rounded(job.stepSeconds), "ecnPercent": .rounded(traffic.ecnPercent), "status": .string(job.status.rawValue),
-            "problems": .array(problems.map { .string($0.id) }), "reason": job.reason.map(JSONValue.string),
+            "problems": .array(problems.map(JSONValue.string)), "reason": job.reason.map(JSONValue.string),
             "baselineSeconds": .rounded(job.baselineSeconds), "storageBitsPerSecond": .rounded(traffic.storageBitsPerSecond),
             "cnpPerSecond": .rounded(traffic.cnpPerSecond), "nakSamples": .count(traffic.nakSamples),
             "gpuUtilization": .rounded(gpus.utilization), "gpuWatts": .rounded(gpus.watts), "samples": .count(traffic.samples),

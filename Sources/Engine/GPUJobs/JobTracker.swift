@@ -64,10 +64,18 @@ package struct JobTracker: Sendable {
         let end = interval.upperBound, horizon = min(interval.lowerBound, end - JobTracker.reportLength)
         var known: [IPAddress: [Int]] = [:], continued: Set<Int> = [], merged: [GPUJob] = []
         for (index, job) in jobs.enumerated() { for nic in job.nics { known[nic.address, default: []].append(index) } }
-        var measuredIDs = Set(measured.map(\.id))
+        var measuredIDs = Set(measured.map(\.id)), stalledTraffic: [Int: JobTraffic] = [:]
         // A silent job would fall apart as its last samples leave the window, so from the horizon on it is only remembered.
         for var job in measured where job.active.upperBound > horizon {
-            let former = Set(job.nics.flatMap { known[$0.address] ?? [] }).filter { jobs[$0].active.overlaps(job.active) }
+            let related = Set(job.nics.flatMap { known[$0.address] ?? [] })
+            if let stalled = related.ordered().first(where: { jobs[$0].remainsStalled(despite: job) }) {
+                if job.active.overlaps(jobs[stalled].active) { stalledTraffic[stalled] = job.traffic }
+                continue
+            }
+            let former = related.filter {
+                jobs[$0].active.overlaps(job.active) || job.isWorkload && jobs[$0].id == job.id && jobs[$0].status != .ended
+            }
+            if let same = former.ordered().first(where: { jobs[$0].id == job.id }) { job.suspectMemory = jobs[same].suspectMemory }
             continued.formUnion(former)
             // A job with a problem retains its ID, and the paths that it had: its traffic may have left a link that has failed.
             let troubled = former.ordered().filter { jobs[$0].slowedSince != nil || jobs[$0].stallReason != nil }.map { jobs[$0] }
@@ -75,6 +83,7 @@ package struct JobTracker: Sendable {
                 job.id = same.id
                 measuredIDs.insert(same.id)
                 job.ports.formUnion(same.ports)
+                job.suspectMemory = same.suspectMemory
                 if same.slowedSince != nil { (job.slowedSince, job.baselineSeconds) = (same.slowedSince, same.baselineSeconds) }
                 if same.active.upperBound >= job.active.upperBound { job.stallReason = same.stallReason }
             }
@@ -82,8 +91,9 @@ package struct JobTracker: Sendable {
         }
         let ids = Set(merged.map(\.id)), seconds = Double(Intervals(interval).subtracting(window.gaps).duration) / 1e9
         for (index, var job) in jobs.enumerated() where !continued.contains(index) && !ids.contains(job.id) {
-            guard (end - JobTracker.silentRetention...horizon).contains(job.active.upperBound) else { continue }
-            job.traffic = .silence(seconds: seconds)
+            let latest = job.stallReason == nil ? horizon : end
+            guard (end - JobTracker.silentRetention...latest).contains(job.active.upperBound) else { continue }
+            job.traffic = stalledTraffic[index] ?? .silence(seconds: seconds)
             merged.append(job)
         }
         return Array(merged.ordered { ($1.active.upperBound, $0.id) < ($0.active.upperBound, $1.id) }.prefix(2 * JobAnalysis.jobsMax))
@@ -113,9 +123,13 @@ package struct JobTracker: Sendable {
         findings.observed = min(since, end)...end
         findings.problems = HashCollisions(analysis, environment.report).problems(starts: starts)
         let suspects = Suspects(environment.report, collisions: findings.problems)
+        for index in jobs.indices { suspects.remember(in: &jobs[index]) }
         for job in jobs {
             findings.known.insert(job.id)
-            if [.running, .slowed].contains(job.status), job.reason == nil { findings.running[job.id] = .some(job.stepSeconds) }
+            if [.running, .slowed].contains(job.status), job.reason == nil {
+                // One short step must not resolve the incident of a job that still counts as slowed.
+                findings.running[job.id] = .some(job.status == .slowed ? nil : job.stepSeconds)
+            }
             if let problem = suspects.problem(of: job) { findings.problems.append(problem) }
         }
     }

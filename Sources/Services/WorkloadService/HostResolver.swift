@@ -12,7 +12,7 @@ package import Supervision
 internal import Workloads
 
 package actor HostResolver {
-    private struct Sighting {
+    private struct AddressObservation {
         let address: IPAddress, host: String, time: Int64
         /// Whether the host certainly has the address, and does not only forward its packets.
         let isCertain: Bool
@@ -104,7 +104,7 @@ package actor HostResolver {
         var names: [MACAddress: Set<String>] = [:], owners: [MACAddress: HostInterfaces] = [:]
         for host in all { for mac in host.macs { names[mac, default: []].insert(host.name) } }
         for host in hosts { for mac in host.macs where mac.bits != 0 && !mac.isMulticast && names[mac]?.count == 1 { owners[mac] = host } }
-        var found = hosts.map { Sighting(address: $0.agent, host: $0.name, time: interval.upperBound - 1, isCertain: true) }
+        var found = hosts.map { AddressObservation(address: $0.agent, host: $0.name, time: interval.upperBound - 1, isCertain: true) }
         let macs = owners.keys.ordered()
         for first in stride(from: 0, to: macs.count, by: Self.macsPerQuery) {
             for isSource in [true, false] {
@@ -137,7 +137,7 @@ package actor HostResolver {
 
     private func sightings(
         of macs: ArraySlice<MACAddress>, isSource: Bool, _ owners: [MACAddress: HostInterfaces], _ interval: Range<Int64>
-    ) async throws -> [Sighting] {
+    ) async throws -> [AddressObservation] {
         let side = isSource ? "source" : "destination"
         let keys = ["mac\(side)", "if:[first:stack:.:ip:ip6]:ip:ip\(side):ip6\(side)", "agent"] + (isSource ? ["or:ipttl:ip6ttl"] : [])
         let definition = FlowDefinition(keys: keys, value: "frames", filter: "mac\(side)=" + macs.map(\.description).joined(separator: ","))
@@ -147,7 +147,7 @@ package actor HostResolver {
         do { flows = try await queries.history.flows(query).flows } catch HistoryError.disabled {
             throw JobError("cannot learn the addresses of workloads' hosts without the history: remove --history-memory 0")
         }
-        var byMAC: [MACAddress: [Sighting]] = [:]
+        var byMAC: [MACAddress: [AddressObservation]] = [:]
         for flow in flows {
             let fields = flow.key.split(separator: ",").map(String.init)
             guard fields.count == keys.count, let mac = UInt64(fields[0], radix: 16).map({ MACAddress($0) }), let host = owners[mac],
@@ -156,7 +156,8 @@ package actor HostResolver {
             // A host also samples what it forwards to its containers, where its own MAC address goes with a remote IP address.
             let hasInitialTTL = isSource && ["32", "64", "128", "255"].contains(fields[3])
             guard hasInitialTTL || IPAddress(fields[2]) != host.agent else { continue }
-            byMAC[mac, default: []].append(Sighting(address: address, host: host.name, time: flow.lastArrival, isCertain: hasInitialTTL))
+            byMAC[mac, default: []].append(
+                AddressObservation(address: address, host: host.name, time: flow.lastArrival, isCertain: hasInitialTTL))
         }
         return byMAC.values.flatMap { Set($0.map(\.address)).count <= Self.addressesPerMAC ? $0 : [] }
     }

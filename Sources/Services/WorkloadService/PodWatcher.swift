@@ -39,6 +39,7 @@ package actor PodWatcher {
     package nonisolated var job: Job {
         var job = Job("workload-pods", every: .seconds(1), .leaderOnly) { try await self.run(on: $0) }
         job.pause = { .seconds($0.error == nil ? 1 : 5) }
+        job.onStandby = { await self.endTerm() }
         job.onStop = { try? await JobClock.machine.withStoreLimit { try await self.storeLastContact() } }
         return job
     }
@@ -72,6 +73,9 @@ package actor PodWatcher {
         open = pods.reduce(into: [:]) { if $1.end == nil { $0[$1.instance] = $1 } }
         (term, version, lastContact) = (new, nil, times.max())
     }
+
+    /// A former leader must not overwrite its successor's time of contact.
+    private func endTerm() { (term, lastContact) = (nil, nil) }
 
     private func storeLastContact() async throws {
         if client != nil, let lastContact { try await storeContact(lastContact) }

@@ -79,8 +79,9 @@ struct GPUJudge {
             return add(.wrongBlame, "unexpected \(problem.kind.rawValue)", details)
         }
         guard let fault = run.fault, fault.seconds.contains(second) else { return }
-        // Suspects may lag behind the list of problems.
-        let suspects = (problem.job?.suspects ?? []).map { id in run.problems[...second].suffix(30).joined().first { $0.id == id } }
+        // A suspect need not be reported any more: a checkpoint or the loss of a worker hides it while the fault continues.
+        let recent = run.problems[max(0, fault.seconds.lowerBound - 30)...second].reversed().joined()
+        let suspects = (problem.job?.suspects ?? []).map { id in recent.first { $0.id == id } }
         let causes = suspects.count { $0.map { isCause($0, at: second) } ?? false }
         // A collision also unbalances its ECMP group.
         if causes + suspects.count(where: { $0?.kind == .ecmpImbalance && fault.kind == .hashCollision }) < suspects.count {

@@ -3,6 +3,8 @@
 import contextlib
 import json
 import pathlib
+import re
+import struct
 import subprocess
 
 import pytest
@@ -83,6 +85,33 @@ def test_fault(fault, status, suspect, directory):
         equal("the suspects", suspects, [(suspect, planted["node"], planted["port"])] if suspect else [])
         check("what was checked", problem["checked"]["complete"] and problem["checked"]["ports"] > 8, problem)
         equal("the job lists them", job["problems"], [problem["id"], *problem["suspects"]])
+
+
+def mute(path, start, stray_interval):
+    """Gives the RoCEv2 samples from a second on another UDP port, except for one data packet in each interval."""
+    data, offset, due = bytearray(path.read_bytes()), 24, start + 60
+    [first] = struct.unpack_from(">I", data, offset)
+    while offset < len(data):
+        second, _, length, _ = struct.unpack_from(">4I", data, offset)
+        for port in re.finditer(rb"\x12\xb7.{4}(.).\xff\xff", bytes(data[offset:offset + 16 + length]), re.DOTALL):
+            if second - first >= due and port[1] == b"\x07":
+                due += stray_interval
+            elif second - first >= start:
+                data[offset + port.start()] = 0
+        offset += 16 + length
+    assert due > second - first - stray_interval > start
+    path.write_bytes(data)
+
+
+@pytest.mark.parametrize("stray_interval", [30, 100])
+def test_stall_outlasts_its_cause_and_retransmissions(stray_interval, directory):
+    options = ["--duration", 800, "--hosts", 2, "--gpu-jobs", "ring:checkpoint=0", "--fault", "link-down:start=100:duration=40"]
+    path, _, _ = simulate(directory, *options)
+    mute(path, 100, stray_interval)
+    with replayed(path) as server:
+        [job] = server.json("/jobs/json")["jobs"]
+        equal("the job", (job["status"], [key.split(":")[0] for key in job["problems"]]), ("stalled", ["job_stalled", "link_down"]))
+        equal("the link is up", [problem["kind"] for problem in problems(server) if problem["severity"] != "info"], ["job_stalled"])
 
 
 def test_workloads_name_jobs(directory):

@@ -25,14 +25,15 @@ struct HashCollisions {
     init(_ analysis: JobAnalysis, _ report: FabricReport) {
         (self.analysis, self.report) = (analysis, report)
         let set = analysis.set, attachments = analysis.roles.attachments, first = set.binCount - HashCollisions.bins
-        leaves = Set(attachments.joined().map(\.agent))
+        let leavesOfNIC = attachments.map { Set($0.map(\.agent)) }
+        leaves = Set(leavesOfNIC.joined())
         let samplesIngress = Set(set.window.points.values.filter(\.isIngress).map(\.agent))
         let recent = partition(set.window.samples.indices, inGroups: set.flows.count) {
             set.window.samples[$0].bin(after: set.origin) >= first ? Int(set.flowOfSample[$0]) : -1
         }
         for (flow, samples) in zip(set.flows, recent) {
             let input = set.input(of: flow), output = set.output(of: flow)
-            func isRemote(_ nic: Int) -> Bool { !attachments[nic].isEmpty && !attachments[nic].contains { $0.agent == input.agent } }
+            func isRemote(_ nic: Int) -> Bool { !leavesOfNIC[nic].isEmpty && !leavesOfNIC[nic].contains(input.agent) }
             if isRemote(flow.source) != isRemote(flow.destination) {
                 uplinks[input.agent, default: []].insert(isRemote(flow.source) ? input : output)
             }

@@ -18,9 +18,9 @@ struct Silence {
     func verdict(on job: GPUJob, _ suspects: Suspects) -> (status: GPUJob.Status, reason: String?) {
         let last = job.active.upperBound
         if job.isWorkload, !job.nics.contains(where: { owner(of: $0) == job.id }) { return (.ended, "its workload has ended") }
-        guard end - last >= job.silenceLimit else { return (.running, nil) }
-        let activity = environment.hosts.activity(of: job.hosts, in: last..<end)
+        let activity = end - last >= min(job.silenceLimit, 60 * second) ? environment.hosts.activity(of: job.hosts, in: last..<end) : nil
         if activity == .released { return (.ended, "its processes have left the GPUs") }
+        guard end - last >= job.silenceLimit else { return (.running, nil) }
         guard let observed = observedPeriod(of: job), end - observed.upperBound < 3 * Silence.pollDelay / 2 else {
             return (.unknown, "samples of its switches are missing")
         }
@@ -34,8 +34,9 @@ struct Silence {
         let hasFault = isCurrent && trains && suspects.hasOutage(on: job, beginningIn: last - Silence.pollDelay...last + Silence.pollDelay)
         if hasFault, activity != .pending { return (.stalled, "a network fault began at the same time") }
         if job.isWorkload, trains, paused >= Silence.pauseMax { return (.stalled, "its workload has not ended") }
-        // The end of its cause is no evidence that the job has recovered or ended.
-        if let reason = job.stallReason, job.isWorkload || activity != .idle && paused < 3_600 * second { return (.stalled, reason) }
+        let isIdle = activity == .idle && environment.hosts.activity(of: job.hosts, in: last..<max(last, end - 60 * second)) != .busy
+        // The end of its cause, or a dip in the load of its GPUs, is no evidence that the job has recovered or ended.
+        if let reason = job.stallReason, job.isWorkload || !isIdle && paused < 3_600 * second { return (.stalled, reason) }
         if activity == .pending { return (.unknown, "it is silent, and there are no GPU counters for this time") }
         if activity == .idle, paused < Silence.pauseMax, environment.hosts.haveProcesses(job.hosts, at: end) {
             return (.running, "it is pausing with idle GPUs, as for a checkpoint")

@@ -9,7 +9,9 @@ struct Suspects {
     /// Indices in `problems`. A switch has the ifIndex 0.
     private var atPort: [SwitchPort: [Int]] = [:]
 
-    private static let listedMax = 100
+    static let listedMax = 100
+    /// A hash collision takes this long to show.
+    private static let detectionTime = 60 * second
 
     /// - Parameter collisions: newer than those of the report.
     init(_ report: FabricReport, collisions: [FabricProblem] = []) {
@@ -42,23 +44,44 @@ struct Suspects {
         }
     }
 
+    /// Also while the job is merely silent: a stall may take minutes to confirm.
+    func remember(in job: inout GPUJob) {
+        guard job.status != .ended, job.slowedSince != nil || job.reason != nil else { return job.suspectMemory = SuspectMemory() }
+        let causes = problems(on: job).filter { !isLate($0, for: job) }, step = job.steps.measurements.last?.seconds ?? 0
+        job.suspectMemory.update(
+            causes, at: report.time, lastData: job.active.upperBound, pause: job.recentPause,
+            recovery: 120 * second + Int64(15e9 * step))
+    }
+
+    /// What began long after a job fell silent is hardly the cause.
+    private func isLate(_ problem: FabricProblem, for job: GPUJob) -> Bool {
+        problem.start > job.active.upperBound + Suspects.detectionTime
+    }
+
     func problem(of job: GPUJob) -> FabricProblem? {
         guard job.status == .stalled || job.status == .slowed else { return nil }
-        let suspects = problems(on: job), ports = job.pathPorts(in: report.survey), checked = ports.filter(report.survey.hasCounters)
+        let current = problems(on: job), ended = job.suspectMemory.problems(besides: current)
+        let suspects = (current.filter { !isLate($0, for: job) } + ended + current.filter { isLate($0, for: job) }).prefix(
+            Suspects.listedMax)
+        let isStalled = job.status == .stalled, start = isStalled ? job.active.upperBound : job.slowedSince ?? report.time
+        let isEarly = !isStalled && suspects.isEmpty && report.time - start < Suspects.detectionTime
+        let ports = job.pathPorts(in: report.survey), checked = ports.filter(report.survey.hasCounters)
         // Without hosts, the fault may be on another rail. And a port's problem ends when a checkpoint leaves it idle for two polls.
         let hasAllRails = job.isWorkload || !job.hosts.isEmpty
         let wasIdle = job.status == .slowed && checked.contains { job.recentPause > 2 * report.liveness.pollingInterval($0.agent) }
         let details = FabricProblem.JobDetails(
             suspects: suspects.map(\.id), switches: Set(checked.map(\.agent)).count, ports: checked.count,
             uncheckedPorts: ports.count - checked.count,
-            isComplete: report.isComplete && hasAllRails && !wasIdle && checked.count == ports.count && !ports.isEmpty)
+            isComplete: report.isComplete && hasAllRails && !wasIdle && !isEarly && checked.count == ports.count && !ports.isEmpty)
         var cause =
             "No network problem was found at \(checked.count) ports on its paths\(details.isComplete ? "" : ", but the check is partial")"
         if let first = suspects.first {
-            cause = "\(suspects.count > 1 ? "First of \(suspects.count) suspects" : "Suspect"): \(first.summary)"
+            let title = suspects.count > 1 ? "First of \(suspects.count) suspects" : "Suspect"
+            cause = "\(title)\(first.id == ended.first?.id ? ", no longer observed" : ""): \(first.summary)"
         }
-        let step = job.stepSeconds ?? job.steps.measurements.last?.seconds, baseline = job.baselineSeconds ?? .nan
-        let isStalled = job.status == .stalled
+        // Until a recovery is confirmed, the problem describes the slow step.
+        let baseline = job.baselineSeconds ?? .nan, steps = job.steps.measurements.map(\.seconds) + [job.stepSeconds].compactMap(\.self)
+        let step = steps.last { isStalled || $0 > JobFindings.recoveredRatio * baseline }
         let text =
             isStalled
             ? "has stopped exchanging data, and \(job.reason ?? "")"
@@ -66,11 +89,11 @@ struct Suspects {
                 ?? "has not returned to its step of \(baseline.brief) s"
         var problem = FabricProblem(
             isStalled ? .jobStalled : .jobSlowed, isStalled ? .critical : .warning, at: .job(job.id), variant: job.id,
-            start: isStalled ? job.active.upperBound : job.slowedSince ?? report.time, "Job \(job.id) \(text). \(cause)",
+            start: start, "Job \(job.id) \(text). \(cause)",
             evidence: ["stepSeconds": step ?? .nan, "baselineSeconds": baseline, "nics": Double(job.nics.count)])
         problem.job = details
-        // A hash collision takes a minute to show, and the notification should name it.
-        problem.isSymptom = !isStalled && suspects.isEmpty && report.time - problem.start < 60 * second
+        // The notification should name the suspect.
+        problem.isSymptom = isEarly
         return problem
     }
 }

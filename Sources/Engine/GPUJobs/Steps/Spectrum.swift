@@ -34,9 +34,10 @@ struct Spectrum {
     /// The period of the lowest strong line that flushes cannot explain. Unit: seconds.
     func period(below limit: Double) -> Double? {
         let peaks = power.peaks.map { (hertz: $0.position * hertzPerLine, power: $0.height) }.filter { peak in
-            // A timer that starts with the first sample of a datagram runs slow.
-            let multiple = peak.hertz.rounded(), offset = peak.hertz - multiple
-            return peak.hertz > 0.1 && peak.hertz < 4.9 && (multiple == 0 || offset > 0.03 + hertzPerLine || offset < -0.06 - hertzPerLine)
+            // A timer that starts with the first sample of a datagram runs slow. A step of a second has side lines from its jitter.
+            let multiple = peak.hertz.rounded(), offset = peak.hertz - multiple, margin = multiple == 1 ? 0.09 : 0.03
+            return peak.hertz > 0.1 && peak.hertz < 4.9
+                && (multiple == 0 || offset > margin + hertzPerLine || offset < -0.06 - hertzPerLine)
         }
         let highest = peaks.map(\.power).max() ?? 0
         guard let line = peaks.first(where: { $0.power >= 0.5 * highest }), line.hertz > 1 / limit,

@@ -50,7 +50,7 @@ const problemLink = problem => [element('a', {href: problemURL(problem)}, senten
 /** A short list. A problem that is not among the known ones is shown by its ID. @param {string[]} ids @param {Problem[]} known */
 export const problemItems = (ids, known) => element('ul', {}, ids.slice(0, itemsMax).map(id => {
   const problem = known.find(problem => problem.id === id);
-  return element('li', {}, problem ? problemLink(problem) : sentence(id));
+  return element('li', {}, problem ? problemLink(problem) : sentence(`${id} (no longer observed)`));
 }), ids.length > itemsMax && element('li', {}, `and ${ids.length - itemsMax} more`));
 
 /**
