@@ -17,16 +17,16 @@ enum Weir {
     enum ExitStatus { static let done = ExitCode.success.rawValue, failed = ExitCode.failure.rawValue, usage = ExitCode.usage.rawValue }
 
     static func main() async {
-        // Swift reads the arguments from there. Without it there would seem to be none, and `weir serve` would start.
-        guard access("/proc/self/cmdline", R_OK) == 0 else {
+        // Without its arguments, any command would start a server with the default settings.
+        guard access("/proc/self/cmdline", R_OK) == 0, let arguments = arguments() else {
             complain("cannot read the command line because /proc is not mounted (mount -t proc proc /proc)")
             exit(ExitStatus.failed)
         }
-        if CommandLine.arguments.dropFirst().first == "apps" { exit(runScript()) }
+        if arguments.first == "apps" { exit(runScript(arguments)) }
         let resolution: Resolution
         do {
             resolution = try SettingsTable.weir.resolve(
-                arguments: Array(CommandLine.arguments.dropFirst()), environment: environment(),
+                arguments: arguments, environment: environment(),
                 readFile: readConfigurationFile, listFiles: configurationFiles(at:))
         } catch {
             logsJSON.store(error.logFormat == .json, ordering: .relaxed)
@@ -39,9 +39,16 @@ enum Weir {
         exit(await run(resolution))
     }
 
+    /// Swift looks for them next to the environment, and finds none if a preloaded library has changed that.
+    private static func arguments() -> [String]? {
+        guard CommandLine.arguments.isEmpty else { return Array(CommandLine.arguments.dropFirst()) }
+        let words = try? readConfigurationFile("/proc/self/cmdline").split(separator: 0, omittingEmptySubsequences: false)
+        return words?.dropFirst().dropLast().map { String(decoding: $0, as: UTF8.self) }
+    }
+
     /// `weir apps`: the process of one script, started by the server.
-    private static func runScript() -> Int32 {
-        guard let options = ScriptProcess.LaunchOptions(arguments: Array(CommandLine.arguments.dropFirst())) else {
+    private static func runScript(_ arguments: [String]) -> Int32 {
+        guard let options = ScriptProcess.LaunchOptions(arguments: arguments) else {
             complain("this command is internal; the server starts scripts itself: weir serve --apps-dir DIR")
             return ExitStatus.usage
         }
