@@ -3,6 +3,7 @@
 import Bytes
 import FlowLanguage
 import PacketBuilding
+import Packets
 import SeededRandom
 import SFlow
 import Testing
@@ -146,6 +147,9 @@ struct BatchEvaluatorTests {
             (plain.flowSample.input, plain.flowSample.output) == (flow.input, flow.output),
             !rows.prepare(plain, at: 28, in: bytes.span.bytes).isEmpty
         {
+            let fast = rows.preparedFloodPacket(bytes.span.bytes.extracting(plain.packetRange)), facts = SampleFacts()
+            let datagram = sample.fill(facts), general = facts.floodPacket(in: datagram.span.bytes)
+            #expect(fast != nil && fast == general, "the fast path of DDoS detection")
             rows.appendPrepared(in: bytes.span.bytes)
             return true
         }

@@ -1,4 +1,4 @@
-// Datagrams are deferred only while nothing but queries depends on them.
+// Datagrams are deferred only briefly while anything but queries depends on them.
 
 import FloodSampling
 import FlowLanguage
@@ -13,23 +13,23 @@ import Testing
         shard.setFlows([ActiveFlow(name: "source", compiled: try CompiledFlow(definition, environment: FlowEnvironment(seed: 1)))])
     }
 
-    @Test func eventsAndFlowRecordsPreventIt() throws {
+    @Test func eventsAndFlowRecordsShortenIt() throws {
         try define(log: true)
-        #expect(!shard.mayDeferDatagrams)
+        #expect(shard.deferral == .milliseconds(15))
         try define(log: false)
-        #expect(shard.mayDeferDatagrams)
+        #expect(shard.deferral == .milliseconds(100))
         shard.setThresholds([ActiveThreshold(name: "busy", metric: "ifinoctets", level: 1)])
-        #expect(!shard.mayDeferDatagrams)
+        #expect(shard.deferral == .milliseconds(15))
     }
 
     /// In a cluster only some shards of an executor are polled.
-    @Test func noneWhileDDoSDetectionPollsAnyShard() {
+    @Test func shortWhileDDoSDetectionPollsAnyShard() {
         let polled = Shard(memory: shard.memory)
         for serial in 1...2 as ClosedRange<UInt64> {
             _ = polled.takeFloodSamples(SamplePoll(protected: AddressRanges([]), serial: serial, previous: 0), at: Instant(nanoseconds: 1))
         }
-        #expect(!shard.mayDeferDatagrams)
+        #expect(shard.deferral == .milliseconds(15))
         polled.removeExpired(asOf: 60_000_000_000)
-        #expect(shard.mayDeferDatagrams)
+        #expect(shard.deferral == .milliseconds(100))
     }
 }

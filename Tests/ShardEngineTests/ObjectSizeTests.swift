@@ -31,7 +31,7 @@ import Testing
         try expect(Shard.sampledBytes, reaches: "keyArrivals", of: Shard.self)
         try expect(Agent.queriedBytes, reaches: "statistics", of: Agent.self)
         try expect(Agent.sampledBytes, reaches: "sourceTable", of: Agent.self)
-        try expect(Agent.polledBytes, reaches: "floodMeter", of: Agent.self)
+        try expect(Agent.polledBytes - MemoryLayout<FabricObservations>.size, reaches: "fabric", of: Agent.self)
         try expect(FlowDirectory.sampledBytes, reaches: "freeColumns", of: FlowDirectory.self)
     }
 

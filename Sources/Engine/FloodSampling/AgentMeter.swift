@@ -5,16 +5,16 @@ package import Packets
 package import SFlow
 
 package final class AgentMeter {
-    private struct Source {
+    private struct Source: BitwiseCopyable {
         var isKnown = false
         var pool: UInt32 = 0, drops: UInt32 = 0
     }
 
     private let agent: IPAddress
     /// By the index of the sub-agent.
-    private var clocks: [(run: UInt32, clock: AgentClock)] = []
+    private var clocks = Slab<(run: UInt32, clock: AgentClock)>()
     /// By the index of the data source.
-    private var sources: [Source] = []
+    private var sources = Slab<Source>()
     private var samplesIngress = false
     // Of the current datagram.
     private var time: Int64 = 0, weight = 1.0, isLate = false
@@ -24,6 +24,11 @@ package final class AgentMeter {
     private var index: UInt16 = 0
 
     package init(agent: IPAddress) { self.agent = agent }
+
+    package func prefetch(source: Int) {
+        clocks.prefetch(0)
+        sources.prefetch(source)
+    }
 
     /// - Parameters:
     ///   - stream: index of the sub-agent; nil if it is not tracked.
@@ -47,7 +52,7 @@ package final class AgentMeter {
     /// Called for every flow sample, protected or not.
     /// - Returns: the packets that it represents, including those of samples that the agent has dropped since the previous one.
     package func packets(of sample: FlowSample, source: Int) -> Double {
-        while sources.count <= source { sources.append(Source()) }
+        if sources.count <= source { sources.append(repeating: Source(), count: source + 1 - sources.count) }
         if sample.direction == .ingress { samplesIngress = true }
         guard !sample.isACLTriggered else { return weight }
         let rate = Double(max(1, sample.samplingRate)), before = sources[source]

@@ -63,7 +63,7 @@ package struct SampleBatch: Sendable {
 
     /// In the order of time, those of a datagram together.
     package var samples: [FloodSample] {
-        var samples = retained.ordered { a, b in
+        var samples = retained.sorted { a, b in
             if a.time != b.time { return a.time < b.time }
             if a.agent != b.agent { return a.agent < b.agent }
             return a.datagram != b.datagram ? a.datagram < b.datagram : a.index < b.index

@@ -2,6 +2,7 @@
 // replica that takes over, needs nothing else, and shards that nobody polls do no work.
 
 package import Bytes
+package import Packets
 
 package struct SamplePoll: Hashable, Sendable {
     package let protected: AddressRanges
@@ -18,7 +19,7 @@ package struct SamplePoll: Hashable, Sendable {
 }
 
 package final class SampleTap {
-    package private(set) var protected: AddressRanges
+    private var protected: AddressRanges
     private var batch = SampleBatch()
     private var serial: UInt64
     /// Unit: nanoseconds since the Unix epoch.
@@ -28,6 +29,10 @@ package final class SampleTap {
     private static let leaseNanoseconds: Int64 = 30_000_000_000
 
     package init(_ poll: SamplePoll) { (protected, serial) = (poll.protected, poll.serial) }
+
+    package func wants(_ packet: FloodPacket) -> Bool {
+        protected.contains(packet.destination) || !packet.kind.isBulk && protected.contains(packet.source)
+    }
 
     package func add(_ sample: FloodSample) { batch.add(sample, countMax: SampleTap.countMax) }
 

@@ -24,6 +24,13 @@ package struct AttackKey: Hashable, Sendable {
         self.scope = scope
     }
 
+    /// Every sample is looked up by its key, and the synthesized function would hash the name of the scope.
+    package func hash(into hasher: inout Hasher) {
+        hasher.combine(target.address)
+        hasher.combine(UInt32(truncatingIfNeeded: target.length))
+        hasher.combine(kind)
+    }
+
     /// Such as `ntp_203.0.113.7`; valid as part of a definition's name.
     package var name: String { "\(kind.name)_\(target.namePart)\(scope == .target ? "" : "_\(scope.rawValue)")" }
 

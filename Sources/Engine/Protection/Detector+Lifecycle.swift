@@ -102,10 +102,12 @@ extension Detector {
             // If any vantage point that saw the attack sees less than half the threshold forwarded, the filter works.
             let witnesses = track.witnesses, seconds = now - (escalation.since ?? now)
             let isPassing =
-                witnesses.contains { $0.lastPassing == now }
-                && witnesses.allSatisfy { now - $0.lastPassing <= seconds / 2 || track.thresholds.excess(of: $0.passed) > seconds / 2 }
+                witnesses.contains { $0.mitigation.lastPassing == now }
+                && witnesses.allSatisfy {
+                    now - $0.mitigation.lastPassing <= seconds / 2 || track.thresholds.excess(of: $0.mitigation.passed) > seconds / 2
+                }
             // Each vantage point is compared with itself: one behind the filter sees less because the action works.
-            let hasHalved = witnesses.allSatisfy { recentExcess(of: $0, track) <= $0.excessAtAction / 2 }
+            let hasHalved = witnesses.allSatisfy { recentExcess(of: $0, track) <= $0.mitigation.excessAtAction / 2 }
             let observed = Escalation.Observation(
                 isArriving: now - attack.seen < 1.5, isPassing: isPassing, hasHalved: hasHalved, link: attack.saturatedLink)
             escalation.update(observed, last: actions.count - 1, patience: policy.patience, hold: hold(attack.key), at: now)
@@ -123,9 +125,9 @@ extension Detector {
     func restartPatience(of track: Track) {
         track.attack?.escalation.restartPatience(at: now)
         for series in track.series {
-            series.passing = ExcessEvidence()
-            series.passed = Load()
-            series.excessAtAction = recentExcess(of: series, track)
+            series.mitigation.passing = ExcessEvidence()
+            series.mitigation.passed = Load()
+            series.mitigation.excessAtAction = recentExcess(of: series, track)
         }
     }
 

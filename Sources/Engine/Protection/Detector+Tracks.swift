@@ -57,7 +57,11 @@ extension Detector {
 
     /// Called once per second.
     func cleanUp() {
-        cleanups += 1
+        recurrences = recurrences.filter { !hasPassed(Detector.recurrenceWindow, since: $0.value.ended, at: now) }
+        // Visiting many series takes as long as counting their samples, so it is done less often while they are within the limit.
+        let size = max(seriesCount, tracks.count)
+        guard size < 1_000 || size > Detector.seriesMax || abs(now - lastCleanup) >= Detector.lifetime.usual / 2 else { return }
+        (cleanups, lastCleanup) = (cleanups + 1, now)
         let all = Array(tracks.values)
         for track in all {
             track.removeSeries { series in
@@ -65,9 +69,11 @@ extension Detector {
                 return idle > lifetime.usual && (idle > lifetime.withEvidence || !series.excess.isAlive(track.thresholds, at: now))
             }
         }
-        if all.reduce(0, { $0 + $1.series.count }) > Detector.seriesMax {
+        seriesCount = all.reduce(0) { $0 + $1.series.count }
+        if seriesCount > Detector.seriesMax {
             let sizes = all.flatMap { track in track.series.map(track.size) }.sorted(by: >), cutoff = sizes[Detector.seriesMax / 2]
             for track in all { track.removeSeries { track.size(of: $0) <= cutoff } }
+            seriesCount = all.reduce(0) { $0 + $1.series.count }
         }
         func isNeeded(_ track: Track) -> Bool { track.attack != nil || !track.series.isEmpty }
         for host in tracks.values where host.enclosing != nil && isNeeded(host) {
@@ -75,6 +81,5 @@ extension Detector {
             for track in host.enclosing ?? [] { track.referenced = cleanups }
         }
         for track in all where track.referenced != cleanups && !isNeeded(track) { tracks[track.key] = nil }
-        recurrences = recurrences.filter { !hasPassed(Detector.recurrenceWindow, since: $0.value.ended, at: now) }
     }
 }

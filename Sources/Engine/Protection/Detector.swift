@@ -46,7 +46,9 @@ package final class Detector {
     var second: Int { Int(now - phase) }
     var index: GroupIndex
     var uncounted = AddressRanges([])
-    var cleanups = 0
+    var cleanups = 0, lastCleanup = -Double.infinity
+    /// At least the number of series in all tracks.
+    var seriesCount = 0
 
     private static let attacksMax = 1000
     /// Without a datagram for this long no attack ends, and after the second time the silence does not count as calm. Unit: seconds.
@@ -123,6 +125,7 @@ package final class Detector {
     private func count(_ sample: FloodSample, in track: Track, isExplained: Bool, isCovered: Bool) {
         let time = Double(sample.time) / 1e9
         guard !track.thresholds.isEmpty || track.attack != nil else { return }
+        let known = track.series.count
         var proven = count(sample, at: time, track.series(at: .agent(sample.agent, sample.viewpoint), time: time), of: track, isExplained)
         if case .undirectedPort = sample.viewpoint {
             var half = sample
@@ -132,6 +135,7 @@ package final class Detector {
         if policy.aggregation == .sum ? sample.viewpoint != .egress : policy.aggregation == .edge && sample.isEdge {
             proven = count(sample, at: time, track.series(at: .network, time: time), of: track, isExplained) ?? proven
         }
+        seriesCount += track.series.count - known
         if let proven {
             if now - (track.proven?.time ?? 0) > Detector.provenSeconds { track.provenSince = now }
             track.proven = (now, proven)
@@ -162,11 +166,13 @@ package final class Detector {
         // Routers need a moment to install a rule.
         let isMatched = track.attack?.focus.matches(sample.packet) == true
         if let since = track.attack?.escalation.since, isMatched, !sample.isDiscarded, time >= since + min(1, policy.patience / 2) {
-            series.passed += amount
-            if series.passing.add(amount, datagram: sample.datagram, at: time, thresholds) != nil { series.lastPassing = now }
+            series.mitigation.passed += amount
+            if series.mitigation.passing.add(amount, datagram: sample.datagram, at: time, thresholds) != nil {
+                series.mitigation.lastPassing = now
+            }
         }
         if !isMatched, let share = track.attack?.leakShare,
-            series.leak.add(amount, datagram: sample.datagram, at: time, thresholds.scaled(by: share)) != nil
+            series.mitigation.leak.add(amount, datagram: sample.datagram, at: time, thresholds.scaled(by: share)) != nil
         {
             track.attack?.focus = Focus()
             track.attack?.isWidened = true

@@ -34,10 +34,12 @@ final class Track {
     /// The latest clean-up at which a host's track referred to this one.
     var referenced = 0
     private(set) var series: [Series] = []
+    /// Those of `series`, so that a search does not wait for each of them.
+    private var vantages: [Vantage] = []
     /// Empty while there are few series, as with most hosts; a prefix's traffic can pass thousands of agents.
     private var seriesByVantage: [Vantage: Series] = [:]
 
-    private static let searchedMax = 4
+    private static let searchedMax = 16
 
     init(_ key: AttackKey, group: Int, thresholds: Thresholds) {
         self.key = key
@@ -47,9 +49,12 @@ final class Track {
 
     func series(at vantage: Vantage, time: Double) -> Series {
         if series.count > Track.searchedMax, seriesByVantage.isEmpty { for one in series { seriesByVantage[one.vantage] = one } }
-        if let known = seriesByVantage.isEmpty ? series.first(where: { $0.vantage == vantage }) : seriesByVantage[vantage] { return known }
+        if let known = seriesByVantage.isEmpty ? vantages.firstIndex(of: vantage).map({ series[$0] }) : seriesByVantage[vantage] {
+            return known
+        }
         let new = Series(vantage, since: attack?.seen ?? time)
         series.append(new)
+        vantages.append(vantage)
         if !seriesByVantage.isEmpty { seriesByVantage[vantage] = new }
         return new
     }
@@ -61,7 +66,7 @@ final class Track {
     func removeSeries(where isObsolete: (Series) -> Bool) {
         let count = series.count
         series.removeAll { (attack == nil || !$0.isWitness) && isObsolete($0) }
-        if series.count != count { seriesByVantage = [:] }
+        if series.count != count { (seriesByVantage, vantages) = ([:], series.map(\.vantage)) }
     }
 
     /// The vantage points that have seen the attack; all of them after a takeover, until one has.
@@ -82,14 +87,7 @@ final class Series {
     // The following matter only during an attack.
     var isWitness = false
     var calm: CalmEvidence
-    /// Of packets that were forwarded in spite of the current action: the evidence, when it was last a proof, and their amount.
-    var passing = ExcessEvidence()
-    var lastPassing = 0.0
-    var passed = Load()
-    /// The rate when the current action was taken, as a multiple of the thresholds.
-    var excessAtAction = 0.0
-    /// Of packets that a narrowed rule does not match.
-    var leak = ExcessEvidence()
+    lazy var mitigation = MitigationEvidence()
     private var sources: Set<IPAddress> = []
     private var sourcesSecond = 0
 
@@ -100,6 +98,18 @@ final class Series {
         if Int(time) > sourcesSecond { (sources, sourcesSecond) = ([], Int(time)) }
         return sources.insert(source).inserted
     }
+}
+
+/// The effect of the current action on a series. Few series ever need it.
+final class MitigationEvidence {
+    /// Of packets that were forwarded in spite of the action: the evidence, when it was last a proof, and their amount.
+    var passing = ExcessEvidence()
+    var lastPassing = 0.0
+    var passed = Load()
+    /// The rate when the action was taken, as a multiple of the thresholds.
+    var excessAtAction = 0.0
+    /// Of packets that a narrowed rule does not match.
+    var leak = ExcessEvidence()
 }
 
 /// Amounts of the last seconds.

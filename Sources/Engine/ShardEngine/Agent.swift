@@ -33,6 +33,8 @@ package final class Agent {
     var custom: [Int: CustomMetrics] = [:]
     // Queries read the properties up to here of every agent.
     package internal(set) var statistics = AgentStatistics()
+    /// nil until DDoS detection looks at one of the agent's samples. Not part of snapshots.
+    var floodMeter: AgentMeter?
     var keySampling = KeySampling()
     var inspectionSchedule = InspectionSchedule()
     /// Not part of snapshots.
@@ -54,8 +56,6 @@ package final class Agent {
     /// Network adaptors of the machine and its guests.
     var adapters = HostAdapters()
     var fabric = FabricObservations()
-    /// nil until DDoS detection looks at one of the agent's samples. Not part of snapshots.
-    var floodMeter: AgentMeter?
 
     init(address: IPAddress, arrival: Int64) {
         self.address = address

@@ -37,6 +37,8 @@ package enum FloodKind: Hashable, Sendable {
         5353: "mdns", 5683: "coap", 10001: "ubiquiti", 10074: "tp240", 11211: "memcached", 27015: "steam", 32414: "plex", 37810: "dvr",
         47808: "bacnet",
     ]
+    /// By port: hashing would cost more than the rest of a sample's classification.
+    private static let isAmplifier = amplifiers.keys.reduce(into: [Bool](repeating: false, count: 1 << 16)) { $0[Int($1)] = true }
     private static let ports = Dictionary(uniqueKeysWithValues: amplifiers.map { ($0.value, $0.key) })
     private static let named: [String: FloodKind] = [
         "quic": .quic, "udp": .udp, "syn": .syn, "synack": .synAck, "ack": .ack, "tcp": .tcp, "icmp": .icmp, "fragment": .fragment,
@@ -93,7 +95,7 @@ extension FloodKind {
 
     package static func udp(sourcePort: UInt16) -> FloodKind {
         if sourcePort == 443 { return .quic }
-        return amplifiers[sourcePort] == nil ? .udp : .amplification(port: sourcePort)
+        return isAmplifier[Int(sourcePort)] ? .amplification(port: sourcePort) : .udp
     }
 
     package static func `protocol`(_ number: UInt8) -> FloodKind {

@@ -27,7 +27,7 @@ package final class LocalHistoryHost: HistoryHost {
     }
 
     /// Number of agents whose names are read between two batches of datagrams.
-    private static let agentsPerJob = 16
+    private static let agentsPerJob = 64
 
     init(_ service: HistoryService, executors: [ShardExecutor], workloads: CurrentWorkloads) {
         self.service = service

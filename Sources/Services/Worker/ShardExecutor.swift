@@ -1,7 +1,6 @@
 // A thread that owns shards. All access to a shard happens here, one job after the other: batches of datagrams in order of
 // arrival, with queries in between. Therefore shards need no locks. Batches that have queued up are processed together, which costs
-// less per datagram (`DatagramQueue`). If nothing needs them at once, live datagrams are deferred for that purpose, until the next query
-// at the latest.
+// less per datagram (`DatagramQueue`). Live datagrams are deferred for that purpose, until the next query at the latest.
 
 internal import Bytes
 package import Datagrams
@@ -85,9 +84,6 @@ package final class ShardExecutor: Sendable {
         }
     }
 
-    /// How long live datagrams are collected. A longer time saves no more CPU time, and the next query would wait for more.
-    private static let deferral = Duration.milliseconds(100)
-
     /// A quarter of the receiver's long queue, so that it can fill the rest meanwhile.
     private static let batchesTogetherMax = 256
 
@@ -169,7 +165,7 @@ package final class ShardExecutor: Sendable {
     }
 
     private func run(_ owned: Owned) {
-        while let jobs = queue.take(interval: owned.shards.first?.mayDeferDatagrams == true ? ShardExecutor.deferral : .zero) {
+        while let jobs = queue.take(interval: owned.shards.first?.deferral ?? .zero) {
             for job in jobs {
                 switch job {
                 case .batches(let batches):

@@ -34,6 +34,14 @@ public struct IPAddress: Hashable, Comparable, Sendable, BitwiseCopyable {
         return a.high != b.high ? a.high < b.high : a.low < b.low
     }
 
+    /// One step for IPv4, where the synthesized form takes three.
+    @inlinable
+    public func hash(into hasher: inout Hasher) {
+        guard isIPv6 else { return hasher.combine(UInt32(truncatingIfNeeded: low)) }
+        hasher.combine(high)
+        hasher.combine(low)
+    }
+
     /// The hash that assigns an agent to a shard. All nodes of a cluster must compute it alike, so it never changes: two rounds
     /// of the splitmix64 finaliser (Steele, Lea, Flood, "Fast splittable pseudorandom number generators", OOPSLA 2014, figure
     /// 16) over the family and the two halves. It has no seed, so do not use it for hash tables whose keys attackers can

@@ -5,7 +5,7 @@
 
 package import BGP
 package import Bytes
-internal import Packets
+package import Packets
 package import SFlow
 package import Workloads
 
@@ -139,6 +139,11 @@ package final class SampleRows {
 
     /// The facts of the prepared sample.
     package func preparedFacts(in datagram: RawSpan) -> Uncounted<SampleFacts> { facts(of: count, in: datagram) }
+
+    /// - Parameter header: that of the prepared sample.
+    package func preparedFloodPacket(_ header: RawSpan) -> FloodPacket? {
+        try? FloodPacket(header, FastPathShape(number: rows[count].shape), bytes: UInt32(clamping: rows[count].frameBytes))
+    }
 
     package func appendPrepared(in datagram: RawSpan) {
         let row = RowSet(row: count), shape = FastPathShape(number: rows[count].shape)

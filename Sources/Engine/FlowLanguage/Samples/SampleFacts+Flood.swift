@@ -1,6 +1,6 @@
 // Classifies sampled packets for DDoS detection and for the flow key `floodkind`, by fields that FlowSpec rules can match.
 
-package import Bytes
+internal import Bytes
 package import Packets
 internal import SFlow
 
@@ -12,15 +12,14 @@ extension SampleFacts {
     }
 
     /// The outermost IP packet, from the sampled header or else from a sampled_ipv4 or sampled_ipv6 record.
-    /// - Parameter isWanted: called with source and destination before anything else is read.
-    package func floodPacket(in datagram: RawSpan, if isWanted: (IPAddress, IPAddress) -> Bool) -> FloodPacket? {
+    package func floodPacket(in datagram: RawSpan) -> FloodPacket? {
         if !isDissected { dissect(in: datagram) }
         guard headerRange.upperBound <= datagram.byteCount else { return nil }
         let header = datagram.extracting(headerRange), isIPv6 = isOutermostIPv6
         guard let source = isIPv6 ? stack.ipv6Source(in: header) : stack.ipv4Source(in: header).map(IPAddress.init(v4:)),
             let destination = isIPv6 ? stack.ipv6Destination(in: header) : stack.ipv4Destination(in: header).map(IPAddress.init(v4:))
-        else { return (try? recordedPacket(in: datagram)).flatMap { isWanted($0.source, $0.destination) ? $0 : nil } }
-        guard isWanted(source, destination), let kind = floodKind(header) else { return nil }
+        else { return try? recordedPacket(in: datagram) }
+        guard let kind = floodKind(header) else { return nil }
         var packet = FloodPacket(source: source, destination: destination, kind: kind, bytes: UInt32(clamping: frameLength ?? 0))
         guard kind.hasPorts else { return packet }
         if kind.isTCP {

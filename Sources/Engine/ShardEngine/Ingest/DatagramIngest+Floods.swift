@@ -2,27 +2,31 @@
 
 internal import Bytes
 internal import FloodSampling
-internal import FlowLanguage
 internal import Packets
 internal import SFlow
 
 extension DatagramIngest {
-    /// Requires the sample's facts.
     /// - Parameter source: index of the sample's data source, which need not be its port.
-    mutating func tap(_ sample: FlowSample, source: Int, in datagram: RawSpan) {
-        guard let tap = shard.floodTap else { return }
-        let meter = agent.floodMeter ?? AgentMeter(agent: agent.address)
-        if !isMetered {
-            (isMetered, agent.floodMeter) = (true, meter)
-            meter.beginDatagram(
+    @inline(always)
+    mutating func tap(_ sample: FlowSample, _ packet: FloodPacket?, source: Int, in datagram: RawSpan) {
+        if metering == nil { beginMetering() }
+        guard let (tap, meter) = metering else { return }
+        meter.with { meter in
+            let packets = meter.packets(of: sample, source: source)
+            guard !meter.isSkipped, let packet, tap.with({ $0.wants(packet) }) else { return }
+            let isEdge = shard.hasTopology && sample.input.kind == .single && shard.names.isEdgePort(sample.input.value)
+            let record = meter.record(packet, sample, source: source, packets: packets, isEdge: isEdge) { DatagramStamp.digest(datagram) }
+            tap.with { $0.add(record) }
+        }
+    }
+
+    private mutating func beginMetering() {
+        if agent.floodMeter == nil { agent.floodMeter = AgentMeter(agent: agent.address) }
+        guard let tap = shard.floodTap.map(Uncounted.init), let meter = agent.floodMeter.map(Uncounted.init) else { return }
+        metering = (tap, meter)
+        meter.with {
+            $0.beginDatagram(
                 stream: device, run: run, uptimeMilliseconds: time.uptimeMilliseconds, arrival: arrival, weight: weight, isLate: isLate)
         }
-        let packets = meter.packets(of: sample, source: source)
-        guard !meter.isSkipped,
-            let packet = facts.with({ $0.floodPacket(in: datagram) { tap.protected.contains($1) || tap.protected.contains($0) } }),
-            !packet.kind.isBulk || tap.protected.contains(packet.destination)
-        else { return }
-        let isEdge = shard.hasTopology && sample.input.kind == .single && shard.names.isEdgePort(sample.input.value)
-        tap.add(meter.record(packet, sample, source: source, packets: packets, isEdge: isEdge) { DatagramStamp.digest(datagram) })
     }
 }

@@ -1,6 +1,7 @@
 // Processes one datagram: the decoder makes a call for each part in wire order, and each call updates the agent.
 
 internal import Bytes
+internal import FloodSampling
 internal import FlowLanguage
 internal import SFlow
 
@@ -37,8 +38,8 @@ struct DatagramIngest: DatagramVisitor, ~Copyable {
     let isTapped: Bool
     /// The current flow sample and the index of its data source, if DDoS detection looks at it.
     var tapped: (sample: FlowSample, source: Int)?
-    /// Whether the agent's meter has seen this datagram.
-    var isMetered = false
+    /// The shard's tap and the agent's meter, once that has seen this datagram.
+    var metering: (tap: Uncounted<SampleTap>, meter: Uncounted<AgentMeter>)?
 
     init(
         shard: Shard, agent: Agent, _ header: DatagramHeader, _ place: SequenceCheck, arrival: Int64, weight: UInt8
@@ -98,8 +99,7 @@ struct DatagramIngest: DatagramVisitor, ~Copyable {
         isIngress = sample.direction == .ingress
         findHosts(at: sample.dataSource.isInterface ? sample.dataSource.index : sample.input)
         if isTapped {
-            facts = samples.preparedFacts(in: datagram)
-            tap(sample.flowSample, source: place, in: datagram)
+            tap(sample.flowSample, samples.preparedFloodPacket(datagram.extracting(sample.packetRange)), source: place, in: datagram)
         }
         guard isWanted else { return true }
         if showsHost || agent.keySampling.wants(contents, at: arrival) {
@@ -177,7 +177,7 @@ struct DatagramIngest: DatagramVisitor, ~Copyable {
     }
 
     mutating func endFlowSample(in datagram: RawSpan) {
-        if let (sample, source) = tapped.take() { tap(sample, source: source, in: datagram) }
+        if let (sample, source) = tapped.take() { tap(sample, facts.with { $0.floodPacket(in: datagram) }, source: source, in: datagram) }
         guard isWanted else { return }
         if showsHost { noteHost(datagram) }
         keepForFlows(datagram)

@@ -50,7 +50,7 @@ final class FlowBatch {
     }
 
     /// Number of updates that take a step together; applying them takes longer than a cache miss.
-    private static let groupCount = 8
+    private static let groupCount = 12
 
     let samples = SampleRows()
     var workloads = CurrentWorkloads()
@@ -167,8 +167,9 @@ final class FlowBatch {
             (number * FlowBatch.groupCount..<(number + 1) * FlowBatch.groupCount).clamped(to: 0..<hits.count)
         }
         hits.withKeys { keys in
-            for number in -2...hits.count / FlowBatch.groupCount {
-                prefetchChunks(group(number + 2))
+            for number in -3...hits.count / FlowBatch.groupCount {
+                prefetchChunks(group(number + 3))
+                prefetchEntries(group(number + 2))
                 prefetchKeys(group(number + 1))
                 apply(group(number), keys)
             }
@@ -181,8 +182,14 @@ final class FlowBatch {
         let updates = PerHit(updates)
         for hit in group {
             updates[hit].lines = updates[hit].state?.with { $0.table[Int(updates[hit].source)]?.lines }
-            updates[hit].lines?.prefetch()
+            updates[hit].lines?.prefetchIndex()
         }
+    }
+
+    @inline(never)
+    private func prefetchEntries(_ group: Range<Int>) {
+        let items = PerHit(hits.items), updates = PerHit(updates)
+        for hit in group { updates[hit].lines?.prefetchLikelyEntry(forTag: FlowTable.tag(items[hit].key.hash)) }
     }
 
     @inline(never)

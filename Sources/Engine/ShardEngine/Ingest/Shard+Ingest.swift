@@ -5,9 +5,10 @@ package import Bytes
 internal import SFlow
 
 extension Shard {
-    /// Whether only queries read the state of the shards that share this one's `memory`, so that their datagrams may be processed later.
-    /// Events and flow records must not be delayed, and a poll of DDoS detection must not find a backlog.
-    package var mayDeferDatagrams: Bool { memory.tappedShards == 0 && thresholds.isEmpty && loggedFlows.isEmpty }
+    /// How long live datagrams for the shards that share this one's `memory` may be collected before they are processed. Events and flow
+    /// records are due within 50 ms, and a poll of DDoS detection must not find a long backlog. Otherwise only queries read the state;
+    /// a longer time would save no more CPU time, and the next query would wait for more.
+    package var deferral: Duration { .milliseconds(memory.tappedShards == 0 && thresholds.isEmpty && loggedFlows.isEmpty ? 100 : 15) }
 
     /// Processes one datagram. Never fails: errors are counted by reason.
     /// - Parameters:

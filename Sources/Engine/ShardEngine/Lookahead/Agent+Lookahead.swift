@@ -7,6 +7,7 @@ extension Agent {
     func prefetchBooks() {
         subAgents.prefetchHeader()
         subAgents.prefetch(0..<1)
+        floodMeter.map(Uncounted.init)?.prefetch(byteCount: 128)
         flowReferences.prefetch(0)
         flowReferences.prefetch(8)
         prefetchDirectory()

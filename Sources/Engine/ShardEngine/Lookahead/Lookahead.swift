@@ -36,7 +36,7 @@ extension Shard {
 
 extension Agent {
     /// Bytes that all datagrams touch, that counter samples touch, and that queries read.
-    static let sampledBytes = 504, polledBytes = 848, queriedBytes = 232
+    static let sampledBytes = 512, polledBytes = 856, queriedBytes = 232
 }
 
 extension FlowState {

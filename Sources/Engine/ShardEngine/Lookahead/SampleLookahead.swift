@@ -3,6 +3,7 @@
 // cache lines in turn.
 
 internal import Bytes
+internal import FloodSampling
 internal import SFlow
 
 struct SampleLookahead: ~Copyable {
@@ -73,6 +74,7 @@ struct SampleLookahead: ~Copyable {
             let datagram = datagrams[place]
             datagram.agent?.with { agent in
                 agent.prefetchFirstFlowTable()
+                agent.floodMeter.map(Uncounted.init)?.with { for index in datagram.samples { $0.prefetch(source: hints[index].source) } }
                 for index in datagram.samples where samples[index].kind == .counter { agent.prefetchRows(hints[index].source) }
             }
         }

@@ -23,10 +23,13 @@ enum WireText {
             text = ""
             return
         }
-        let digits = Array(hexadecimal(high) + hexadecimal(low))
-        let groups = [0..<8, 8..<12, 12..<16, 16..<20, 20..<32].map { String(digits[$0]) }
-        let uuid = groups.joined(separator: "-")
-        if uuid != text { text = uuid }
+        var uuid = [UInt8](repeating: UInt8(ascii: "-"), count: 36)
+        for index in 0..<32 {
+            // Groups of 8, 4, 4, 4 and 12 digits.
+            let digit = UInt8((index < 16 ? high : low) >> (60 - 4 * (index % 16)) & 15), hyphens = min(4, max(0, index / 4 - 1))
+            uuid[index + hyphens] = digit + (digit < 10 ? UInt8(ascii: "0") : UInt8(ascii: "a") - 10)
+        }
+        if !text.utf8.elementsEqual(uuid) { text = String(decoding: uuid, as: UTF8.self) }
     }
 
     /// Eight bytes as sixteen hexadecimal digits.

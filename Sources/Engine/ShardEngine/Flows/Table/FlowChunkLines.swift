@@ -103,7 +103,19 @@ struct FlowChunkLines {
         unsafe prefetch_line(start)
     }
 
-    /// Prefetches all of it. For a sample that is as fast as finding out which entries it will need.
+    /// Prefetches what `likelyEntry` needs.
+    @inline(__always)
+    func prefetchIndex() {
+        prefetchTags()
+        unsafe prefetch_line(start + FlowChunkLines.estimates)
+    }
+
+    @inline(__always)
+    func prefetchLikelyEntry(forTag tag: UInt16) {
+        unsafe prefetch_line(at(FlowChunkLines.entries, likelyIndex(forTag: tag), as: FlowTable.Entry.self))
+    }
+
+    /// Prefetches all of it.
     @inline(__always)
     func prefetch() {
         // Not an access: the processor only gets an address.
@@ -120,9 +132,10 @@ struct FlowChunkLines {
     /// The entry of the flow with this tag, or else the one that a new flow would most likely replace. Without a branch, because the
     /// choice is unpredictable.
     @inline(__always)
-    func likelyEntry(forTag tag: UInt16) -> FlowTable.Entry {
-        self[entry: (places(withTag: tag) | leastPlaces &<< 16).trailingZeroBitCount]
-    }
+    func likelyEntry(forTag tag: UInt16) -> FlowTable.Entry { self[entry: likelyIndex(forTag: tag)] }
+
+    @inline(__always)
+    private func likelyIndex(forTag tag: UInt16) -> Int { (places(withTag: tag) | leastPlaces &<< 16).trailingZeroBitCount }
 
     /// The places with the smallest estimate, free ones included.
     var leastPlaces: UInt32 {

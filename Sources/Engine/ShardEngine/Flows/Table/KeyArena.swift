@@ -59,6 +59,8 @@ struct KeyArena: ~Copyable {
     @inline(never)
     mutating func take(_ count: Int) -> UInt32 {
         guard count < free.count, free[count] != 0 else {
+            // All arenas grow at once after a start, and small steps would leave the allocator with many holes.
+            if (64..<2048).contains(words.count) { words.reserve((words.count + count + 255) & -256) }
             words.append(repeating: 0, count: count)
             return UInt32(truncatingIfNeeded: words.count - count)
         }

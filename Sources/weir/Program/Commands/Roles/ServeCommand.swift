@@ -38,6 +38,7 @@ struct ServeCommand {
     }
 
     func run() async throws {
+        ProcessMemory.retainFreed()
         let ends = EndOfService()
         let clock = StateClock(settings.replay != nil && settings.replayPace == .fast ? .capture : .machine)
         let exports = flowExports(logger)
