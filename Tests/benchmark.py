@@ -44,6 +44,8 @@ class Load(NamedTuple):
     seconds: float
     # FastNetMon counts by host only the traffic that enters or leaves its networks, so these have about half of the hosts.
     networks: str
+    # The first part of the seconds, which is not measured.
+    warm_up: float = 0
 
 
 class Cost(NamedTuple):
@@ -55,6 +57,21 @@ class Cost(NamedTuple):
     def cells(self, peer: "Cost | None") -> list[str]:
         return [f"{self.microseconds:.1f}", f"{self.microseconds * self.rate / 1e6:.2f}",
                 f"{self.microseconds / peer.microseconds:.2f}" if peer else "", f"{100 * self.loss:.1f} %", f"{self.megabytes:,.0f} MB"]
+
+
+class Features(NamedTuple):
+    definitions: int
+    thresholds: int = 0
+    history: bool = False
+    # Pairs of a protected address and an agent that samples its traffic.
+    ddos_pairs: int = 0
+
+
+def predicted_cores(rate: float, agents: int, ports: int, features: Features) -> float:
+    """The formula of deploy/docs/sizing.md."""
+    per_datagram = 3.8 + 0.55 * features.definitions + 0.2 * features.thresholds + 2.3 * features.history + (features.ddos_pairs > 0)
+    per_second = 4 * agents + ports * (0.7 + 0.09 * features.definitions) + 2.2 * features.ddos_pairs
+    return (rate * per_datagram + per_second) / 1e6
 
 
 def run(*command: object) -> list[dict[str, str]]:
@@ -103,7 +120,13 @@ class Benchmark:
 
     def send(self, load: Load, pids: list[int], processed: Callable[[], int]) -> Cost:
         count, cpu, sent, start = processed(), cpu_seconds(pids), udp_counter("OutDatagrams"), time.monotonic()
-        run(*load.sender)
+        warm_up = 0.0
+        with subprocess.Popen(list(map(str, load.sender)), stdout=subprocess.DEVNULL) as sender:
+            if load.warm_up:
+                time.sleep(load.warm_up)
+                count, cpu, sent, warm_up = processed(), cpu_seconds(pids), udp_counter("OutDatagrams"), time.monotonic() - start
+        if sender.returncode:
+            sys.exit(f"{load.sender[0]} failed")
         sent, seconds = udp_counter("OutDatagrams") - sent, time.monotonic() - start
         if seconds > 1.1 * load.seconds:
             print(f"Warning: the sender took {seconds:.1f} s instead of {load.seconds:.1f} s.", file=sys.stderr)
@@ -111,7 +134,8 @@ class Benchmark:
         while last != (last := processed()):
             time.sleep(0.3)
         peak = sum(int(re.findall(r"VmHWM:\s*(\d+)", proc(f"{pid}/status"))[0]) for pid in pids) / 1024
-        return Cost(1e6 * (cpu_seconds(pids) - cpu) / (last - count), sent / load.seconds, 1 - (last - count) / sent, peak)
+        rate = sent / (seconds - warm_up if warm_up else load.seconds)
+        return Cost(1e6 * (cpu_seconds(pids) - cpu) / (last - count), rate, 1 - (last - count) / sent, peak)
 
     def server(self, load: Load, *options: object) -> Cost:
         with serving("--sflow-port", PORT, *options) as server:
@@ -149,33 +173,67 @@ class Benchmark:
             finally:
                 peer.kill()
 
+    def floor(self, load: Load, definitions: int, history_megabytes: int) -> Cost:
+        run("cc", "-O3", "-o", self.work / "floor", ROOT / "Tests/floor.c")
+        with subprocess.Popen(list(map(str, [self.work / "floor", PORT, definitions, history_megabytes]))) as floor:
+            try:
+                wait_until("the C program listens", lambda: f":{PORT:04X} " in proc("net/udp"), 30)
+                cost = self.send(load, [floor.pid], lambda: udp_counter("InDatagrams"))
+                floor.wait(30)
+                return cost
+            finally:
+                floor.kill()
+
     def production(self, load: Load, protected: str) -> Cost:
         return self.server(load, "--define", TOOLS / "production.json", "--protect", protected)
 
-    def live(self) -> Table:
+    def replay(self, rate: int, seconds: float, warm_up: float = 0) -> Load:
         run("cc", "-O2", "-o", self.work / "udpblast", TOOLS / "udpblast.c")
-        count = int(1_000_000 * self.scale)
-        sender = [self.work / "udpblast", "-r", self.capture(count, 100_000), "-p", PORT, "-R", 100_000, "-n", count, "-t", 60, "-s", 16]
-        load = Load(sender, count / 100_000, "10.128.0.0/19 10.128.32.0/21 fd00::/115 fd00::2000/117")
+        capture, count = self.capture(int(1_000_000 * self.scale), 100_000), int(rate * seconds * self.scale)
+        sender = [self.work / "udpblast", "-r", capture, "-p", PORT, "-R", rate, "-n", count, "-t", 60, "-s", 16]
+        return Load(sender, count / rate, "10.128.0.0/19 10.128.32.0/21 fd00::/115 fd00::2000/117", warm_up * self.scale)
+
+    def site(self, seconds: int, warm_up: float = 0) -> Load:
+        seconds = max(2, int(seconds * self.scale))
+        sender = [weir(), "simulate", "--target", f"127.0.0.1:{PORT}", "--duration", seconds, *SITE.split()]
+        return Load(sender, seconds, "10.1.0.0/17", warm_up * self.scale)
+
+    def live(self) -> Table:
+        load = self.replay(100_000, 10)
         yield ["Set-up", "µs per datagram", "Cores", "× FastNetMon", "Loss", "Memory"]
         if peer := self.fastnetmon(load):
             yield ["FastNetMon", *peer.cells(peer)]
         yield ["One definition, no history", *self.server(load, "--define", self.one, "--history-memory", 0).cells(peer)]
+        yield ["Its floor in C", *self.floor(load, 1, 0).cells(peer)]
         with self.cluster("--sflow-port", PORT) as (front, pids):
-            yield ["The same in a cluster", *self.send(load, pids, lambda: front.json("/analyzer/json")["stages"]["shards"]["accepted"]).cells(peer)]
+            yield ["One definition, cluster", *self.send(load, pids, lambda: front.json("/analyzer/json")["stages"]["shards"]["accepted"]).cells(peer)]
         yield ["One definition, history on disk", *self.server(load, "--define", self.one, "--data-dir", self.work / "data").cells(peer)]
         yield ["Ten definitions, no history", *self.server(load, "--define", TOOLS / "definitions.json", "--history-memory", 0).cells(peer)]
         yield ["Production", *self.production(load, "10.128.0.0/16").cells(peer)]
+        yield ["Its floor in C", *self.floor(load, 10, 256).cells(peer)]
 
-        seconds = max(2, int(30 * self.scale))
-        load = Load([weir(), "simulate", "--target", f"127.0.0.1:{PORT}", "--duration", seconds, *SITE.split()], seconds, "10.1.0.0/17")
+        load = self.site(30)
         if peer := self.fastnetmon(load):
             yield ["Ordinary site: FastNetMon", *peer.cells(peer)]
         site = self.production(load, "10.0.0.0/8")
         yield [f"Ordinary site: production, {site.rate:,.0f} datagrams/s", *site.cells(peer)]
 
+    def sizing(self) -> Table:
+        def row(name: str, cost: Cost, agents: int, ports: int, features: Features) -> list[str]:
+            measured, predicted = cost.microseconds * cost.rate / 1e6, predicted_cores(cost.rate, agents, ports, features)
+            return [name, f"{round(cost.rate, -2):,.0f}", f"{measured:.3f}", f"{predicted:.3f}", f"{100 * (predicted / measured - 1):+.0f} %"]
+
+        yield ["Set-up", "Datagrams/s", "Cores", "Formula", "Error"]
+        production, ten = Features(10, 4, history=True, ddos_pairs=50_000), TOOLS / "definitions.json"
+        for load in self.replay(2_000, 40, 20), self.replay(20_000, 24, 12), self.replay(100_000, 10, 3):
+            yield row("One definition, no history", self.server(load, "--define", self.one, "--history-memory", 0), 1_000, 48_000, Features(1))
+            yield row("Ten definitions, history", self.server(load, "--define", ten), 1_000, 48_000, Features(10, history=True))
+            yield row("Production", self.production(load, "10.128.0.0/16"), 1_000, 48_000, production)
+        yield row("Ordinary site", self.production(self.site(70, 40), "10.0.0.0/8"), 5_016, 16_000, production._replace(ddos_pairs=8_000))
+
     def history(self) -> Table:
-        size, *queries = run(weir(), "bench", "history", "--replay", self.capture(int(200_000 * self.scale), 10_000), "--seconds", 1)
+        capture = self.capture(int(200_000 * self.scale), 10_000)
+        size, *queries = run(weir(), "bench", "history", "--replay", capture, "--seconds", max(1, int(20 * self.scale)))
         yield ["Measurement", "Result"]
         yield ["Bytes per sample, as received", f"{float(size['original_bytes_per_sample']):.0f}"]
         yield ["Bytes per sample, stored", size["bytes_per_sample"]]
@@ -211,7 +269,7 @@ def replace_table(page: str, name: str, table: Table) -> str:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("executable")
-    parser.add_argument("--only", choices=["live", "history", "queries"], help="measure one table")
+    parser.add_argument("--only", choices=["live", "sizing", "history", "queries"], help="measure one table")
     parser.add_argument("--smoke", action="store_true", help="use a fiftieth of the load, and leave the page unchanged")
     parser.add_argument("--captures", type=pathlib.Path, default=CACHE / "benchmark", help="where 1.5 GB of generated captures are cached")
     arguments = parser.parse_args()
@@ -220,13 +278,13 @@ def main() -> None:
         run("ip", "link", "set", "lo", "up")
     with tempfile.TemporaryDirectory() as work:
         benchmark = Benchmark(pathlib.Path(work), arguments.captures, 0.02 if arguments.smoke else 1)
-        for name, measure in {"live": benchmark.live, "history": benchmark.history, "queries": benchmark.queries}.items():
+        for name, measure in {"live": benchmark.live, "sizing": benchmark.sizing, "history": benchmark.history, "queries": benchmark.queries}.items():
             if arguments.only not in (None, name):
                 continue
             if name != "queries" and not TOOLS.is_dir():
                 print(f"Skipped the table {name}: WEIR_SHARED has no directory bench.", file=sys.stderr)
-            elif name == "live" and not is_isolated:
-                print("Skipped the table live: no permission to create a network namespace.", file=sys.stderr)
+            elif name in ("live", "sizing") and not is_isolated:
+                print(f"Skipped the table {name}: no permission to create a network namespace.", file=sys.stderr)
             else:
                 page = replace_table(PAGE.read_text(), name, measure())
                 if not arguments.smoke:
