@@ -41,10 +41,12 @@ package struct GPUJob: Sendable {
     let nics: [NIC]
     /// The ports that its packets have entered or left by.
     var ports: Set<SwitchPort>
-    /// Its first and last data sample.
+    /// Its first and last data sample, without `Retransmissions`.
     let active: Range<Int64>
     /// The time of its tenth data sample from the end.
     let lastExchange: Int64
+    /// Ten samples within this time end its stall.
+    let exchangeLength: Int64
     /// A silence that is this long is neither the gap between two bursts nor a lack of samples.
     let silenceLimit: Int64
     /// Whether it has exchanged data in most of at least three minutes.
@@ -71,9 +73,14 @@ package struct GPUJob: Sendable {
     var hosts: [IPAddress] { Set(nics.compactMap(\.host)).ordered() }
 
     /// Whether this job is stalled, and the later samples of another on its NICs are so rare that they are probably retransmissions.
+    /// Unlike `Retransmissions`, this also works after the job's own traffic has left the window.
     func remainsStalled(despite other: GPUJob) -> Bool {
-        stallReason != nil && status != .ended && (other.id == id || !other.isWorkload) && other.active.upperBound > active.upperBound
-            && other.lastExchange < max(active.upperBound, other.active.upperBound - silenceLimit)
+        guard stallReason != nil, status != .ended, other.id == id || !other.isWorkload, other.active.upperBound > active.upperBound,
+            other.lastExchange < max(active.upperBound, other.active.upperBound - exchangeLength),
+            !other.steps.current.contains(where: { other.active.lowerBound + Int64($0.bins.lowerBound) * binLength > active.upperBound })
+        else { return false }
+        let own = Set(nics.map(\.address))
+        return 2 * other.nics.count { own.contains($0.address) } >= other.nics.count
     }
 
     /// The ports at both ends of the links that it uses, with the members of LAGs.

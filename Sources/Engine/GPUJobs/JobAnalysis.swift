@@ -38,7 +38,8 @@ struct JobAnalysis {
     }
 
     private func measure(_ number: Int, _ flows: [FlowSet.Flow], samples: [Int], interval: Range<Int64>) -> GPUJob {
-        let data = flows.filter(\.key.isData), bins = (data.map(\.first).min() ?? 0)..<(data.map(\.last).max() ?? 0) + 1
+        let data = flows.filter(\.key.isData)
+        var bins = (data.map(\.first).min() ?? 0)..<(data.map(\.last).max() ?? 0) + 1
         let nics = Set(data.map(\.source)).union(data.map(\.destination)).map {
             GPUJob.NIC(address: set.window.addresses.values[$0], host: set.hostOfNIC[$0], ports: roles.attachments[$0])
         }.ordered { $0.address < $1.address }
@@ -56,7 +57,15 @@ struct JobAnalysis {
             total += 1
             if sample.hasTimestamp { stamped += 1 }
         }
-        let steps = StepTimes(BurstSeries(bytes: bytes, samples: counts, hasTimestamps: 20 * stamped >= 19 * total))
+        func stepTimes(droppingLast count: Int) -> StepTimes {
+            StepTimes(BurstSeries(bytes: bytes.dropLast(count), samples: counts.dropLast(count), hasTimestamps: 20 * stamped >= 19 * total))
+        }
+        var strayBins = Retransmissions.trailingBins(of: counts), steps = stepTimes(droppingLast: strayBins)
+        // The traffic of a job without a step, such as inference, follows the demand.
+        if strayBins > 0, steps.measurements.isEmpty { (strayBins, steps) = (0, stepTimes(droppingLast: 0)) }
+        bins.removeLast(strayBins)
+        counts.removeLast(strayBins)
+        let exchangeBins = Retransmissions.exchangeBins(at: Double(max(1, counts.reduce(0, +))) / Double(counts.count))
         let active = set.time(of: bins.lowerBound)..<set.time(of: bins.upperBound), limit = silenceLimit(counts, steps)
         // It may have been between two bursts when the samples begin.
         let before = Intervals(from: set.origin, to: active.lowerBound).subtracting(set.window.gaps).duration
@@ -70,6 +79,7 @@ struct JobAnalysis {
             id: isWorkload ? set.workloads.values[number] : "rdma-" + nics[0].address.description.lowercased(), isWorkload: isWorkload,
             nics: nics, ports: Set(flows.map(set.input)).union(flows.map(set.output)).filter { $0.ifIndex != 0 }, active: active,
             lastExchange: lastExchange(counts).map { set.time(of: bins.lowerBound + $0) } ?? .min,
+            exchangeLength: steps.measurements.isEmpty ? limit : min(limit, Int64(exchangeBins) * binLength),
             silenceLimit: limit, isSustained: isSustained, recentPause: Int64(pauses.max() ?? 0) * binLength, steps: steps,
             lastCheckpoint: lastCheckpoint(external, training: bins),
             traffic: JobTraffic(samples, flows, in: self, interval: interval, lifetime: lifetime, step: steps.seconds))
@@ -80,7 +90,7 @@ struct JobAnalysis {
         var sum = 0
         return counts.lastIndex {
             sum += $0
-            return sum >= 10
+            return sum >= Retransmissions.exchangeSamples
         }
     }
 

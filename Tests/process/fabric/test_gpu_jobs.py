@@ -87,9 +87,9 @@ def test_fault(fault, status, suspect, directory):
         equal("the job lists them", job["problems"], [problem["id"], *problem["suspects"]])
 
 
-def mute(path, start, stray_interval):
+def mute(path, start, stray_interval, delay=60):
     """Gives the RoCEv2 samples from a second on another UDP port, except for one data packet in each interval."""
-    data, offset, due = bytearray(path.read_bytes()), 24, start + 60
+    data, offset, due = bytearray(path.read_bytes()), 24, start + delay
     [first] = struct.unpack_from(">I", data, offset)
     while offset < len(data):
         second, _, length, _ = struct.unpack_from(">4I", data, offset)
@@ -103,7 +103,7 @@ def mute(path, start, stray_interval):
     path.write_bytes(data)
 
 
-@pytest.mark.parametrize("stray_interval", [30, 100])
+@pytest.mark.parametrize("stray_interval", [2, 30, 100])
 def test_stall_outlasts_its_cause_and_retransmissions(stray_interval, directory):
     options = ["--duration", 800, "--hosts", 2, "--gpu-jobs", "ring:checkpoint=0", "--fault", "link-down:start=100:duration=40"]
     path, _, _ = simulate(directory, *options)
@@ -112,6 +112,30 @@ def test_stall_outlasts_its_cause_and_retransmissions(stray_interval, directory)
         [job] = server.json("/jobs/json")["jobs"]
         equal("the job", (job["status"], [key.split(":")[0] for key in job["problems"]]), ("stalled", ["job_stalled", "link_down"]))
         equal("the link is up", [problem["kind"] for problem in problems(server) if problem["severity"] != "info"], ["job_stalled"])
+
+
+@pytest.mark.parametrize(("kind", "status"), [("ring:checkpoint=0", "stalled"), ("inference", "running")])
+def test_scattered_samples_before_a_stall_is_confirmed(kind, status, directory):
+    path, _, _ = simulate(directory, "--duration", 400, "--hosts", 2, "--gpu-jobs", kind)
+    mute(path, 200, 10, delay=10)
+    with replayed(path) as server:
+        equal("the job", [job["status"] for job in server.json("/jobs/json")["jobs"]], [status])
+
+
+def test_ended_fault_does_not_prolong_a_stall(directory):
+    options = ["--duration", 4000, "--hosts", 2, "--no-gpu-host-agents", "--gpu-jobs", "ring:end=200"]
+    with fabric(directory, *options, "--fault", "link-down:start=220:duration=20") as (server, _, _):
+        check("it looked like a stall", "job_stalled" in [incident["kind"] for incident in warnings(server)], warnings(server))
+        equal("an hour later", server.json("/jobs/json")["jobs"], [])
+
+
+def test_fault_that_ends_before_the_silence_is_unusual(directory):
+    options = ["--duration", 700, "--hosts", 2, "--gpu-jobs", "ring:step=30:checkpoint=0", "--fault", "link-down:start=400:duration=40"]
+    path, _, _ = simulate(directory, *options)
+    mute(path, 400, 200, delay=200)
+    with replayed(path) as server:
+        [job] = server.json("/jobs/json")["jobs"]
+        equal("its problems", [key.split(":")[0] for key in job["problems"]], ["job_stalled", "link_down"])
 
 
 def test_workloads_name_jobs(directory):

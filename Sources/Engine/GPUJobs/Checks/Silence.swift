@@ -31,10 +31,16 @@ struct Silence {
         let trains = !job.steps.measurements.isEmpty
         if activity == .busy, trains || job.isSustained { return (.stalled, "its GPUs are still busy") }
         if activity == .busy, !job.isWorkload { return (.ended, "it had no step, and was probably a transfer") }
-        let hasFault = isCurrent && trains && suspects.hasOutage(on: job, beginningIn: last - Silence.pollDelay...last + Silence.pollDelay)
+        // A fault that has ended can explain the start of a stall, but must not prolong it.
+        let onset = last - Silence.pollDelay...last + Silence.pollDelay, mayBegin = job.stallReason == nil && activity != .idle
+        let hasFault = isCurrent && trains && suspects.hasOutage(on: job, beginningIn: onset, includingEnded: mayBegin)
         if hasFault, activity != .pending { return (.stalled, "a network fault began at the same time") }
         if job.isWorkload, trains, paused >= Silence.pauseMax { return (.stalled, "its workload has not ended") }
-        let isIdle = activity == .idle && environment.hosts.activity(of: job.hosts, in: last..<max(last, end - 60 * second)) != .busy
+        let isIdle =
+            job.stallReason != nil
+            && stride(from: end, through: end - 60 * second, by: Int(-10 * second)).allSatisfy {
+                environment.hosts.activity(of: job.hosts, in: last..<max(last, $0)) == .idle
+            }
         // The end of its cause, or a dip in the load of its GPUs, is no evidence that the job has recovered or ended.
         if let reason = job.stallReason, job.isWorkload || !isIdle && paused < 3_600 * second { return (.stalled, reason) }
         if activity == .pending { return (.unknown, "it is silent, and there are no GPU counters for this time") }

@@ -37,8 +37,8 @@ struct Suspects {
     }
 
     /// Whether a fault that can stop all traffic of a connection began at about this time.
-    func hasOutage(on job: GPUJob, beginningIn times: ClosedRange<Int64>) -> Bool {
-        problems(on: job).contains { problem in
+    func hasOutage(on job: GPUJob, beginningIn times: ClosedRange<Int64>, includingEnded: Bool) -> Bool {
+        (problems(on: job) + (includingEnded ? job.suspectMemory.problems(besides: []) : [])).contains { problem in
             times.contains(problem.start) && problem.severity > .info
                 && (problem.severity == .critical || [.linkDown, .linkFlapping].contains(problem.kind))
         }
@@ -46,11 +46,13 @@ struct Suspects {
 
     /// Also while the job is merely silent: a stall may take minutes to confirm.
     func remember(in job: inout GPUJob) {
-        guard job.status != .ended, job.slowedSince != nil || job.reason != nil else { return job.suspectMemory = SuspectMemory() }
+        guard job.status != .ended else { return job.suspectMemory = SuspectMemory() }
         let causes = problems(on: job).filter { !isLate($0, for: job) }, step = job.steps.measurements.last?.seconds ?? 0
+        // For a job that seems healthy, any later data clears a suspect.
+        let isTroubled = job.slowedSince != nil || job.reason != nil
         job.suspectMemory.update(
-            causes, at: report.time, lastData: job.active.upperBound, pause: job.recentPause,
-            recovery: 120 * second + Int64(15e9 * step))
+            causes, at: report.time, lastData: job.active.upperBound, pause: isTroubled ? job.recentPause : 0,
+            recovery: isTroubled ? 120 * second + Int64(15e9 * step) : 0)
     }
 
     /// What began long after a job fell silent is hardly the cause.
