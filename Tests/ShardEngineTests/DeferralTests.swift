@@ -15,11 +15,11 @@ import Testing
 
     @Test func eventsAndFlowRecordsShortenIt() throws {
         try define(log: true)
-        #expect(shard.deferral == .milliseconds(15))
+        #expect(shard.deferral == .milliseconds(25))
         try define(log: false)
         #expect(shard.deferral == .milliseconds(100))
         shard.setThresholds([ActiveThreshold(name: "busy", metric: "ifinoctets", level: 1)])
-        #expect(shard.deferral == .milliseconds(15))
+        #expect(shard.deferral == .milliseconds(25))
     }
 
     /// In a cluster only some shards of an executor are polled.
@@ -28,7 +28,7 @@ import Testing
         for serial in 1...2 as ClosedRange<UInt64> {
             _ = polled.takeFloodSamples(SamplePoll(protected: AddressRanges([]), serial: serial, previous: 0), at: Instant(nanoseconds: 1))
         }
-        #expect(shard.deferral == .milliseconds(15))
+        #expect(shard.deferral == .milliseconds(25))
         polled.removeExpired(asOf: 60_000_000_000)
         #expect(shard.deferral == .milliseconds(100))
     }

@@ -1,6 +1,7 @@
 // An agent that the cache misses gets no prefetching.
 
 import Bytes
+import DatagramBuilding
 import SeededRandom
 import Testing
 
@@ -18,5 +19,28 @@ import Testing
         recent.forget()
         let stale = agents.compactMap { recent.find($0.address) }
         #expect(stale.isEmpty)
+    }
+
+    @Test(arguments: [128, 500, 2_048] as [UInt32]) func holdsThemWhileAgentsAreAdded(count: UInt32) {
+        let shard = Shard(), addresses = (1...count).map { IPAddress(v4: 0x0A00_0000 + $0) }
+        send(addresses, to: shard, sequence: 1, at: second)
+        send(addresses + [IPAddress(v4: 1)], to: shard, sequence: 2, at: 2 * second)
+        let missing = addresses.count { shard.recentAgents.find($0) == nil }
+        #expect(missing <= count / 100)
+    }
+
+    @Test func dropsAnAgentThatIsReplaced() {
+        let shard = Shard(), address = IPAddress(v4: 1)
+        send([address], to: shard, sequence: 1, at: second)
+        let expired = shard.agents[address]
+        send([address], to: shard, sequence: 2, at: 86_400 * second)
+        let cached = shard.recentAgents.find(address)?.object
+        #expect(cached !== expired)
+        #expect(cached === shard.agents[address])
+    }
+
+    private func send(_ agents: [IPAddress], to shard: Shard, sequence: UInt32, at time: Int64) {
+        let datagrams = agents.map { Datagram(agent: $0, sequence: sequence, uptime: 1_000 * sequence, [.packet(sequence, from: 1)]) }
+        shard.ingest(datagrams.map { MixedStream.Arrival(bytes: $0.bytes, time: time) })
     }
 }

@@ -57,22 +57,25 @@ package struct SampleBatch: Sendable {
     /// What one poll hands to the coordinator, which bounds the work of detection.
     static let countMax = 8192
 
-    package init() {}
+    package init(capacity: Int = 0) { if capacity > 0 { retained.reserveCapacity(capacity) } }
 
     init(retained: [FloodSample], threshold: Double) { (self.retained, self.threshold) = (retained, threshold) }
 
     /// In the order of time, those of a datagram together.
     package var samples: [FloodSample] {
-        var samples = retained.sorted { a, b in
+        let order = retained.indices.sorted { first, second in
+            let (a, b) = (retained[first], retained[second])
             if a.time != b.time { return a.time < b.time }
             if a.agent != b.agent { return a.agent < b.agent }
             return a.datagram != b.datagram ? a.datagram < b.datagram : a.index < b.index
         }
+        var samples = order.map { retained[$0] }
         if threshold > 1 { for index in samples.indices { samples[index].packets = max(samples[index].packets, threshold) } }
         return samples
     }
 
     package mutating func merge(_ other: SampleBatch) {
+        if retained.isEmpty, threshold <= other.threshold, other.retained.count <= SampleBatch.countMax { return self = other }
         if other.threshold > threshold { raiseThreshold(to: other.threshold) }
         for sample in other.retained { add(sample, countMax: SampleBatch.countMax) }
     }

@@ -43,7 +43,7 @@ package final class SampleTap {
         protected = poll.protected
         serial = poll.serial
         lastPoll = max(0, now)
-        defer { batch = SampleBatch() }
+        defer { batch = SampleBatch(capacity: batch.retained.count * 5 / 4) }
         return batch
     }
 

@@ -29,6 +29,7 @@ package struct FabricQuery: GatheredQuery {
 
     package func answer(of shards: [Shard], at instant: Instant) -> Answer {
         var answer = Answer(shardCount: shards.count)
+        answer.devices.reserveCapacity(shards.reduce(0) { $0 + $1.agents.count } / Int(pageCount))
         func add(_ view: AgentView) {
             answer.sourceCount += view.agent.sources.count
             answer.devices.append(view.deviceState(allPorts: allPorts))
@@ -47,8 +48,12 @@ package struct FabricQuery: GatheredQuery {
     }
 
     package func merge(_ answers: [Answer]) -> Answer {
-        Answer(
-            devices: answers.flatMap(\.devices), shardCount: answers.reduce(0) { $0 + $1.shardCount },
+        if answers.count == 1 { return answers[0] }
+        var devices: [DeviceState] = []
+        devices.reserveCapacity(answers.reduce(0) { $0 + $1.devices.count })
+        for answer in answers { devices += answer.devices }
+        return Answer(
+            devices: devices, shardCount: answers.reduce(0) { $0 + $1.shardCount },
             sourceCount: answers.reduce(0) { $0 + $1.sourceCount })
     }
 
@@ -56,7 +61,7 @@ package struct FabricQuery: GatheredQuery {
     package func sorted(_ answer: Answer) -> Answer {
         var sorted = answer
         let agents = answer.devices.map(\.agent)
-        sorted.devices = agents.indices.ordered { agents[$0] < agents[$1] }.map { answer.devices[$0] }
+        sorted.devices = agents.indices.sorted { agents[$0] < agents[$1] }.map { answer.devices[$0] }
         return sorted
     }
 }

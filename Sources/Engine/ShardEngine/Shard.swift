@@ -107,7 +107,7 @@ package final class Shard {
     /// The agents by address. Sorted after changes only, not for each query: there are many shards, most with few agents.
     var agentsInOrder: [Uncounted<Agent>] {
         if let sortedAgents { return sortedAgents }
-        let sorted = agents.values.ordered { $0.address < $1.address }.map(Uncounted.init)
+        let sorted = agents.map { (address: $0, agent: Uncounted($1)) }.sorted { $0.address < $1.address }.map(\.agent)
         sortedAgents = sorted
         return sorted
     }

@@ -38,7 +38,9 @@ package enum FloodKind: Hashable, Sendable {
         47808: "bacnet",
     ]
     /// By port: hashing would cost more than the rest of a sample's classification.
-    private static let isAmplifier = amplifiers.keys.reduce(into: [Bool](repeating: false, count: 1 << 16)) { $0[Int($1)] = true }
+    private static let amplifierBits = amplifiers.keys.reduce(into: [UInt64](repeating: 0, count: 1024)) {
+        $0[Int($1 >> 6)] |= 1 &<< UInt64($1)
+    }
     private static let ports = Dictionary(uniqueKeysWithValues: amplifiers.map { ($0.value, $0.key) })
     private static let named: [String: FloodKind] = [
         "quic": .quic, "udp": .udp, "syn": .syn, "synack": .synAck, "ack": .ack, "tcp": .tcp, "icmp": .icmp, "fragment": .fragment,
@@ -95,7 +97,7 @@ extension FloodKind {
 
     package static func udp(sourcePort: UInt16) -> FloodKind {
         if sourcePort == 443 { return .quic }
-        return isAmplifier[Int(sourcePort)] ? .amplification(port: sourcePort) : .udp
+        return amplifierBits[Int(sourcePort >> 6)] &>> UInt64(sourcePort) & 1 == 1 ? .amplification(port: sourcePort) : .udp
     }
 
     package static func `protocol`(_ number: UInt8) -> FloodKind {

@@ -107,6 +107,7 @@ package final class ShardExecutor: Sendable {
         self.events = events
         self.history = history
         startThread(named: "weir-shard-\(index)") { [self] in
+            ProcessMemory.prepareHeap()
             let recorder = history.map { Recorder($0, writer: index) }
             run(Owned(shards: makeShards(recorder), recorder: recorder))
             stopped.signal()

@@ -48,7 +48,7 @@ public struct IPAddress: Hashable, Comparable, Sendable, BitwiseCopyable {
     /// choose.
     @inlinable
     public var stableHash: UInt64 {
-        IPAddress.mix(IPAddress.mix(high &+ (isIPv6 ? 0x9E37_79B9_7F4A_7C15 : 0)) ^ low)
+        @inline(__always) get { IPAddress.mix(IPAddress.mix(high &+ (isIPv6 ? 0x9E37_79B9_7F4A_7C15 : 0)) ^ low) }
     }
 
     @inlinable

@@ -4,7 +4,7 @@
 // unaligned. Each checks its own bounds and throws; none traps. This file is the only place where the pure modules
 // touch memory without the compiler's help.
 
-internal import CPrefetch
+public import CPrefetch
 
 /// A read beyond the end of the bytes.
 public struct OutOfBounds: Error, Hashable, Sendable {
@@ -93,6 +93,8 @@ extension RawSpan {
     }
 
     /// Prefetches the bytes, which another processor may have written.
+    @inlinable
+    @inline(__always)
     public func prefetch() {
         unsafe withUnsafeBytes { bytes in
             for offset in stride(from: 0, to: bytes.count, by: 64) {

@@ -7,6 +7,10 @@
 
 public import CPrefetch
 
+/// The next capacity of a full table: 1, 4, 8, 16, 24 and so on to 64, then an eighth more. Tables soon reach their final size, given by
+/// a device's ports, and stay there, so doubling would waste memory.
+package func grownCapacity(after count: Int) -> Int { count < 1 ? 1 : count < 4 ? 4 : (count + max(8, count / 8)) & -8 }
+
 /// A buffer with one owner. Elements whose stride is a power of two up to 64 never straddle a cache line.
 ///
 /// ```
@@ -16,7 +20,7 @@ public import CPrefetch
 /// Sendable although it holds a pointer: it has one owner, and the memory moves with it.
 @safe
 public struct Slab<Element: BitwiseCopyable>: ~Copyable, @unchecked Sendable {
-    /// Memory for `capacity` elements; a valid address even for capacity 0.
+    /// Memory for `capacity` elements; for capacity 0 an aligned address that is never accessed.
     @usableFromInline var base: UnsafeMutablePointer<Element>
     @usableFromInline var used = 0
     @usableFromInline var capacity = 0
@@ -24,7 +28,7 @@ public struct Slab<Element: BitwiseCopyable>: ~Copyable, @unchecked Sendable {
     @usableFromInline static var lineBytes: Int { 64 }
     private static var largePageBytes: Int { 2 << 20 }
 
-    public init() { unsafe base = Slab.memory(for: 0) }
+    public init() { unsafe base = UnsafeMutablePointer(bitPattern: Slab.lineBytes).unsafelyUnwrapped }
 
     @inlinable
     public init(repeating element: Element, count: Int) {
@@ -32,7 +36,7 @@ public struct Slab<Element: BitwiseCopyable>: ~Copyable, @unchecked Sendable {
         append(repeating: element, count: count)
     }
 
-    deinit { unsafe base.deallocate() }
+    deinit { if capacity > 0 { unsafe base.deallocate() } }
 
     @inlinable public var count: Int { used }
     @inlinable public var indices: Range<Int> { 0..<count }
@@ -112,20 +116,21 @@ public struct Slab<Element: BitwiseCopyable>: ~Copyable, @unchecked Sendable {
     @inlinable
     public mutating func removeAll() { used = 0 }
 
-    /// Grows by an eighth instead of doubling: tables soon reach their final size, given by a switch's ports, and stay there.
     @usableFromInline
-    mutating func grow(to needed: Int) { move(to: max(needed, count + max(4, count / 8)), alignment: Slab.lineBytes) }
+    mutating func grow(to needed: Int) {
+        move(to: max(needed, grownCapacity(after: count), Slab.lineBytes / MemoryLayout<Element>.stride), alignment: Slab.lineBytes)
+    }
 
     private mutating func move(to larger: Int, alignment: Int) {
         let new = unsafe Slab.memory(for: larger, alignment: alignment)
         // In bounds on both sides: `count` is at most either capacity. Two reservations never overlap.
         unsafe new.initialize(from: base, count: count)
-        unsafe base.deallocate()
+        if capacity > 0 { unsafe base.deallocate() }
         unsafe base = new
         capacity = larger
     }
 
-    private static func memory(for capacity: Int, alignment: Int = Slab.lineBytes) -> UnsafeMutablePointer<Element> {
+    private static func memory(for capacity: Int, alignment: Int) -> UnsafeMutablePointer<Element> {
         let memory = UnsafeMutableRawPointer.allocate(byteCount: capacity * MemoryLayout<Element>.stride, alignment: alignment)
         return unsafe memory.bindMemory(to: Element.self, capacity: capacity)
     }

@@ -145,6 +145,14 @@ void csocket_retain_memory(int bytes) {
     mallopt(M_MMAP_THRESHOLD, bytes / 8);
 }
 
+/* glibc makes a thread's heap of 64 MiB writable page by page, and does not undo that when the heap shrinks. */
+void csocket_prepare_heap(void) {
+    enum { count = 56 };
+    void *volatile blocks[count];
+    for (int i = 0; i < count; i++) blocks[i] = malloc(1 << 20);
+    for (int i = 0; i < count; i++) free(blocks[i]);
+}
+
 static int64_t clock_ns(clockid_t clock) {
     struct timespec now;
     clock_gettime(clock, &now);

@@ -14,4 +14,7 @@ package enum ProcessMemory {
 
     /// For a process that allocates and frees large buffers all the time: otherwise their pages are faulted in again and again.
     package static func retainFreed() { csocket_retain_memory(16 << 20) }
+
+    /// For a thread that will allocate much memory in small pieces: saves a system call for each page.
+    package static func prepareHeap() { csocket_prepare_heap() }
 }

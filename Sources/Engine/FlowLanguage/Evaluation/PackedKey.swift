@@ -56,6 +56,13 @@ private struct KeyComponent: BitwiseCopyable {
     @inline(__always)
     static func mac(_ address: UInt64) -> KeyComponent { KeyComponent(KeyTag.mac, address & 0xFFFF_FFFF_FFFF, 6) }
 
+    /// - Parameter number: below 2^16.
+    @inline(__always)
+    static func shortNumber(_ number: UInt64) -> KeyComponent {
+        let byteCount = Int(truncatingIfNeeded: (number &+ 0xFFFF) >> 16 &+ (number &+ 0xFF00) >> 16)
+        return KeyComponent(KeyTag.number &+ UInt8(truncatingIfNeeded: byteCount), number, byteCount)
+    }
+
     /// - Parameter number: below 2^56.
     @inline(__always)
     static func number(_ number: UInt64) -> KeyComponent {
@@ -71,6 +78,9 @@ extension FixedBytes.Cursor {
     ///   - reserved: number of bytes to leave free for the following components; a text is truncated accordingly.
     @inline(__always)
     mutating func pack(_ value: Value, text: borrowing FixedBytes, reserved: Int = 0) {
+        // The jump through the switch's table is often mispredicted, and baseline x86-64 counts leading zeros slowly.
+        if UInt64(value.kind.rawValue ^ Value.Kind.number.rawValue) | value.low >> 16 == 0 { return append(.shortNumber(value.low)) }
+        if UInt64(value.kind.rawValue ^ Value.Kind.ipv4.rawValue) | value.high == 0 { return append(.ipv4(value.low)) }
         switch value.kind {
         case .null: break
         case .number: packNumber(value.low)

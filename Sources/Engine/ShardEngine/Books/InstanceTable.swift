@@ -105,9 +105,9 @@ extension InstanceTable {
 
     func prefetchSeries(_ hint: SeriesHint) { series.prefetch(hint.place) }
 
-    /// The index of a series.
+    /// The index of a series. Mutating, or the compiler would copy the table for each sample.
     @inline(__always)
-    func place(of key: SampleInstance.Key, _ hint: SeriesHint) -> Int? {
+    mutating func place(of key: SampleInstance.Key, _ hint: SeriesHint) -> Int? {
         // Another series may have taken the place since, or the agent may have begun anew.
         if let series = series[ifThere: hint.place], series.key == key { return hint.place }
         return place(of: key)

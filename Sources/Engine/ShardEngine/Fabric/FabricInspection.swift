@@ -14,8 +14,7 @@ extension Shard {
             let format = head >> 32, isExpanded = format == 3
             var isSelected = format == 2 || format == 4
             if format == 1 || isExpanded {
-                let source = bytes.index(at: offset &+ (isExpanded ? 16 : 12)), input = bytes.index(at: offset &+ (isExpanded ? 36 : 28))
-                let output = bytes.index(at: offset &+ (isExpanded ? 44 : 32))
+                let (source, input, output) = bytes.interfaces(ofFlowSampleAt: offset, isExpanded: isExpanded)
                 isSelected = agent.inspectionSchedule.selects(source: source, input: input, output: output)
                 if !isSelected, agent.inspectionSchedule.prefers(source: source, input: input) {
                     inspectOutOfTurn(bytes, at: offset, of: agent, arrival: arrival)
@@ -52,7 +51,10 @@ extension Agent {
 
 extension RawSpan {
     @inline(__always)
-    fileprivate func index(at offset: Int) -> UInt32 { (try? uint32(at: offset)) ?? 0 }
+    fileprivate func interfaces(ofFlowSampleAt offset: Int, isExpanded: Bool) -> (source: UInt32, input: UInt32, output: UInt32) {
+        guard let words = try? eightWords(at: offset &+ (isExpanded ? 16 : 4)) else { return (0, 0, 0) }
+        return isExpanded ? (words.0, words.5, words.7) : (words.2, words.6, words.7)
+    }
 }
 
 /// A set of ifIndexes modulo a prime. It may seem to contain others.

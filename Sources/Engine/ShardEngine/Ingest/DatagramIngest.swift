@@ -75,7 +75,9 @@ struct DatagramIngest: DatagramVisitor, ~Copyable {
 
     /// Processes samples that were read ahead.
     mutating func take(_ indices: Range<Int>, in datagram: RawSpan) {
-        for index in indices where memory.ahead.samples[index].kind != .plainFlow || !takePlain(index, in: datagram) {
+        for index in indices {
+            memory.laterDatagram.advance()
+            if memory.ahead.samples[index].kind == .plainFlow, takePlain(index, in: datagram) { continue }
             decodeSample(datagram, at: Int(memory.ahead.samples[index].offset), into: &self)
         }
     }

@@ -111,10 +111,14 @@ package final class DatagramQueue {
     @inline(__always)
     private func prefetch(_ item: Item) {
         item.shard.prefetch(byteCount: Shard.sampledBytes)
-        item.withBytes { $0.prefetch() }
+        item.withBytes { memory.laterDatagram.begin($0) }
     }
 
     private func ingest(_ turns: Range<Int>) {
+        // The pages of the next datagrams, so that their TLB misses overlap.
+        for turn in turns.upperBound..<min(turns.upperBound + turns.count, order.count) {
+            items[Int(order[turn])].withBytes { GradualPrefetch.prefetchPages(of: $0) }
+        }
         memory.ahead.removeAll()
         for turn in turns {
             let item = items[Int(order[turn])]
@@ -122,7 +126,6 @@ package final class DatagramQueue {
         }
         memory.ahead.prefetch()
         for turn in turns {
-            // One at a time: more cache lines at once would only wait for each other.
             if let next = order[ifThere: turn + SampleLookahead.datagramsMax] { prefetch(items[Int(next)]) }
             if let later = order[ifThere: turn + 2 * SampleLookahead.datagramsMax] { items.prefetch(Int(later)) }
             let item = items[Int(order[turn])], samples = memory.ahead.samples(ofDatagram: turn - turns.lowerBound)

@@ -1,7 +1,7 @@
 // Flow samples of several datagrams, evaluated and counted together.
 //
 // Nearly every update of a flow table misses the processor's caches: for the table, the data source's chunk and the rest of a long key.
-// A batch yields one list of updates for all agents and definitions, so groups of them can be prefetched step by step while earlier
+// A batch yields one list of updates for all agents and definitions, so they can be prefetched step by step while earlier
 // ones are applied.
 //
 // Each table gets the same samples in the same order, however datagrams are batched. Names, thresholds and flow logs also depend on the
@@ -34,11 +34,16 @@ final class FlowBatch {
     private struct Update: BitwiseCopyable {
         /// nil if the agent has no room for the data source.
         var state: Uncounted<FlowState>?
-        /// The chunk that was prefetched.
-        var lines: FlowChunkLines?
+        /// The chunk and its entry that were prefetched.
+        var lines: FlowChunkLines?, entry: UInt8 = 0
+        var isIngress = false, isRateOnly = false, hasThresholds = false
+        var source: UInt16 = 0, flow = 0
         var arrival: Int64 = 0
-        var flow: Int32 = 0, source: UInt16 = 0
-        var isIngress = false, isRateOnly = false
+
+        @inline(always)
+        mutating func prefetchEntry(of key: FlowKeyHead) {
+            if let lines { entry = UInt8(truncatingIfNeeded: lines.prefetchLikelyEntry(forTag: FlowTable.tag(key.hash))) }
+        }
     }
 
     private struct Definition: BitwiseCopyable {
@@ -49,8 +54,8 @@ final class FlowBatch {
         let lowestLevel: Double?
     }
 
-    /// Number of updates that take a step together; applying them takes longer than a cache miss.
-    private static let groupCount = 12
+    /// Number of updates between two steps of prefetching; applying them takes longer than a cache miss.
+    private static var prefetchDistance: Int { 8 }
 
     let samples = SampleRows()
     var workloads = CurrentWorkloads()
@@ -64,7 +69,7 @@ final class FlowBatch {
     private var active: InstalledDefinitions?
     private var evaluator: BatchEvaluator?
     private var definitions = Slab<Definition>()
-    private var hasThresholds = false, usesWorkloads = false
+    private var usesWorkloads = false
     /// Whether a batch may have several datagrams of an agent.
     private(set) var spansDatagrams = false
 
@@ -89,7 +94,7 @@ final class FlowBatch {
         self.active = active
         evaluator = BatchEvaluator(active.flows.all.map(\.compiled), samples: samples)
         definitions.removeAll()
-        hasThresholds = active.watch.watchesFlows
+        let hasThresholds = active.watch.watchesFlows
         usesWorkloads = active.flows.all.contains { $0.compiled.usesWorkloads }
         samples.setWorkloads(WorkloadTable())
         // Filters of thresholds may read flows, and the first sample for a whole agent adds a data source.
@@ -155,66 +160,50 @@ final class FlowBatch {
                     last?.state.prefetch(byteCount: FlowState.sampledBytes)
                 }
                 updates[hit] = Update(
-                    state: last?.state, arrival: origin.arrival, flow: Int32(truncatingIfNeeded: flow),
-                    source: UInt16(truncatingIfNeeded: source), isIngress: origin.isIngress, isRateOnly: definition.isRateOnly)
+                    state: last?.state, isIngress: origin.isIngress, isRateOnly: definition.isRateOnly,
+                    hasThresholds: definition.lowestLevel != nil, source: UInt16(truncatingIfNeeded: source), flow: flow,
+                    arrival: origin.arrival)
             }
         }
     }
 
+    /// A prefetch that misses the TLB stalls the processor, but adjacent ones wait together, so the first line of each chunk is requested in
+    /// one burst. The other prefetches alternate with updates, or they would fill the miss buffers while there is nothing to compute.
     @inline(never)
     private func applyUpdates() {
-        func group(_ number: Int) -> Range<Int> {
-            (number * FlowBatch.groupCount..<(number + 1) * FlowBatch.groupCount).clamped(to: 0..<hits.count)
-        }
+        let items = PerHit(hits.items), updates = PerHit(updates), count = hits.count
+        for hit in 0..<count { updates[hit].lines = updates[hit].state?.with { $0.table[Int(updates[hit].source)]?.lines } }
+        for hit in 0..<count { updates[hit].lines?.prefetchTags() }
         hits.withKeys { keys in
-            for number in -3...hits.count / FlowBatch.groupCount {
-                prefetchChunks(group(number + 3))
-                prefetchEntries(group(number + 2))
-                prefetchKeys(group(number + 1))
-                apply(group(number), keys)
+            let step = FlowBatch.prefetchDistance
+            func exists(_ hit: Int) -> Bool { UInt(bitPattern: hit) < UInt(bitPattern: count) }
+            for hit in -4 * step..<count {
+                let far = hit &+ 4 * step, near = hit &+ 3 * step
+                if exists(far) { updates[far].lines?.prefetchIndex() }
+                if exists(near) { updates[near].prefetchEntry(of: items[near].key) }
+                if hit % step == 0 { prefetchKeys((hit + step..<hit + 2 * step).clamped(to: 0..<count)) }
+                guard hit >= 0, let state = updates[hit].state else { continue }
+                let place =
+                    if !updates[hit].isRateOnly {
+                        applyMatch(hit, to: state.object)
+                    } else if items[hit].key.byteCount > FlowTable.keyBytesInEntry {
+                        applyLong(hit, keys, to: state)
+                    } else {
+                        apply(items[hit], RawSpan(), updates[hit], to: state)
+                    }
+                if updates[hit].hasThresholds { testThresholds(hit, state, place: place) }
             }
         }
         hits.removeAll()
     }
 
-    @inline(never)
-    private func prefetchChunks(_ group: Range<Int>) {
-        let updates = PerHit(updates)
-        for hit in group {
-            updates[hit].lines = updates[hit].state?.with { $0.table[Int(updates[hit].source)]?.lines }
-            updates[hit].lines?.prefetchIndex()
-        }
-    }
-
-    @inline(never)
-    private func prefetchEntries(_ group: Range<Int>) {
-        let items = PerHit(hits.items), updates = PerHit(updates)
-        for hit in group { updates[hit].lines?.prefetchLikelyEntry(forTag: FlowTable.tag(items[hit].key.hash)) }
-    }
-
+    /// Also in bursts, because each table has the rest of its long keys in other pages.
     @inline(never)
     private func prefetchKeys(_ group: Range<Int>) {
         let items = PerHit(hits.items), updates = PerHit(updates)
         for hit in group where items[hit].key.byteCount > FlowTable.keyBytesInEntry {
-            guard let entry = updates[hit].lines?.likelyEntry(forTag: FlowTable.tag(items[hit].key.hash)) else { continue }
+            guard let entry = updates[hit].lines?[entry: Int(updates[hit].entry)] else { continue }
             updates[hit].state?.with { $0.table.prefetchRest(ofKeyIn: entry) }
-        }
-    }
-
-    @inline(never)
-    private func apply(_ group: Range<Int>, _ keys: RawSpan) {
-        let items = PerHit(hits.items), updates = PerHit(updates), hasThresholds = hasThresholds
-        for hit in group {
-            guard let state = updates[hit].state else { continue }
-            let place =
-                if !updates[hit].isRateOnly {
-                    applyMatch(hit, to: state.object)
-                } else if items[hit].key.byteCount > FlowTable.keyBytesInEntry {
-                    applyLong(hit, keys, to: state)
-                } else {
-                    apply(items[hit], RawSpan(), updates[hit], to: state)
-                }
-            if hasThresholds { testThresholds(hit, state, place: place) }
         }
     }
 
@@ -241,7 +230,7 @@ final class FlowBatch {
         let source = Int(updates[hit].source), origin = origins[Int(hits.items[hit].row)]
         hits.fill(match, from: hit, of: state.flow.compiled)
         let place = state.add(match, source: source, isIngress: origin.isIngress, at: origin.arrival)
-        if definitions[Int(updates[hit].flow)].makesRecords {
+        if definitions[updates[hit].flow].makesRecords {
             origin.shard.object.log(match, state, source: source, of: origin.agent.object, arrival: origin.arrival)
         }
         return place
@@ -249,7 +238,7 @@ final class FlowBatch {
 
     @inline(never)
     private func testThresholds(_ hit: Int, _ state: Uncounted<FlowState>, place: Int) {
-        let flow = Int(updates[hit].flow), source = Int(updates[hit].source), origin = origins[Int(hits.items[hit].row)]
+        let flow = updates[hit].flow, source = Int(updates[hit].source), origin = origins[Int(hits.items[hit].row)]
         guard let level = definitions[flow].lowestLevel else { return }
         // Nearly all samples leave nothing to trigger and nothing to rearm.
         if origin.agent.with({ $0.thresholdStates.count == 0 }), state.with({ $0.isRate && $0.table.areRates(of: source, below: level) }) {

@@ -7,7 +7,7 @@ package import Workloads
 /// Buffers that the shards of one executor share, since they process one datagram at a time; allocated once and reused.
 package final class IngestMemory {
     /// Prefetching for the next datagrams.
-    var ahead = SampleLookahead()
+    var ahead = SampleLookahead(), laterDatagram = GradualPrefetch()
     /// Flow samples that have not been counted yet.
     let flows = FlowBatch()
     /// Offsets of the fields of a record.

@@ -8,7 +8,7 @@ extension Shard {
     /// How long live datagrams for the shards that share this one's `memory` may be collected before they are processed. Events and flow
     /// records are due within 50 ms, and a poll of DDoS detection must not find a long backlog. Otherwise only queries read the state;
     /// a longer time would save no more CPU time, and the next query would wait for more.
-    package var deferral: Duration { .milliseconds(memory.tappedShards == 0 && thresholds.isEmpty && loggedFlows.isEmpty ? 100 : 15) }
+    package var deferral: Duration { .milliseconds(memory.tappedShards == 0 && thresholds.isEmpty && loggedFlows.isEmpty ? 100 : 25) }
 
     /// Processes one datagram. Never fails: errors are counted by reason.
     /// - Parameters:
@@ -98,7 +98,11 @@ extension Shard {
         }
         guard room.hasRoom || agents[address] != nil else { return nil }
         let agent = Agent(address: address, arrival: arrival)
-        agents[address] = agent
+        // Changing `agents` would clear the cache, without which nothing is prefetched. Only a replaced agent makes that necessary.
+        var cache = exchange(&recentAgents, with: RecentAgents())
+        if agents.updateValue(agent, forKey: address) != nil { cache.forget() }
+        cache.note(agent, of: agents.count)
+        recentAgents = cache
         return Uncounted(agent)
     }
 }

@@ -13,8 +13,8 @@ extension Agent {
         prefetchDirectory()
     }
 
-    /// Prefetches the state of the first definition; `FlowBatch` has time for the others.
-    func prefetchFirstFlowTable() { flowReferences[ifThere: 0]??.prefetch(byteCount: FlowState.sampledBytes) }
+    /// Prefetches the beginning of the first definitions' states, so that their TLB misses overlap; `FlowBatch` prefetches the rest.
+    func prefetchFlowTables() { for index in 0..<min(flowReferences.count, 16) { flowReferences[index]?.prefetch(byteCount: 1) } }
 
     func prefetchDirectory() { Uncounted(flowDirectory).prefetch(byteCount: FlowDirectory.sampledBytes) }
 

@@ -6,11 +6,11 @@
 //
 // | round | fetches | reads for that | where |
 // | --- | --- | --- | --- |
-// | 1 | the datagram, its shard | | `DatagramQueue.prefetch`, while the eight before are taken in |
+// | 1 | the datagram, its shard | | `GradualPrefetch`, while the eight before are taken in |
 // | 2 | its agent | datagram, shard | `SampleLookahead.read` |
 // | 3 | where its samples' series are, its sub-agents, the directory of its flows | agent | `SampleLookahead.prefetch` |
 // | 4 | the series, where the values and flows of their data sources are | round 3 | the same |
-// | 5 | counters, the first flow table | round 4 | the same |
+// | 5 | counters, flow tables | round 4 | the same |
 //
 // Flows are prefetched by `FlowBatch`.
 //

@@ -3,7 +3,7 @@
 
 internal import Bytes
 
-/// A cache from address to agent, with bounded linear probing. Every change to the shard's table of agents must invalidate it.
+/// A cache from address to agent, with bounded linear probing. Removing or replacing an agent must invalidate it.
 /// Complexity: O(1).
 struct RecentAgents: ~Copyable {
     struct Entry: BitwiseCopyable {
@@ -13,7 +13,7 @@ struct RecentAgents: ~Copyable {
         var agent: Uncounted<Agent>?
     }
 
-    private static let placesMax = 65_536
+    private static let placesMax = 131_072
     /// An agent that is not found gets no prefetching, so collisions must not evict it.
     private static let probesMax = 8
 
@@ -34,17 +34,18 @@ struct RecentAgents: ~Copyable {
         return entry.agent
     }
 
-    /// - Parameter agentCount: number of agents in the shard; the cache needs no more entries than that.
+    /// - Parameter agentCount: number of agents in the shard. Probing fails often in a table that is more than a third full.
     mutating func note(_ agent: Agent, of agentCount: Int) {
-        if entries.count < min(agentCount, RecentAgents.placesMax) {
+        let needed = min(3 * agentCount, RecentAgents.placesMax)
+        if entries.count < needed {
             var count = max(16, entries.count)
-            while count < min(agentCount, RecentAgents.placesMax) { count *= 2 }
-            entries = Slab(repeating: Entry(), count: 2 * count)
+            while count < needed { count *= 2 }
+            entries = Slab(repeating: Entry(), count: count)
         }
         entries[slot(for: agent.address)] = Entry(address: agent.address, generation: generation, agent: Uncounted(agent))
     }
 
-    /// Invalidates all entries. Must be called for every change of the table of agents.
+    /// Invalidates all entries.
     mutating func forget() {
         if generation == .max {
             entries = Slab()

@@ -73,7 +73,7 @@ struct SampleLookahead: ~Copyable {
         for place in datagrams.indices {
             let datagram = datagrams[place]
             datagram.agent?.with { agent in
-                agent.prefetchFirstFlowTable()
+                agent.prefetchFlowTables()
                 agent.floodMeter.map(Uncounted.init)?.with { for index in datagram.samples { $0.prefetch(source: hints[index].source) } }
                 for index in datagram.samples where samples[index].kind == .counter { agent.prefetchRows(hints[index].source) }
             }

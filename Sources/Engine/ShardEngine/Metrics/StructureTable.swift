@@ -2,6 +2,8 @@
 // that arrive together are stored together and share a time stamp, and a query that reads one metric of all ports accesses
 // memory in order.
 
+internal import Bytes
+
 package struct StructureTable: Sendable {
     /// Which structure, and which instance of it (0 for structures without instances).
     package struct Key: Hashable, Comparable, Sendable, BitwiseCopyable {
@@ -141,10 +143,9 @@ package struct StructureTable: Sendable {
         texts.removeLast(textCount)
     }
 
-    /// Grows by an eighth instead of doubling: a table soon has as many rows as the switch has ports, and stays that size.
     private mutating func reserveForOneMore() {
         guard rows.count == rows.capacity else { return }
-        let capacity = rows.count + max(4, rows.count / 8)
+        let capacity = grownCapacity(after: rows.count)
         rows.reserveCapacity(capacity)
         numbers.reserveCapacity(capacity * numberCount)
         counterWords.reserveCapacity(capacity * counterWordCount)

@@ -8,6 +8,10 @@ extension Shard {
 
     /// Tests the thresholds on the metrics of a structure after a data source's row was updated.
     func test(structure: StructureID, at source: Int, of agent: Agent, arrival: Int64) {
+        // Nearly all samples leave nothing to trigger and nothing to rearm.
+        if agent.thresholdStates.count == 0, agent.custom.isEmpty, !agent.mayExceed(watch.levels[Int(structure.index)], at: source) {
+            return
+        }
         test(counters: watch.ofStructure[Int(structure.index)], at: source, of: agent, arrival)
     }
 
@@ -96,6 +100,15 @@ extension Shard {
         ThresholdEvent(
             time: arrival, threshold: threshold.name, metric: threshold.metric, level: threshold.level, value: value,
             agent: agent.address, source: agent.sources[source], flowKey: flowKey, values: values)
+    }
+}
+
+extension Agent {
+    fileprivate func mayExceed(_ levels: [ThresholdWatch.ColumnLevel], at source: Int) -> Bool {
+        levels.contains { column in
+            guard let index = table(column.table), let row = tables[index].row(ofSource: source) else { return false }
+            return column.number.map { tables[index].numbers[row * tables[index].numberCount + $0] > column.level } ?? true
+        }
     }
 }
 

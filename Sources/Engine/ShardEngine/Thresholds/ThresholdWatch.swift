@@ -27,6 +27,14 @@ struct WatchedValue {
 }
 
 struct ThresholdWatch {
+    /// A column that can supply a watched value, and the lowest level of that value.
+    struct ColumnLevel {
+        let table: StructureTable.Key
+        /// See `MetricName.numbers`.
+        let number: Int?
+        let level: Double
+    }
+
     private(set) var values: [WatchedValue] = []
     /// For each threshold, the index of its value in `values`.
     private(set) var valueOfThreshold: [Int] = []
@@ -34,6 +42,8 @@ struct ThresholdWatch {
     private(set) var ofFlow: [[Int]] = []
     /// Indices of values, by the index of the structure that has their metric.
     private(set) var ofStructure: [[Int]] = []
+    /// All columns of those values, also the ones in other structures.
+    private(set) var levels: [[ColumnLevel]] = []
     /// Indices of values, by the name of the custom metric that they are.
     private(set) var ofCustomMetric: [String: [Int]] = [:]
 
@@ -66,6 +76,11 @@ struct ThresholdWatch {
             }
             values[value].append(threshold, at: place)
             valueOfThreshold.append(value)
+        }
+        levels = ofStructure.map { indices in
+            indices.map { values[$0] }.flatMap { value in
+                zip(value.counter.columns, value.counter.numbers).map { ColumnLevel(table: $0.table, number: $1, level: value.lowestLevel) }
+            }
         }
     }
 

@@ -45,7 +45,10 @@ package struct AgentView {
 
     /// Calls `body` with the values of a metric, at most one per data source, in no particular order.
     package func forEachReading(of metric: MetricName, _ body: (_ source: Int, Reading) -> Void) {
-        forEachReading(of: [metric], flows: [shard.flow(named: metric.name)]) { _, source, reading in body(source, reading) }
+        let flow = shard.flow(named: metric.name)
+        // Names are looked up at every agent, and most have few of them.
+        guard flow != nil || agent.reports(metric) || !agent.custom.isEmpty || !shard.memory.deviceNames.isEmpty else { return }
+        forEachReading(of: [metric], flows: [flow]) { _, source, reading in body(source, reading) }
     }
 
     /// Calls `body` with the values of several metrics, at most one per metric and data source, in no particular order.

@@ -103,16 +103,20 @@ struct FlowChunkLines {
         unsafe prefetch_line(start)
     }
 
-    /// Prefetches what `likelyEntry` needs.
+    /// Prefetches what `prefetchLikelyEntry` needs.
     @inline(__always)
     func prefetchIndex() {
         prefetchTags()
         unsafe prefetch_line(start + FlowChunkLines.estimates)
     }
 
+    /// Prefetches the entry of the flow with this tag, or else the one that a new flow would most likely replace, and returns its index.
+    /// Without a branch, because the choice is unpredictable.
     @inline(__always)
-    func prefetchLikelyEntry(forTag tag: UInt16) {
-        unsafe prefetch_line(at(FlowChunkLines.entries, likelyIndex(forTag: tag), as: FlowTable.Entry.self))
+    func prefetchLikelyEntry(forTag tag: UInt16) -> Int {
+        let index = (places(withTag: tag) | leastPlaces &<< 16).trailingZeroBitCount
+        unsafe prefetch_line(at(FlowChunkLines.entries, index, as: FlowTable.Entry.self))
+        return index
     }
 
     /// Prefetches all of it.
@@ -128,14 +132,6 @@ struct FlowChunkLines {
         // Two entries share a cache line. Not an access: the processor only gets an address.
         ((places | places >> 1) & 0x5555).forEachBit { unsafe prefetch_line(at(FlowChunkLines.entries, $0, as: FlowTable.Entry.self)) }
     }
-
-    /// The entry of the flow with this tag, or else the one that a new flow would most likely replace. Without a branch, because the
-    /// choice is unpredictable.
-    @inline(__always)
-    func likelyEntry(forTag tag: UInt16) -> FlowTable.Entry { self[entry: likelyIndex(forTag: tag)] }
-
-    @inline(__always)
-    private func likelyIndex(forTag tag: UInt16) -> Int { (places(withTag: tag) | leastPlaces &<< 16).trailingZeroBitCount }
 
     /// The places with the smallest estimate, free ones included.
     var leastPlaces: UInt32 {

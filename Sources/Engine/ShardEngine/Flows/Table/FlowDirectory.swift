@@ -36,6 +36,7 @@ final class FlowDirectory {
 
     private func widen() {
         var wider = Slab<UInt64>()
+        wider.reserve(2 * words.count)
         for place in words.indices {
             wider.append(words[place])
             if (place + 1) & (1 << rowShift - 1) == 0 { wider.append(repeating: 0, count: 1 << rowShift) }
@@ -49,7 +50,10 @@ final class FlowDirectory {
         @inline(__always) get { words[ifThere: source &<< rowShift | column].flatMap { FlowTable.ChunkAtHand($0) } }
         set {
             let missing = (source + 1) << rowShift - words.count
-            if missing > 0 { words.append(repeating: 0, count: missing) }
+            if missing > 0 {
+                if source < 64 { words.reserve(grownCapacity(after: source) << rowShift) }
+                words.append(repeating: 0, count: missing)
+            }
             words[source << rowShift | column] = newValue?.word ?? 0
         }
     }

@@ -58,9 +58,10 @@ struct KeyArena: ~Copyable {
     /// Reserves a run of `count` words.
     @inline(never)
     mutating func take(_ count: Int) -> UInt32 {
-        guard count < free.count, free[count] != 0 else {
+        guard freeCount > 0, count < free.count, free[count] != 0 else {
             // All arenas grow at once after a start, and small steps would leave the allocator with many holes.
-            if (64..<2048).contains(words.count) { words.reserve((words.count + count + 255) & -256) }
+            let step = words.count < 32 ? 8 : words.count < 256 ? 64 : 512
+            if words.count < 4096 { words.reserve((words.count + count + step - 1) & -step) }
             words.append(repeating: 0, count: count)
             return UInt32(truncatingIfNeeded: words.count - count)
         }
