@@ -35,7 +35,9 @@ package final class HistoryMaintenance {
     private func copyPins(settled: Int64, now: Int64) {
         let (pending, floor, horizon) = store.state.withLock { ($0.pendingPins, $0.floor, $0.layers[0].horizon) }
         guard !pending.isEmpty else { return }
-        let reach = now - store.state.withLock { $0.layers[DatagramForm.compact.layer(rank: 0)].horizon }
+        // Until something has been evicted, the reach is only known to be the time since the start.
+        let evicted = store.state.withLock { $0.layers[DatagramForm.compact.layer(rank: 0)].horizon }
+        let reach = now - max(evicted, store.seen?.lowerBound ?? now)
         let pause = min(HistoryMaintenance.decodingInterval, (reach - HistoryMaintenance.lateness) / 4)
         let isDue = lastDecoding.map { now - $0 >= pause } ?? true
         if isDue { lastDecoding = copy(pending, as: .compact, in: floor..<max(floor, settled)) ? now : nil }
