@@ -184,7 +184,10 @@ struct BatchEvaluatorTests {
 
     private func commonPacket(_ random: inout SeededGenerator) -> Octets {
         let isTCP = random.chance(2), isIPv6 = random.chance(3), isTagged = random.chance(2)
-        let payload = isTCP ? tcp(1, 2, zeros(.random(in: 0...40, using: &random))) : udp(1, 2, zeros(8))
+        let payload =
+            isTCP
+            ? tcp(1, 2, zeros(.random(in: 0...40, using: &random)))
+            : udp(1, 2, (0..<Int.random(in: 0...30, using: &random)).map { _ in .random(in: 0...20, using: &random) })
         let packet = isIPv6 ? ipv6(isTCP ? 6 : 17, payload) : ipv4(isTCP ? 6 : 17, payload), type = isIPv6 ? 0x86DD : 0x0800
         var frame = isTagged ? ethernet(0x8100, vlan(1, type, packet)) : ethernet(type, packet)
         let network = isTagged ? 18 : 14, transport = network + (isIPv6 ? 40 : 20)
@@ -197,6 +200,12 @@ struct BatchEvaluatorTests {
         for offset in offsets.joined() { frame[offset] = .random(in: 0...255, using: &random) }
         frame[network + (isIPv6 ? 0 : 6)] ^= .random(in: 0...255, using: &random) & (isIPv6 ? 0x0F : 0xE0)
         if isTCP { frame[transport + 12] ^= .random(in: 0...15, using: &random) }
+        if !isTCP, random.chance(2) {
+            // DNS or RoCEv2, of which the UDP length may exclude all.
+            let port = transport + (random.chance(4) ? 0 : 2)
+            frame.replaceSubrange(port..<port + 2, with: be16(random.chance(2) ? 53 : 4791))
+            if random.chance(4) { frame[transport + 5] = .random(in: 7...10, using: &random) }
+        }
         return frame
     }
 }

@@ -50,6 +50,18 @@ import Testing
         #expect(takenCount > 1_000)
     }
 
+    @Test("DNS and RoCEv2 are accepted on request, exactly if their layer exists", arguments: [53, 4791])
+    func payloadLayers(_ port: Int) {
+        let stack = LayerStack()
+        for (inIP, inUDP, captured) in (0..<27).map({ ($0 % 3, $0 / 3 % 3, $0 / 9) }) {
+            let complete = ethernet(0x0800, ipv4(17, udp(1, port, zeros(inIP), length: 8 + inUDP))) + Self.payload
+            let packet = Octets(complete.prefix(42 + captured))
+            stack.dissectInSteps(packet.span.bytes, headerProtocol: 1, frameLength: 0)
+            let kinds = [false, true].map { FastPathPacket(packet.span.bytes, allowsPayloadLayer: $0)?.shape.kinds }
+            #expect(kinds == [nil, stack.count == 4 ? stack.kinds : nil])
+        }
+    }
+
     @Test("the frame's length follows from the same rules", arguments: plain)
     func frameLength(_ packet: Octets) throws {
         let found = FastPathPacket(packet.span.bytes), plain = try #require(found), stack = LayerStack()

@@ -24,8 +24,7 @@ extension LayerStack {
             guard length >= 8 else { return end(.malformed, at: .udp) }
             cursor.shrink(to: start + length)
         }
-        return UDPPort.layer(
-            source: UInt16(truncatingIfNeeded: ports >> 16), destination: UInt16(truncatingIfNeeded: ports))
+        return UDPPort.layer(ports: ports)
     }
 
     /// RFC 792, RFC 4443. The layer is the whole message. Errors quote a packet, which is not dissected here, since it is not

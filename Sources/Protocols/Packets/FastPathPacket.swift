@@ -4,9 +4,9 @@
 
 public import Bytes
 
-/// The headers of a plain packet. There are eight shapes.
+/// The headers of a fast-path packet. There are eight shapes without a payload layer.
 public struct FastPathShape: Hashable, Sendable, BitwiseCopyable {
-    /// The sum of 1 for UDP instead of TCP, 2 for IPv6 instead of IPv4, and 4 for a VLAN tag.
+    /// The sum of 1 for UDP instead of TCP, 2 for IPv6 instead of IPv4, 4 for a VLAN tag, 8 for DNS and 16 for RoCEv2.
     public let number: UInt8
 
     @inlinable
@@ -15,6 +15,7 @@ public struct FastPathShape: Hashable, Sendable, BitwiseCopyable {
     @inlinable public var isUDP: Bool { number & 1 != 0 }
     @inlinable public var isIPv6: Bool { number & 2 != 0 }
     @inlinable public var isTagged: Bool { number & 4 != 0 }
+    @inlinable public var hasPayloadLayer: Bool { number >= 8 }
 
     /// Offsets of the headers from the start of the packet.
     @inlinable public var networkOffset: Int { isTagged ? 18 : 14 }
@@ -23,7 +24,7 @@ public struct FastPathShape: Hashable, Sendable, BitwiseCopyable {
     @inlinable
     public var kinds: LayerKindSet {
         LayerKindSet(.ethernet).union(isTagged ? LayerKindSet(.vlan) : []).union(LayerKindSet(isIPv6 ? .ipv6 : .ipv4))
-            .union(LayerKindSet(isUDP ? .udp : .tcp))
+            .union(LayerKindSet(isUDP ? .udp : .tcp)).union(hasPayloadLayer ? LayerKindSet(number < 16 ? .dns : .infinibandBTH) : [])
     }
 }
 
@@ -36,10 +37,12 @@ public struct FastPathPacket: Sendable, BitwiseCopyable {
     @inlinable static var headerBytesMin: Int { 42 }
 
     /// nil for every other packet.
-    /// - Parameter header: the sampled bytes, from the Ethernet header on.
+    /// - Parameters:
+    ///   - header: the sampled bytes, from the Ethernet header on.
+    ///   - allowsPayloadLayer: whether to accept DNS and RoCEv2, which are frequent and never contain another packet.
     @inlinable
-    @inline(__always)
-    public init?(_ header: RawSpan) {
+    @inline(always)
+    public init?(_ header: RawSpan, allowsPayloadLayer: Bool = false) {
         // Checked once, so that the compiler knows it at each read below.
         guard header.byteCount >= FastPathPacket.headerBytesMin else { return nil }
         do throws(OutOfBounds) {
@@ -65,14 +68,22 @@ public struct FastPathPacket: Sendable, BitwiseCopyable {
                 // Lengths of 0, from segmentation offload, are left to the general steps.
                 ipBytes >= headerBytes + length, transport + length <= header.byteCount
             else { return nil }
+            var payload: UInt8 = 0
+            if number == 17, let layer = UDPPort.layer(ports: try header.uint32(at: transport)) {
+                // The layer exists if its first byte is within all lengths.
+                guard allowsPayloadLayer, layer == .dns || layer == .infinibandBTH,
+                    min(ipBytes - headerBytes, header.byteCount - transport, Int(try header.uint16(at: transport + 4))) > length
+                else { return nil }
+                payload = layer == .dns ? 8 : 16
+            }
             transportBytes = length
-            shape = FastPathShape(number: (isTagged ? 4 : 0) | (isIPv6 ? 2 : 0) | (number == 17 ? 1 : 0))
+            shape = FastPathShape(number: payload | (isTagged ? 4 : 0) | (isIPv6 ? 2 : 0) | (number == 17 ? 1 : 0))
         } catch {
             return nil
         }
     }
 
-    /// The length of a TCP header, or of a UDP header whose payload is not dissected.
+    /// The length of a TCP or UDP header.
     @inlinable
     @inline(__always)
     static func transportBytes(_ number: UInt8, _ header: RawSpan, at start: Int) throws(OutOfBounds) -> Int? {
@@ -80,12 +91,7 @@ public struct FastPathPacket: Sendable, BitwiseCopyable {
         case 6:
             let words = Int(try header.uint8(at: start + 12) >> 4)
             return words >= 5 ? words * 4 : nil
-        case 17:
-            let ports = try header.uint32(at: start)
-            guard try header.uint16(at: start + 4) >= 8,
-                !UDPPort.suggestsLayer(ports)
-            else { return nil }
-            return 8
+        case 17: return try header.uint16(at: start + 4) >= 8 ? 8 : nil
         default: return nil
         }
     }
@@ -113,7 +119,7 @@ public struct FastPathPacket: Sendable, BitwiseCopyable {
 }
 
 extension LayerStack {
-    /// Replaces the stack by that of a plain packet.
+    /// Replaces the stack by that of a fast-path packet without a payload layer.
     func set(_ packet: FastPathPacket) {
         let shape = packet.shape
         reset()

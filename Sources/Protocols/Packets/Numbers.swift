@@ -112,16 +112,12 @@ extension LayerKind {
 /// UDP ports whose payload is dissected (IANA "Service Name and Transport Protocol Port Number Registry").
 @usableFromInline
 enum UDPPort {
-    /// Whether the payload may be more than bytes.
+    /// The payload suggested by a datagram's ports. Each kind still has to pass its own check; otherwise it is plain UDP.
     /// - Parameter ports: the source port in the upper half, the destination port in the lower one.
     @usableFromInline
-    static func suggestsLayer(_ ports: UInt32) -> Bool {
-        layer(source: UInt16(truncatingIfNeeded: ports >> 16), destination: UInt16(truncatingIfNeeded: ports)) != nil
-    }
-
-    /// The payload suggested by a datagram's ports. Each kind still has to pass its own check; otherwise it is plain UDP.
-    static func layer(source: UInt16, destination: UInt16) -> LayerKind? {
-        byDestination(destination) ?? byEither(destination) ?? byEither(source)
+    static func layer(ports: UInt32) -> LayerKind? {
+        let source = UInt16(truncatingIfNeeded: ports >> 16), destination = UInt16(truncatingIfNeeded: ports)
+        return byDestination(destination) ?? byEither(destination) ?? byEither(source)
     }
 
     /// Tunnels identified by their destination port only; their source port is a hash for load balancing.

@@ -6,7 +6,7 @@ internal import SFlow
 
 struct CommonKey: BitwiseCopyable {
     /// The samples that have the key without a record.
-    enum Presence: BitwiseCopyable { case always, tagged, ipv4, ipv6, tcp, udp, never }
+    enum Presence: BitwiseCopyable { case always, tagged, ipv4, ipv6, tcp, udp, payloadLayer, never }
 
     enum Reading: BitwiseCopyable {
         /// Bits of the packet, counted from the start of the header that `presence` names, or else of the Ethernet header.
@@ -36,7 +36,7 @@ struct CommonKey: BitwiseCopyable {
         var next = op.next
         while next >= 0 {
             let op = program.ops[Int(next)], alternative = CommonKey(op.origin, occurrence: op.occurrence)
-            if alternative.presence != .never { self = .interpreted }
+            if alternative.presence != .never, alternative.presence != .payloadLayer || presence != .payloadLayer { self = .interpreted }
             records.formUnion(alternative.records)
             next = op.next
         }
@@ -49,8 +49,9 @@ struct CommonKey: BitwiseCopyable {
         case .routing(let attribute) where !attribute.isLearned: records.insert(attribute.layout.index)
         case .routing, .socket: self = .interpreted
         case .fabric(.isTrimmed): self = CommonKey(.udp, .interpreted)
-        // A common packet has no header twice, and no tunnel.
-        case _ where occurrence > 0, .overlay, .fabric, .unknown: break
+        case .overlay, .fabric: self = CommonKey(.payloadLayer, .interpreted)
+        // A common packet has no header twice.
+        case _ where occurrence > 0, .unknown: break
         case .sample(let attribute): self = CommonKey.key(attribute)
         case .link(let attribute): self = CommonKey.key(attribute)
         case .ipv4(let attribute): self = CommonKey.key(attribute)
@@ -154,6 +155,7 @@ extension SampleRows {
         case .ipv6: ipv6
         case .tcp: common & ~udp
         case .udp: udp
+        case .payloadLayer: withPayloadLayer
         case .never: 0
         }
     }

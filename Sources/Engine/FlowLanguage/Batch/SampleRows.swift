@@ -56,8 +56,8 @@ package final class SampleRows {
     private(set) var rows = Slab(repeating: Row(), count: capacity)
     /// Copies of the datagrams.
     private(set) var bytes = FixedBytes(capacity: 64 << 10)
-    /// The common samples, and those of them with a VLAN tag, IPv6 and UDP.
-    private(set) var common: RowSet = 0, tagged: RowSet = 0, ipv6: RowSet = 0, udp: RowSet = 0
+    /// The common samples, and those of them with a VLAN tag, IPv6, UDP, and DNS or RoCEv2.
+    private(set) var common: RowSet = 0, tagged: RowSet = 0, ipv6: RowSet = 0, udp: RowSet = 0, withPayloadLayer: RowSet = 0
     /// The formats of all records of the common samples.
     private(set) var records = FlowLayoutSet()
     private(set) var notifications: RowSet = 0, named: RowSet = 0
@@ -106,6 +106,7 @@ package final class SampleRows {
         tagged = 0
         ipv6 = 0
         udp = 0
+        withPayloadLayer = 0
         notifications = 0
         named = 0
         withFacts = 0
@@ -120,7 +121,8 @@ package final class SampleRows {
     /// - Returns: the sample's contents; empty if its packet is not a common one, so that it must be added with its facts.
     package func prepare(_ sample: FastPathSample, at offset: Int32, in datagram: RawSpan) -> SampleContents {
         let range = sample.packetRange
-        guard range.upperBound <= datagram.byteCount, let packet = FastPathPacket(datagram.extracting(range)) else {
+        guard range.upperBound <= datagram.byteCount, let packet = FastPathPacket(datagram.extracting(range), allowsPayloadLayer: true)
+        else {
             return SampleContents()
         }
         let shape = packet.shape, start = copy?.lowerBound ?? bytes.count, ethernet = start &+ range.lowerBound
@@ -151,6 +153,7 @@ package final class SampleRows {
         tagged |= shape.isTagged ? row : 0
         ipv6 |= shape.isIPv6 ? row : 0
         udp |= shape.isUDP ? row : 0
+        withPayloadLayer |= shape.hasPayloadLayer ? row : 0
         records.formUnion(rows[count].records)
         _ = keep(datagram)
         count &+= 1

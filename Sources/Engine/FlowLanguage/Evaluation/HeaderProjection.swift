@@ -24,7 +24,7 @@ package struct HeaderProjection: Sendable {
         }
     }
 
-    /// From the start of the packet.
+    /// From the start of the packet. The shape must have no payload layer.
     package func offsets(of shape: FastPathShape) -> Set<Int> { bytes[Int(shape.number)] }
 }
 
@@ -36,7 +36,7 @@ extension CommonKey.Presence {
         case .tagged: shape.isTagged ? 0 : nil
         case .ipv4, .ipv6: shape.isIPv6 == (self == .ipv6) ? shape.networkOffset : nil
         case .tcp, .udp: shape.isUDP == (self == .udp) ? shape.transportOffset : nil
-        case .never: nil
+        case .payloadLayer, .never: nil
         }
     }
 }

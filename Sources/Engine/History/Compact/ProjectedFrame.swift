@@ -100,6 +100,7 @@ final class ProjectedFrame {
 }
 
 extension FastPathShape {
+    /// Those that frames store, which have no payload layer.
     static var all: [FastPathShape] { (0..<8).map(FastPathShape.init) }
 
     fileprivate func allows(length: Int) -> Bool { isUDP ? length == transportOffset + 8 : length >= transportOffset + 20 }
