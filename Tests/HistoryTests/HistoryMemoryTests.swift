@@ -27,6 +27,19 @@ import Testing
         withExtendedLifetime(memory) {}
     }
 
+    @Test func unusedBlocksStayResidentUntilTheBudgetIsNeeded() {
+        let memory = BlockMemory(blockBytes: blockBytes, bytesMax: 128 * blockBytes)
+        let blocks = (0..<20).map { _ in memory.allocate(blockBytes) }
+        for block in blocks {
+            block.storeBytes(of: 1, as: UInt8.self)
+            memory.deallocate(block, byteCount: blockBytes)
+        }
+        #expect(blocks.count { $0.load(as: UInt8.self) == 1 } == 11)
+        memory.discardUnused(beyond: 0)
+        #expect(blocks.count { $0.load(as: UInt8.self) == 1 } == 3)
+        withExtendedLifetime(memory) {}
+    }
+
     @Test func aScanReadsBlocksThatWereEvictedMeanwhile() {
         let store = HistoryStore(bytesMax: 1 << 20, writers: 1), recorder = Recorder(store)
         record(0..<900, with: recorder)

@@ -52,14 +52,17 @@ final class BlockMemory: @unchecked Sendable {
             unsafe discard_pages(block, byteCount)
             return unsafe block.deallocate()
         }
-        // A few blocks stay resident for the next allocations.
-        let isSpare = unused.withLock { unused in
-            guard unused.resident.count <= regionBytes / blockBytes / 64 else { return false }
-            unused.resident.append(offset)
-            return true
+        unused.withLock { $0.resident.append(offset) }
+        // Compaction frees many blocks that are soon needed again, and discarding one splits a large page.
+        discardUnused(beyond: regionBytes / 16)
+    }
+
+    /// Returns unused blocks to the kernel, except for so many bytes and a few blocks for the next allocations.
+    func discardUnused(beyond byteCount: Int) {
+        let countMax = (byteCount + regionBytes / 64) / blockBytes + 1
+        while let offset = unused.withLock({ $0.resident.count > countMax ? $0.resident.popLast() : nil }) {
+            unsafe discard_pages(region + offset, blockBytes)
+            unused.withLock { $0.discarded.append(offset) }
         }
-        guard !isSpare else { return }
-        unsafe discard_pages(block, byteCount)
-        unused.withLock { $0.discarded.append(offset) }
     }
 }

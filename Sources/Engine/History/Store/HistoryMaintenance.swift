@@ -24,6 +24,7 @@ package final class HistoryMaintenance {
 
     /// - Parameter isLast: whether nothing may be postponed.
     package func run(isLast: Bool = false) {
+        store.memory.discardUnused(beyond: store.unusedBytes)
         if isLast { lastDecoding = nil }
         guard let now = store.seen?.upperBound else { return }
         let settled = max(0, now - HistoryMaintenance.lateness)
