@@ -320,7 +320,7 @@ let package = Package(
         .testTarget(name: "BGPTests", dependencies: ["BGP", "Bytes", "SeededRandom"], swiftSettings: common),
         .testTarget(
             name: "ProtectionTests",
-            dependencies: ["Bytes", "FloodSampling", "MitigationBench", "Packets", "Protection", "SeededRandom", "Wire"],
+            dependencies: ["Bytes", "FloodSampling", "MitigationBench", "Packets", "Protection", "SeededRandom", "SFlow", "Wire"],
             swiftSettings: common),
         .testTarget(
             name: "HistoryTests",

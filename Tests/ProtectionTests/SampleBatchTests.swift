@@ -1,5 +1,6 @@
 import Bytes
 import Packets
+import SFlow
 import SeededRandom
 import Testing
 import Wire
@@ -33,5 +34,25 @@ struct SampleBatchTests {
         let one = try merged(parts: 1), ratio = one.reduce(0) { $0 + $1.packets } / all.reduce(0) { $0 + $1.packets }
         #expect(one.count <= SampleBatch.countMax && abs(ratio - 1) < 0.03)
         #expect(try merged(parts: 7) == one)
+    }
+
+    @Test func skippingSamplesBeforeClassificationChangesNothing() {
+        let meter = AgentMeter(agent: IPAddress(v4: 1))
+        let packet = FloodPacket(source: IPAddress(v4: 2), destination: IPAddress(v4: 3), kind: .syn, bytes: 64)
+        let sample = FlowSample(
+            sequenceNumber: 1, dataSource: DataSource(classNumber: 0, index: 1), samplingRate: 100, samplePool: 0, drops: 0,
+            input: Interface(plain: 1), output: Interface(plain: 2), isACLTriggered: false)
+        var all = SampleBatch(), selected = SampleBatch(), skippedCount = 0
+        for number: UInt32 in 1...1000 {
+            meter.beginDatagram(stream: nil, run: 0, uptimeMilliseconds: number, arrival: Int64(number), weight: 1, isLate: false)
+            for _ in 0..<6 {
+                let packets = meter.packets(of: sample, source: 0)
+                let isRetained = meter.isRetained(packets, threshold: selected.threshold) { number }
+                let record = meter.record(packet, sample, source: 0, packets: packets, isEdge: false) { number }
+                all.add(record, countMax: 200)
+                if isRetained { selected.add(record, countMax: 200) } else { skippedCount += 1 }
+            }
+        }
+        #expect(selected.samples == all.samples && skippedCount > 4000)
     }
 }

@@ -10,6 +10,32 @@ import Wire
 
 @testable import ShardEngine
 
+extension FlowTable {
+    mutating func add(_ key: FlowKeyHead, _ bytes: RawSpan, source: Int, value: Double, isIngress: Bool, at arrival: Int64) -> (
+        place: Int, isNew: Bool
+    ) {
+        var moment = Moment(arrival)
+        return add(key, bytes, source: source, value: value, isIngress: isIngress, at: &moment)
+    }
+}
+
+@Test("tables that share a moment equal tables that compute their own", arguments: [1, 2, 3] as [UInt64])
+func sharedMoments(_ seed: UInt64) {
+    var random = SeededGenerator(seed: seed), now: Int64 = 1_700_000_000_000_000_000
+    let pairs = [1, 1, 1, 0.1, 5].map { (shared: Pair(t: $0, n: 5), own: Pair(t: $0, n: 5)) }, key: [UInt8] = [1]
+    let head = FlowKeyHead(key.span.bytes, hash: 1)
+    for _ in 0..<3000 {
+        now += .random(in: -1_000_000_000...5_000_000_000, using: &random)
+        var moment = FlowTable.Moment(now)
+        for (shared, own) in pairs where !random.chance(3) {
+            let found = shared.table.add(head, key.span.bytes, source: 0, value: 7, isIngress: true, at: &moment)
+            let expected = own.table.add(head, key.span.bytes, source: 0, value: 7, isIngress: true, at: now)
+            let rates = [shared, own].map { $0.table.rate(found.place, at: now) }, starts = [shared, own].map { $0.table.start }
+            #expect(found == expected && rates[0] == rates[1] && starts[0] == starts[1])
+        }
+    }
+}
+
 /// A table and the reference, with the same samples.
 private final class Pair {
     var table: FlowTable

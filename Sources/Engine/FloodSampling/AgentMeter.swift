@@ -21,6 +21,7 @@ package final class AgentMeter {
     /// Whether its samples cannot be placed in time, and must not count.
     package private(set) var isSkipped = false
     private var digest: UInt32?
+    /// Of the current sample; wraps to 0 with the first.
     private var index: UInt16 = 0
 
     package init(agent: IPAddress) { self.agent = agent }
@@ -41,7 +42,7 @@ package final class AgentMeter {
         self.isLate = isLate
         isSkipped = false
         digest = nil
-        index = 0
+        index = .max
         guard let stream else { return }
         while clocks.count <= stream { clocks.append((run, AgentClock())) }
         if clocks[stream].run != run { clocks[stream] = (run, AgentClock()) }
@@ -49,9 +50,10 @@ package final class AgentMeter {
         (time, isSkipped) = (sent ?? arrival, sent == nil)
     }
 
-    /// Called for every flow sample, protected or not.
+    /// Called once for every flow sample, protected or not, and makes it the current one.
     /// - Returns: the packets that it represents, including those of samples that the agent has dropped since the previous one.
     package func packets(of sample: FlowSample, source: Int) -> Double {
+        index &+= 1
         if sources.count <= source { sources.append(repeating: Source(), count: source + 1 - sources.count) }
         if sample.direction == .ingress { samplesIngress = true }
         guard !sample.isACLTriggered else { return weight }
@@ -66,6 +68,13 @@ package final class AgentMeter {
         return max(rate * weight, min(rate * (weight + Double(drops)), Double(pool)))
     }
 
+    /// Whether a batch with this threshold would retain the current sample. Under load few are, and the others need not be classified.
+    package func isRetained(_ packets: Double, threshold: Double, digest: () -> UInt32) -> Bool {
+        let datagram = self.digest ?? digest()
+        self.digest = datagram
+        return SampleBatch.draw(agent: agent, time: time, datagram: datagram, index: index) * threshold <= packets
+    }
+
     /// - Parameters:
     ///   - isEdge: whether the input port is an edge port of the topology.
     ///   - digest: computes the digest of the datagram.
@@ -75,7 +84,6 @@ package final class AgentMeter {
         let datagram = self.digest ?? digest()
         var record = FloodSample(packet, packets: packets, time: time, agent: agent, datagram: datagram)
         (self.digest, record.index) = (datagram, index)
-        index &+= 1
         record.inputPort = sample.input.kind == .single ? sample.input.value : 0
         record.isDiscarded = sample.output.kind == .discarded
         record.viewpoint = viewpoint(of: sample, source: UInt16(truncatingIfNeeded: source))

@@ -27,7 +27,7 @@ package struct FloodSample: Hashable, Sendable {
     package var inputPort: UInt32 = 0
     /// Digest of the datagram: equal for all its samples, and for copies of it.
     package var datagram: UInt32
-    /// Position among the datagram's samples.
+    /// Position among the datagram's flow samples.
     package var index: UInt16 = 0
     /// Whether the packet entered the topology at this agent.
     package var isEdge = false
@@ -94,9 +94,13 @@ package struct SampleBatch: Sendable {
     }
 
     private static func retains(_ sample: FloodSample, _ threshold: Double) -> Bool {
-        guard sample.packets < threshold else { return true }
-        let identity = UInt64(sample.datagram) << 16 | UInt64(sample.index)
-        let hash = IPAddress(v6High: sample.agent.low ^ UInt64(bitPattern: sample.time), low: identity).stableHash
-        return (Double(hash >> 11) + 1) / 0x1p53 * threshold <= sample.packets
+        sample.packets >= threshold
+            || draw(agent: sample.agent, time: sample.time, datagram: sample.datagram, index: sample.index) * threshold <= sample.packets
+    }
+
+    /// A sample's pseudorandom number, above 0 and up to 1.
+    static func draw(agent: IPAddress, time: Int64, datagram: UInt32, index: UInt16) -> Double {
+        let hash = IPAddress(v6High: agent.low ^ UInt64(bitPattern: time), low: UInt64(datagram) << 16 | UInt64(index)).stableHash
+        return (Double(hash >> 11) + 1) / 0x1p53
     }
 }

@@ -30,6 +30,9 @@ package final class SampleTap {
 
     package init(_ poll: SamplePoll) { (protected, serial) = (poll.protected, poll.serial) }
 
+    /// See ``SampleBatch``.
+    package var threshold: Double { batch.threshold }
+
     package func wants(_ packet: FloodPacket) -> Bool {
         protected.contains(packet.destination) || !packet.kind.isBulk && protected.contains(packet.source)
     }

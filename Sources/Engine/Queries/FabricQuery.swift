@@ -35,7 +35,7 @@ package struct FabricQuery: GatheredQuery {
             answer.devices.append(view.deviceState(allPorts: allPorts))
         }
         guard pageCount > 1 else {
-            shards.forEachView(at: instant, add)
+            shards.forEachView(at: instant, reading: .fabric, add)
             return answer
         }
         // Only the addresses of other pages' agents are read: the agents themselves are not in the cache.

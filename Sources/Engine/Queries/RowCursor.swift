@@ -108,6 +108,7 @@ extension Row {
 extension RowQuery {
     /// Calls `body` with the rows of one agent, by data source.
     fileprivate func forEachRow(of view: AgentView, _ body: (Row) -> Void) {
+        if case .anyOf(let metrics) = columns, !metrics.contains(where: { view.mayHave($0.metric) }) { return }
         let hostName = hostName(view)
         for source in candidateSources(view) {
             if let row = row(view, source: source, hostName: hostName) { body(row) }

@@ -1,6 +1,8 @@
 // An agent's data sources, found by name. Every agent has such a table, mostly with some fifty sources. A dictionary would need
 // a tenth of the memory of their counters.
 
+internal import Bytes
+
 /// Open addressing with linear probing (Knuth, The Art of Computer Programming, volume 3, section 6.4, algorithm L). Names are
 /// never removed. At most half of the slots are taken. Complexity: O(1) expected.
 struct SourceTable: Sendable {
@@ -22,7 +24,7 @@ struct SourceTable: Sendable {
     /// Adds a new name and returns its index.
     /// - Precondition: there are fewer than `Limits.sourcesPerAgent`.
     mutating func add(_ name: SourceName) -> Int {
-        if names.count == names.capacity { names.reserveCapacity(names.count + max(4, names.count / 8)) }
+        if names.count == names.capacity { names.reserveCapacity(grownCapacity(after: names.count)) }
         names.append(name)
         if names.count * 2 > slots.count {
             slots = Array(repeating: 0, count: slots.count * 2)

@@ -12,7 +12,7 @@ extension RecordWalker {
         var nobody = NoVisitor()
         for field in form(of: layout, body) {
             offsets.append(walker.offset)
-            guard (try? walker.walk([field], body, into: &nobody)) != nil else { return false }
+            guard (try? walker.walk(field, body, into: &nobody)) != nil else { return false }
         }
         return true
     }

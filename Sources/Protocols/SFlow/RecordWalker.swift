@@ -45,12 +45,15 @@ public struct RecordWalker {
     mutating func walk<Visitor: FieldVisitor & ~Copyable>(
         _ fields: [Field], _ body: RawSpan, into visitor: inout Visitor
     ) throws(DecodeError) {
-        for field in fields {
-            if layout.hasOlderForm, body.byteCount - offset < field.type.minimumBytes {
-                visitor.field(field, .absent, isUnknown: true)
-            } else {
-                try walk(field, body, depth: 0, into: &visitor)
-            }
+        for field in fields { try walk(field, body, into: &visitor) }
+    }
+
+    mutating func walk<Visitor: FieldVisitor & ~Copyable>(_ field: Field, _ body: RawSpan, into visitor: inout Visitor) throws(DecodeError)
+    {
+        if layout.hasOlderForm, body.byteCount - offset < field.type.minimumBytes {
+            visitor.field(field, .absent, isUnknown: true)
+        } else {
+            try walk(field, body, depth: 0, into: &visitor)
         }
     }
 

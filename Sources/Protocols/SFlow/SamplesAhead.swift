@@ -66,7 +66,7 @@ public struct SamplesAhead: ~Copyable {
         return places
     }
 
-    @inline(__always)
+    @inline(always)
     private mutating func read(_ datagram: RawSpan, at body: Range<Int>, isExpanded: Bool, _ index: Int) {
         if let sample = FastPathSample(datagram, at: body, isExpanded: isExpanded) {
             plain[index] = sample

@@ -46,7 +46,7 @@ package final class ExecutorPool: DatagramSink, Sendable {
     }
 
     package func accept(_ batches: [DatagramBatch]) {
-        let filled = batches.filter { !$0.envelopes.isEmpty }, empty = batches.filter(\.envelopes.isEmpty)
+        let filled = batches.filter { !$0.envelopes.isEmpty }, empty = batches.filter { $0.envelopes.isEmpty }
         for batch in filled { batch.startReading(by: executors.count) }
         if !filled.isEmpty { for executor in executors { executor.ingest(filled) } }
         for batch in empty {

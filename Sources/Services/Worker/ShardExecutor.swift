@@ -195,7 +195,7 @@ package final class ShardExecutor: Sendable {
             newest = max(newest, envelope.arrival)
             oldest = min(oldest, envelope.arrival)
             if let recorder {
-                if recorder.clock.isStep(to: envelope.arrival) { owned.datagrams.ingestAll() }
+                if recorder.isStep(to: envelope.arrival) { owned.datagrams.ingestAll() }
                 recorder.clock.note(arrival: envelope.arrival)
             }
             guard envelope.shard % executorCount == index else { continue }

@@ -1,5 +1,6 @@
 // The inbox of a thread that works more cheaply on many jobs at once: its caches are warm, and it is woken less often.
 
+internal import CSocket
 internal import Synchronization
 
 /// Jobs in order, from any number of threads to one.
@@ -11,7 +12,8 @@ package final class DeferringQueue<Job: Sendable>: Sendable {
         var jobs: [Job] = []
         /// Whether a job must not be deferred; then neither are those before it.
         var isUrgent = false, isClosed = false
-        var lastTaken: ContinuousClock.Instant?
+        /// By the monotonic clock. With a `ContinuousClock.Instant`, whose size is not fixed, each access would look up type metadata.
+        var lastTaken: Duration?
         /// What the taking thread is waiting for; nil if it is running, or has been woken.
         var awaited: Awaited?
     }
@@ -50,11 +52,11 @@ package final class DeferringQueue<Job: Sendable>: Sendable {
 
     private func nextStep(_ interval: Duration) -> Step {
         state.withLock { state in
-            let now = ContinuousClock.now
+            let now = Duration.nanoseconds(csocket_monotonic_ns())
             if !state.isUrgent, !state.isClosed {
-                if let due = state.lastTaken?.advanced(by: interval), now < due {
+                if let last = state.lastTaken, now < last + interval {
                     state.awaited = .urgentJob
-                    return .wait(now.duration(to: due))
+                    return .wait(last + interval - now)
                 }
                 if state.jobs.isEmpty {
                     state.awaited = .anyJob

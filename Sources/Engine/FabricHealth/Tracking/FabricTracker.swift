@@ -160,6 +160,7 @@ package struct FabricTracker: Sendable {
                 report.survey.inventory.devices[index].lastArrival = device.lastArrival
                 if device.pollingInterval > 0 { report.survey.inventory.devices[index].pollingInterval = device.pollingInterval }
             }
+            guard !device.ports.isEmpty else { continue }
             device.ports = device.ports.filter { $0.faults != nil }
             device.series = []
             if !device.ports.isEmpty, !report.liveness.isSilent(device.agent) { faulty.append(device) }

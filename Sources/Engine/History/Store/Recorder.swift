@@ -13,6 +13,9 @@ package final class Recorder: DatagramRecorder {
     /// - Parameter writer: the index of the executor.
     package init(_ store: HistoryStore, writer: Int = 0) { (self.store, clock) = (store, RecordingClock(store, writer: writer)) }
 
+    /// See ``RecordingClock/isStep(to:)``. From another module, that call would copy the clock and retain the shared store.
+    package func isStep(to arrival: Int64) -> Bool { clock.isStep(to: arrival) }
+
     package func record(_ bytes: RawSpan, _ datagram: AcceptedDatagram, inferred: [InferredSample], ports: [PortReading]) {
         guard let arrival = clock.storedTime(datagram.arrival) else { return }
         let entry = Entry(

@@ -26,7 +26,7 @@ package struct RecordingClock {
     }
 
     /// Whether all earlier datagrams must be recorded before this arrival is noted.
-    package func isStep(to arrival: Int64) -> Bool { arrival >= limit }
+    func isStep(to arrival: Int64) -> Bool { arrival >= limit }
 
     /// Called for the datagrams of all executors, before they are recorded.
     package mutating func note(arrival: Int64) {

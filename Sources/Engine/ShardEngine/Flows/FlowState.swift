@@ -32,13 +32,13 @@ final class FlowState {
     /// Adds a sample that matches the definition.
     /// - Parameter source: the sample's data source, or the agent as a whole where the definition combines them.
     /// - Returns: the index of the sample's flow in the table.
-    func add(_ match: FlowMatch, source: Int, isIngress: Bool, at arrival: Int64) -> Int {
+    func add(_ match: FlowMatch, source: Int, isIngress: Bool, at moment: inout FlowTable.Moment) -> Int {
         // If the value is no rate, the table ranks flows by frames, and so keeps those seen most.
         let scale = Double(match.scale), value = isRate ? match.value.number * scale : scale
         let (place, isNew) = match.withKey { bytes in
-            table.add(match.head, bytes, source: source, value: value, isIngress: isIngress, at: arrival)
+            table.add(match.head, bytes, source: source, value: value, isIngress: isIngress, at: &moment)
         }
-        values?.add(match, to: place, isNew: isNew, at: arrival)
+        values?.add(match, to: place, isNew: isNew, at: moment.arrival)
         return place
     }
 

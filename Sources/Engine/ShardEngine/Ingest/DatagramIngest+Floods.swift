@@ -8,12 +8,16 @@ internal import SFlow
 extension DatagramIngest {
     /// - Parameter source: index of the sample's data source, which need not be its port.
     @inline(always)
-    mutating func tap(_ sample: FlowSample, _ packet: FloodPacket?, source: Int, in datagram: RawSpan) {
+    mutating func tap(_ sample: FlowSample, source: Int, in datagram: RawSpan, packet: () -> FloodPacket?) {
         if metering == nil { beginMetering() }
         guard let (tap, meter) = metering else { return }
         meter.with { meter in
             let packets = meter.packets(of: sample, source: source)
-            guard !meter.isSkipped, let packet, tap.with({ $0.wants(packet) }) else { return }
+            let threshold = tap.with { $0.threshold }
+            guard !meter.isSkipped,
+                packets >= threshold || meter.isRetained(packets, threshold: threshold, digest: { DatagramStamp.digest(datagram) }),
+                let packet = packet(), tap.with({ $0.wants(packet) })
+            else { return }
             let isEdge = shard.hasTopology && sample.input.kind == .single && shard.names.isEdgePort(sample.input.value)
             let record = meter.record(packet, sample, source: source, packets: packets, isEdge: isEdge) { DatagramStamp.digest(datagram) }
             tap.with { $0.add(record) }

@@ -101,7 +101,9 @@ struct DatagramIngest: DatagramVisitor, ~Copyable {
         isIngress = sample.direction == .ingress
         findHosts(at: sample.dataSource.isInterface ? sample.dataSource.index : sample.input)
         if isTapped {
-            tap(sample.flowSample, samples.preparedFloodPacket(datagram.extracting(sample.packetRange)), source: place, in: datagram)
+            tap(sample.flowSample, source: place, in: datagram) { [rows = Uncounted(samples)] in
+                rows.with { $0.preparedFloodPacket(datagram.extracting(sample.packetRange)) }
+            }
         }
         guard isWanted else { return true }
         if showsHost || agent.keySampling.wants(contents, at: arrival) {
@@ -179,7 +181,9 @@ struct DatagramIngest: DatagramVisitor, ~Copyable {
     }
 
     mutating func endFlowSample(in datagram: RawSpan) {
-        if let (sample, source) = tapped.take() { tap(sample, facts.with { $0.floodPacket(in: datagram) }, source: source, in: datagram) }
+        if let (sample, source) = tapped.take() {
+            tap(sample, source: source, in: datagram) { [facts] in facts.with { $0.floodPacket(in: datagram) } }
+        }
         guard isWanted else { return }
         if showsHost { noteHost(datagram) }
         keepForFlows(datagram)
@@ -200,7 +204,7 @@ struct DatagramIngest: DatagramVisitor, ~Copyable {
     /// Completes the row that was just appended.
     @inline(__always)
     private func addOrigin() {
-        memory.flows.add(FlowBatch.Origin(shard, agent, arrival: arrival, source: source, isIngress: isIngress))
+        memory.flows.add(shard, agent, source: source, isIngress: isIngress)
     }
 
     /// Records which flow keys the sample has, if it was chosen for that.

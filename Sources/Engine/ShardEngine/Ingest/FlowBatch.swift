@@ -14,20 +14,11 @@ internal import Workloads
 
 final class FlowBatch {
     /// Where a row's sample is counted. Shards and agents outlive the batch.
-    struct Origin: BitwiseCopyable {
+    private struct Origin: BitwiseCopyable {
         let shard: Uncounted<Shard>, agent: Uncounted<Agent>
-        let arrival: Int64
-        /// Index in the agent's `sources`.
-        let source: Int
+        /// Indices in the agent's `sources`, and in `moments`.
+        let source: UInt16, moment: UInt8
         let isIngress: Bool
-
-        @inline(__always)
-        init(_ shard: Shard, _ agent: Agent, arrival: Int64, source: Int, isIngress: Bool) {
-            (self.shard, self.agent) = (Uncounted(shard), Uncounted(agent))
-            self.arrival = arrival
-            self.source = source
-            self.isIngress = isIngress
-        }
     }
 
     /// Where the hit with the same index is counted.
@@ -36,9 +27,9 @@ final class FlowBatch {
         var state: Uncounted<FlowState>?
         /// The chunk and its entry that were prefetched.
         var lines: FlowChunkLines?, entry: UInt8 = 0
-        var isIngress = false, isRateOnly = false, hasThresholds = false
-        var source: UInt16 = 0, flow = 0
-        var arrival: Int64 = 0
+        var source: UInt16 = 0, moment: UInt8 = 0, isIngress = false
+        var isRateOnly = false, hasThresholds = false
+        var flow = 0
 
         @inline(always)
         mutating func prefetchEntry(of key: FlowKeyHead) {
@@ -52,6 +43,8 @@ final class FlowBatch {
         let isRateOnly: Bool
         /// The lowest level of its thresholds; nil if it has none.
         let lowestLevel: Double?
+        /// See `ThresholdStates.mayBeTriggered`.
+        let watchedBits: UInt64
     }
 
     /// Number of updates between two steps of prefetching; applying them takes longer than a cache miss.
@@ -61,7 +54,11 @@ final class FlowBatch {
     var workloads = CurrentWorkloads()
     /// Working memory.
     let match = FlowMatch()
-    private let hits = FlowHits(), moments = MomentCache()
+    private let hits = FlowHits()
+    /// A ring of the moments of datagrams. Each has at least one row, so those of a batch never overwrite each other.
+    private var moments = Slab(repeating: FlowTable.Moment(0), count: SampleRows.capacity), lastMoment = 0
+    /// Of the current datagram.
+    private var arrival: Int64 = 0, hasMoment = false
     private var origins = Slab<Origin>()
     private var updates = Slab(repeating: Update(), count: FlowHits.capacity)
     private var number: UInt64 = 1
@@ -85,6 +82,8 @@ final class FlowBatch {
     func beginDatagram(_ header: DatagramHeader, byteCount: Int, weight: UInt32, arrival: Int64, _ active: InstalledDefinitions) {
         if self.active !== active { prepare(active) }
         if !samples.hasRoom(forSamples: header.sampleCount, byteCount: byteCount) { flush() }
+        self.arrival = arrival
+        hasMoment = false
         samples.beginDatagram(of: header.agent, weight: weight, byteCount: byteCount, arrival: arrival)
     }
 
@@ -107,15 +106,23 @@ final class FlowBatch {
                 Definition(
                     combinesSources: flow.combinesSources, makesRecords: flow.makesRecords,
                     isRateOnly: flow.isRateAlone && !flow.makesRecords,
-                    lowestLevel: watched.map { active.watch.values[$0].lowestLevel }.min()))
+                    lowestLevel: watched.map { active.watch.values[$0].lowestLevel }.min(),
+                    watchedBits: watched.reduce(0) { $0 | ThresholdStates.bit($1) }))
         }
     }
 
     /// Completes the last row of `samples`.
     @inline(__always)
-    func add(_ origin: Origin) {
-        origins.append(origin)
-        origin.agent.with { $0.batchNumber = number }
+    func add(_ shard: Shard, _ agent: Agent, source: Int, isIngress: Bool) {
+        if !hasMoment {
+            (lastMoment, hasMoment) = ((lastMoment &+ 1) % SampleRows.capacity, true)
+            moments[lastMoment] = FlowTable.Moment(arrival)
+        }
+        origins.append(
+            Origin(
+                shard: Uncounted(shard), agent: Uncounted(agent), source: UInt16(truncatingIfNeeded: source),
+                moment: UInt8(truncatingIfNeeded: lastMoment), isIngress: isIngress))
+        agent.batchNumber = number
         if samples.isFull { flush() }
     }
 
@@ -140,7 +147,7 @@ final class FlowBatch {
 
     private func withNames(_ flow: Int, of origin: Origin) -> CompiledFlow {
         origin.shard.with { shard in
-            shard.names.begin(origin.agent.object, arrival: origin.arrival)
+            shard.names.begin(origin.agent.object, arrival: moments[Int(origin.moment)].arrival)
             return shard.flows[flow].compiled
         }
     }
@@ -148,21 +155,19 @@ final class FlowBatch {
     @inline(never)
     private func addUpdates(from first: Int, flow: Int) {
         let definition = definitions[flow], items = PerHit(hits.items), updates = PerHit(updates)
-        var last: (agent: Uncounted<Agent>, state: Uncounted<FlowState>)?
         for hit in first..<hits.count {
             let origin = origins[Int(items[hit].row)]
             origin.agent.with { agent in
-                guard let source = definition.combinesSources ? agent.openSource(.wholeAgent) : origin.source else {
+                guard let source = definition.combinesSources ? agent.openSource(.wholeAgent) : Int(origin.source) else {
                     return updates[hit] = Update()
                 }
-                if last?.agent.with({ $0 === agent }) != true {
-                    last = (origin.agent, origin.shard.with { agent.openFlow(flow, of: $0) })
-                    last?.state.prefetch(byteCount: FlowState.sampledBytes)
-                }
+                // For every hit, because a change of agent is unpredictable.
+                let state = origin.shard.with { agent.openFlow(flow, of: $0) }
+                state.prefetch(byteCount: FlowState.sampledBytes)
                 updates[hit] = Update(
-                    state: last?.state, isIngress: origin.isIngress, isRateOnly: definition.isRateOnly,
-                    hasThresholds: definition.lowestLevel != nil, source: UInt16(truncatingIfNeeded: source), flow: flow,
-                    arrival: origin.arrival)
+                    state: state, source: UInt16(truncatingIfNeeded: source),
+                    moment: origin.moment, isIngress: origin.isIngress, isRateOnly: definition.isRateOnly,
+                    hasThresholds: definition.lowestLevel != nil, flow: flow)
             }
         }
     }
@@ -213,7 +218,7 @@ final class FlowBatch {
         state.with { state in
             state.table.add(
                 hit.key, key, source: Int(update.source), value: hit.value * Double(hit.scale), isIngress: update.isIngress,
-                at: update.arrival, moments: Uncounted(moments)
+                at: &moments[Int(update.moment)]
             ).place
         }
     }
@@ -229,9 +234,9 @@ final class FlowBatch {
     private func applyMatch(_ hit: Int, to state: FlowState) -> Int {
         let source = Int(updates[hit].source), origin = origins[Int(hits.items[hit].row)]
         hits.fill(match, from: hit, of: state.flow.compiled)
-        let place = state.add(match, source: source, isIngress: origin.isIngress, at: origin.arrival)
+        let place = state.add(match, source: source, isIngress: origin.isIngress, at: &moments[Int(origin.moment)])
         if definitions[updates[hit].flow].makesRecords {
-            origin.shard.object.log(match, state, source: source, of: origin.agent.object, arrival: origin.arrival)
+            origin.shard.object.log(match, state, source: source, of: origin.agent.object, arrival: moments[Int(origin.moment)].arrival)
         }
         return place
     }
@@ -241,11 +246,13 @@ final class FlowBatch {
         let flow = updates[hit].flow, source = Int(updates[hit].source), origin = origins[Int(hits.items[hit].row)]
         guard let level = definitions[flow].lowestLevel else { return }
         // Nearly all samples leave nothing to trigger and nothing to rearm.
-        if origin.agent.with({ $0.thresholdStates.count == 0 }), state.with({ $0.isRate && $0.table.areRates(of: source, below: level) }) {
+        if origin.agent.with({ !$0.thresholdStates.mayBeTriggered(at: source, values: definitions[flow].watchedBits) }),
+            state.with({ $0.isRate && $0.table.areRates(of: source, below: level, at: moments[Int(origin.moment)]) })
+        {
             return
         }
         origin.shard.object.test(
             flow: flow, state.object, entry: place, hash: hits.items[hit].key.hash, at: source, of: origin.agent.object,
-            arrival: origin.arrival)
+            arrival: moments[Int(origin.moment)].arrival)
     }
 }

@@ -6,11 +6,15 @@ internal import Bytes
 package struct AgentParts: Sendable {
     var tables: [StructureTable.Key] = []
     var flows: [Int] = []
+    var hasFabric = false
 
     /// Only the agent itself.
     package static let none = AgentParts()
 
-    private init() {}
+    /// The fabric observations and the number of data sources.
+    package static let fabric = AgentParts(hasFabric: true)
+
+    private init(hasFabric: Bool = false) { self.hasFabric = hasFabric }
 
     /// The flows of one definition.
     /// - Parameter flow: its index in the shard's `flows`.
@@ -28,6 +32,10 @@ package struct AgentParts: Sendable {
 extension [(agent: Uncounted<Agent>, shard: Int)] {
     /// Prefetches the given parts in rounds over all agents: each round fetches what the next one reads.
     func prefetch(_ parts: AgentParts) {
+        if parts.hasFabric {
+            for (agent, _) in self { agent.prefetch(byteCount: Agent.polledBytes) }
+            forEachAgent { $0.prefetchName(of: 0) }
+        }
         if !parts.tables.isEmpty {
             forEachAgent { $0.prefetchTables() }
             for key in parts.tables { forEachAgent { $0.prefetchRows(key) } }

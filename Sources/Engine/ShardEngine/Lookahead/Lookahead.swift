@@ -36,12 +36,12 @@ extension Shard {
 
 extension Agent {
     /// Bytes that all datagrams touch, that counter samples touch, and that queries read.
-    static let sampledBytes = 512, polledBytes = 856, queriedBytes = 232
+    static let sampledBytes = 512, polledBytes = 872, queriedBytes = 232
 }
 
 extension FlowState {
     /// Bytes that samples read, and bytes that queries read.
-    static let sampledBytes = 216, queriedBytes = 248
+    static let sampledBytes = 176, queriedBytes = 208
 }
 
 extension FlowDirectory {

@@ -9,7 +9,9 @@ extension Shard {
     /// Tests the thresholds on the metrics of a structure after a data source's row was updated.
     func test(structure: StructureID, at source: Int, of agent: Agent, arrival: Int64) {
         // Nearly all samples leave nothing to trigger and nothing to rearm.
-        if agent.thresholdStates.count == 0, agent.custom.isEmpty, !agent.mayExceed(watch.levels[Int(structure.index)], at: source) {
+        if !agent.thresholdStates.mayBeTriggered(at: source), agent.custom.isEmpty,
+            !agent.mayExceed(watch.levels[Int(structure.index)], at: source)
+        {
             return
         }
         test(counters: watch.ofStructure[Int(structure.index)], at: source, of: agent, arrival)

@@ -51,6 +51,17 @@ struct ThresholdStates {
     private(set) var count = 0
     /// The earliest time at which any state may be armed again.
     private var firstArming = Int64.max
+    /// Supersets of the keys' values and data sources, modulo 64. They shrink only when the states are rebuilt.
+    private var valueBits: UInt64 = 0, sourceBits: UInt64 = 0
+
+    static func bit(_ index: Int) -> UInt64 { 1 &<< UInt64(truncatingIfNeeded: index) }
+
+    /// False if there is certainly nothing to rearm, so that one triggered threshold does not slow down all samples of the agent.
+    /// - Parameter values: the `bit` of each watched value in question.
+    @inline(__always)
+    func mayBeTriggered(at source: Int, values: UInt64 = .max) -> Bool {
+        count > 0 && valueBits & values != 0 && sourceBits & ThresholdStates.bit(source) != 0
+    }
 
     /// Updates the states of a value after a sample.
     /// - Parameters:
@@ -86,9 +97,7 @@ struct ThresholdStates {
     mutating func removeArmed(asOf instant: Int64, _ thresholds: [ActiveThreshold]) {
         guard firstArming <= instant else { return }
         let before = values
-        values = [:]
-        count = 0
-        firstArming = .max
+        self = ThresholdStates()
         for (key, triggered) in before {
             for state in triggered.states where !state.isArmed(at: instant, timeout: thresholds[state.threshold].timeout) {
                 _ = add(key, state, timeout: thresholds[state.threshold].timeout, flowKey: triggered.flowKey)
@@ -100,9 +109,7 @@ struct ThresholdStates {
     mutating func rearrange(_ newPlaces: [Int: Int], _ thresholds: [ActiveThreshold], _ watch: ThresholdWatch) {
         guard count > 0 else { return }
         let before = values
-        values = [:]
-        count = 0
-        firstArming = .max
+        self = ThresholdStates()
         for (key, triggered) in before {
             for state in triggered.states {
                 guard let place = newPlaces[state.threshold] else { continue }
@@ -128,6 +135,8 @@ struct ThresholdStates {
         states.insert(state, at: place)
         values[key] = Triggered(states: states, flowKey: flowKey)
         count += 1
+        valueBits |= ThresholdStates.bit(Int(key.value))
+        sourceBits |= ThresholdStates.bit(Int(key.source))
         firstArming = min(firstArming, state.belowFrom.addingSaturated(timeout))
         return true
     }

@@ -45,10 +45,14 @@ package struct AgentView {
 
     /// Calls `body` with the values of a metric, at most one per data source, in no particular order.
     package func forEachReading(of metric: MetricName, _ body: (_ source: Int, Reading) -> Void) {
-        let flow = shard.flow(named: metric.name)
         // Names are looked up at every agent, and most have few of them.
-        guard flow != nil || agent.reports(metric) || !agent.custom.isEmpty || !shard.memory.deviceNames.isEmpty else { return }
-        forEachReading(of: [metric], flows: [flow]) { _, source, reading in body(source, reading) }
+        guard mayHave(metric) else { return }
+        forEachReading(of: [metric], flows: [shard.flow(named: metric.name)]) { _, source, reading in body(source, reading) }
+    }
+
+    /// False if certainly no data source has the metric.
+    package func mayHave(_ metric: MetricName) -> Bool {
+        agent.reports(metric) || !agent.custom.isEmpty || !shard.memory.deviceNames.isEmpty || shard.flow(named: metric.name) != nil
     }
 
     /// Calls `body` with the values of several metrics, at most one per metric and data source, in no particular order.
@@ -93,7 +97,7 @@ package struct AgentView {
             for place in structure.columns.indices {
                 let column = Catalogue.ColumnReference(
                     structure: table.key.structure, column: place, instance: table.key.instance)
-                guard let value = value(structure.columns[place].storage, table, row),
+                guard let value = table.value(structure.columns[place].storage, row),
                     !catalogue.preferredColumns(to: column).contains(where: { reading($0, source: source) != nil })
                 else { continue }
                 body(
@@ -143,7 +147,7 @@ package struct AgentView {
         var newest: Int64?
         for row in table.rows.indices {
             let state = table.rows[row]
-            guard state.arrival > newest ?? .min, isVisible(table, row), value(storage, table, row) != nil,
+            guard state.arrival > newest ?? .min, isVisible(table, row), table.value(storage, row) != nil,
                 !preferred.contains(where: { reading($0, source: Int(state.source)) != nil })
             else { continue }
             newest = state.arrival
@@ -177,7 +181,7 @@ package struct AgentView {
         guard let place = agent.table(column.table), let row = agent.tables[place].row(ofSource: source),
             isVisible(agent.tables[place], row)
         else { return nil }
-        return value(catalogue.storage(of: column), agent.tables[place], row).map {
+        return agent.tables[place].value(catalogue.storage(of: column), row).map {
             Reading(value: $0, arrival: agent.tables[place].rows[row].arrival)
         }
     }
@@ -193,7 +197,7 @@ package struct AgentView {
                 agent.tables[place].numbers.prefetch((row + 8) * agent.tables[place].numberCount + number)
                 let value = agent.tables[place].numbers[row * agent.tables[place].numberCount + number]
                 if !value.isNaN { body(Int(state.source), Reading(value: .number(value), arrival: state.arrival)) }
-            } else if let value = value(catalogue.storage(of: column), agent.tables[place], row) {
+            } else if let value = agent.tables[place].value(shard.catalogue.storage(of: column), row) {
                 body(Int(state.source), Reading(value: value, arrival: state.arrival))
             }
         }
@@ -202,20 +206,23 @@ package struct AgentView {
     private func isVisible(_ table: StructureTable, _ row: Int) -> Bool {
         table.isVisible(row, asOf: instant.nanoseconds, expiry: expiry)
     }
+}
 
-    private func value(_ storage: CompiledStructure.Column.Storage, _ table: StructureTable, _ row: Int) -> MetricValue? {
+extension StructureTable {
+    @inline(always)
+    fileprivate func value(_ storage: CompiledStructure.Column.Storage, _ row: Int) -> MetricValue? {
         switch storage {
         case .number(let place):
-            let number = table.numbers[row * table.numberCount + place]
+            let number = numbers[row * numberCount + place]
             return number.isNaN ? nil : .number(number)
         case .code(let place, let names):
-            guard let code = UInt32(exactly: table.numbers[row * table.numberCount + place]) else { return nil }
+            guard let code = UInt32(exactly: numbers[row * numberCount + place]) else { return nil }
             return .text(names[code] ?? String(code))
         case .mac(let place):
-            guard let bits = UInt64(exactly: table.numbers[row * table.numberCount + place]) else { return nil }
+            guard let bits = UInt64(exactly: numbers[row * numberCount + place]) else { return nil }
             return .text(MACAddress(bits).description)
         case .text(let place):
-            let text = table.texts[row * table.textCount + place]
+            let text = texts[row * textCount + place]
             return text.isEmpty ? nil : .text(text)
         }
     }

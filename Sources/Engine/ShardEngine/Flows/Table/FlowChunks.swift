@@ -114,10 +114,10 @@ struct FlowChunks: ~Copyable, @unchecked Sendable {
             unsafe blocks.append(FlowBlocks.takeShared())
         }
         count += 1
-        self[count - 1] = FlowTable.Chunk()
-        for place in (count - 1) * FlowChunks.places..<count * FlowChunks.places {
-            free(place)
-            self[entry: place] = FlowTable.Entry()
+        let lines = lines(of: count - 1)
+        lines.head = FlowTable.Chunk()
+        for index in 0..<FlowChunks.places {
+            (lines[tag: index], lines[estimate: index], lines[entry: index]) = (0, FlowTable.noWeight, FlowTable.Entry())
         }
     }
 

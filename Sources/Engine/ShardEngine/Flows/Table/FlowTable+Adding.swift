@@ -9,34 +9,38 @@ extension FlowTable {
     /// - Returns: the index of the flow; `isNew` when it was not there or had expired.
     @inline(always)
     mutating func add(
-        _ key: FlowKeyHead, _ bytes: RawSpan, source: Int, value: Double, isIngress: Bool, at arrival: Int64,
-        moments: Uncounted<MomentCache>? = nil
+        _ key: FlowKeyHead, _ bytes: RawSpan, source: Int, value: Double, isIngress: Bool, at moment: inout Moment
     ) -> (place: Int, isNew: Bool) {
-        if latest.arrival != arrival { begin(arrival, moments) }
-        let first = advance(source) ?? open(source, at: latest)
-        let gained = min(max(0, value), FlowTable.valueMax) * growth(since: first.lines.head.period)
+        let arrival = moment.arrival
+        if !moment.isValid(since: start, shape) || arrival &- newest > shape.lifetime { moment = begin(arrival) }
+        newest = max(newest, arrival)
+        let first = advance(source, to: moment) ?? open(source, at: moment)
+        let gained = min(max(0, value), FlowTable.valueMax) * growth(at: moment, since: first.lines.head.period)
         let found = find(key, bytes, first), flow = found ?? insert(key, bytes, first, at: arrival)
         let (lines, place) = (flow.lines, flow.place)
         let isNew = found == nil || arrival &- lines[entry: place].arrival > shape.lifetime
         if isNew, found != nil { clear(flow, first) }
-        lines[entry: place].weight += gained
+        let weight = lines[entry: place].weight + gained
+        lines[entry: place].weight = weight
         lines[estimate: place] = min(lines[estimate: place] + Float(gained), .greatestFiniteMagnitude)
         if !isIngress { addOutward(gained, place) }
         if arrival >= lines[entry: place].arrival { note(arrival, of: flow, first) }
-        promote(place, lines[entry: place].weight, first.lines)
+        promote(place, weight, first.lines)
         return (place, isNew)
     }
 
-    /// Whether all rates of the data source of the latest sample are certainly below a level, as of that sample.
-    mutating func areRates(of source: Int, below level: Double) -> Bool {
+    /// Whether all rates of a data source are certainly below a level.
+    /// - Parameter moment: as `add` has left it.
+    @inline(__always)
+    mutating func areRates(of source: Int, below level: Double, at moment: Moment) -> Bool {
         guard let head = self[source]?.lines.head else { return false }
         // The margin exceeds all rounding errors.
-        return Double(head.topWeight.nextUp) < 0.999 * level * growth(since: head.period) * shape.smoothing * 1e-9
+        return Double(head.topWeight.nextUp) < 0.999 * level * growth(at: moment, since: head.period) * shape.smoothing * 1e-9
     }
 
-    /// Computes `latest` for the arrival of a sample. The samples of a datagram share it.
+    /// Prepares the table for a sample, and computes its moment.
     @inline(never)
-    private mutating func begin(_ arrival: Int64, _ moments: Uncounted<MomentCache>?) {
+    private mutating func begin(_ arrival: Int64) -> Moment {
         // If all flows have expired, clear the table, exactly as if it were new. Also clear it if time has gone back so far, by
         // decades, that periods cannot be counted.
         let isCountable = start <= arrival || (start - arrival) / shape.landmarkStep < Int64(Int32.max) - Shape.periodsAtOnce
@@ -44,19 +48,19 @@ extension FlowTable {
             for source in possibleSources { remove(source) }
             (start, newest) = (arrival, arrival)
         }
-        newest = max(newest, arrival)
-        guard let moments else { return latest = Moment(arrival, since: start, shape, after: latest) }
-        latest = moments.with { $0.moment(arrival, since: start, shape, after: latest) }
+        return Moment(arrival, since: start, shape)
     }
 
-    /// The weight of the latest sample, relative to one at the landmark.
+    /// The weight of a sample, relative to one at the landmark.
     @inline(__always)
-    private mutating func growth(since period: Int32) -> Double { latest.period == period ? latest.growth : growthOfLate(since: period) }
+    private mutating func growth(at moment: Moment, since period: Int32) -> Double {
+        moment.period == period ? moment.growth : growthOfLate(moment.arrival, since: period)
+    }
 
     /// Mutating for the same reason as `findFurther`.
     @inline(never)
-    private mutating func growthOfLate(since period: Int32) -> Double {
-        exponential(Double(latest.arrival &- landmark(period)) / shape.smoothing)
+    private mutating func growthOfLate(_ arrival: Int64, since period: Int32) -> Double {
+        exponential(Double(arrival &- landmark(period)) / shape.smoothing)
     }
 
     /// The time at which a period begins. Unit: nanoseconds since the Unix epoch.
@@ -80,14 +84,14 @@ extension FlowTable {
         if Int(first.lines.head.top) == place { findTop(first) }
     }
 
-    /// The common case of `open` for the latest sample; nil if the data source is new, must be cleared, or its landmark moved.
+    /// The common case of `open`; nil if the data source is new, must be cleared, or its landmark moved.
     @inline(__always)
-    private mutating func advance(_ source: Int) -> ChunkAtHand? {
+    private mutating func advance(_ source: Int, to moment: Moment) -> ChunkAtHand? {
         guard let first = self[source] else { return nil }
-        let newest = first.lines.head.newest, arrival = latest.arrival
+        let newest = first.lines.head.newest, arrival = moment.arrival
         // Arrivals are not negative, so their difference cannot overflow.
-        guard arrival &- newest <= shape.lifetime, latest.period <= first.lines.head.period else { return nil }
-        if newest < latest.epochStart { grow(first, to: latest.epochStart) }
+        guard arrival &- newest <= shape.lifetime, moment.period <= first.lines.head.period else { return nil }
+        if newest < moment.epochStart { grow(first, to: moment.epochStart) }
         first.lines.head.newest = max(newest, arrival)
         return first
     }

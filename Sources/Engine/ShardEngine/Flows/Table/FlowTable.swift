@@ -64,36 +64,33 @@ struct FlowTable: ~Copyable {
         func landmark(_ period: Int32, since start: Int64) -> Int64 { max(0, start &+ Int64(period) &* landmarkStep) }
     }
 
-    /// The arrival of a sample, with everything that tables derive from it.
+    /// The arrival of a sample, with everything that tables derive from it. Most tables of an agent began at the same time and have the
+    /// same time constant, so they share one for each datagram.
     struct Moment: Sendable, BitwiseCopyable {
         /// Unit: nanoseconds since the Unix epoch.
         let arrival: Int64
-        /// The number of its landmark's period, the landmark itself, and the weight of the sample relative to one at the
-        /// landmark. A late sample may be older than period 0.
-        let period: Int32
-        private let landmark: Int64
-        let growth: Double
+        /// The `start` and the `smoothing` of the tables for which the rest is valid.
+        private var start: Int64 = -1, smoothing = 0.0
+        /// The number of its landmark's period, and the weight of the sample relative to one at the landmark. A late sample may be
+        /// older than period 0.
+        private(set) var period: Int32 = 0, growth = 0.0
         /// The beginning of its epoch (see `FlowAges`).
-        let epochStart: Int64
+        private(set) var epochStart: Int64 = 0
 
-        /// - Parameters:
-        ///   - start: the beginning of period 0.
-        ///   - last: another sample of the same table, whose period is likely the same.
-        init(_ arrival: Int64, since start: Int64, _ shape: Shape, after last: Moment? = nil) {
-            self.arrival = arrival
-            let length = shape.landmarkStep * Shape.periodsAtOnce
-            if let last, last.landmark >= start, arrival >= last.landmark, arrival - last.landmark < length {
-                (period, landmark) = (last.period, last.landmark)
-            } else {
-                period = shape.period(of: arrival, since: start)
-                landmark = shape.landmark(period, since: start)
-            }
-            growth = exponential(Double(arrival - landmark) / shape.smoothing)
-            if let last, arrival >= last.epochStart, arrival - last.epochStart < shape.epoch {
-                epochStart = last.epochStart
-            } else {
-                epochStart = arrival - arrival % shape.epoch
-            }
+        /// Not valid for any table yet.
+        init(_ arrival: Int64) { self.arrival = arrival }
+
+        /// - Parameter start: the beginning of period 0.
+        init(_ arrival: Int64, since start: Int64, _ shape: Shape) {
+            (self.arrival, self.start, smoothing) = (arrival, start, shape.smoothing)
+            period = shape.period(of: arrival, since: start)
+            growth = exponential(Double(arrival - shape.landmark(period, since: start)) / shape.smoothing)
+            epochStart = arrival - arrival % shape.epoch
+        }
+
+        @inline(__always)
+        func isValid(since start: Int64, _ shape: Shape) -> Bool {
+            self.start == start && smoothing.bitPattern == shape.smoothing.bitPattern
         }
     }
 
@@ -134,7 +131,6 @@ struct FlowTable: ~Copyable {
     let shape: Shape
     /// Beginning of period 0, and arrival of the last sample. Unit: nanoseconds since the Unix epoch.
     var start: Int64 = 0, newest: Int64 = 0
-    var latest: Moment
     /// Has the first chunk of each data source, in this table's column.
     let directory: FlowDirectory
     let column: Int
@@ -152,7 +148,6 @@ struct FlowTable: ~Copyable {
     init(shape: Shape, in directory: FlowDirectory = FlowDirectory()) {
         self.shape = shape
         (self.directory, column) = (directory, directory.addColumn())
-        latest = Moment(0, since: 0, shape)
     }
 
     /// The first chunk of a data source, given by its index in the agent's `sources`; nil where it has no flows.
