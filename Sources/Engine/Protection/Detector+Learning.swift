@@ -63,7 +63,9 @@ extension Detector {
         let excluded = (attacks + past.filter { $0.seen + 1 >= Double(start) + phase }).filter {
             $0.decision != .ignore && $0.key.scope != .outgoing
         }
-        for (key, track) in tracks where key.scope == .target && key.target.length >= key.target.blockLength && !track.series.isEmpty {
+        for track in tracks where !track.series.isEmpty {
+            let key = track.key
+            guard key.scope == .target, key.target.length >= key.target.blockLength else { continue }
             let group = policy.groups[track.group], load = track.rate(from: start, until: Double(end))
             guard let factor = policy.learningFactor(of: group),
                 // Rates too small to raise a threshold above the floor need not be stored.

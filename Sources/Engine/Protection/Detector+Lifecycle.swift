@@ -167,8 +167,8 @@ extension Detector {
 
     /// Attacks on single hosts that outlast the one on their prefix get their own rules without a gap.
     private func uncover(_ wide: Attack) {
-        let continuing = tracks.values.filter {
-            $0.attack == nil && now - ($0.proven?.time ?? 0) < Detector.provenSeconds && covers(wide.key, $0.key)
+        let continuing = tracks.filter {
+            !$0.isAttacked && now - ($0.proven?.time ?? 0) < Detector.provenSeconds && covers(wide.key, $0.key)
         }
         for track in continuing.ordered(by: { $0.key.name < $1.key.name }) {
             if let load = track.proven?.load { begin(track, load: load, at: now) }

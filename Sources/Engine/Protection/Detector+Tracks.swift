@@ -11,11 +11,13 @@ extension Detector {
     private static let lifetime = (usual: Double(History.seconds), withEvidence: 300.0)
 
     /// Creates the track if necessary; nil if its target is not protected.
-    func track(_ key: AttackKey) -> Track? {
-        if let track = tracks[key] { return track }
+    /// - Parameter hash: that of the key, if it is known.
+    func track(_ key: AttackKey, hash: Int? = nil) -> Track? {
+        let hash = hash ?? key.hashValue
+        if let track = tracks.find(hash, where: { $0.key == key }) { return track.object }
         guard let group = index.match(key.target)?.group else { return nil }
         let track = Track(key, group: group, thresholds: thresholds(of: key, in: policy.groups[group]))
-        tracks[key] = track
+        tracks.insert(track, hash: hash)
         return track
     }
 
@@ -30,7 +32,7 @@ extension Detector {
             keys = lengths.compactMap { AddressPrefix(target.address, length: $0) }.map { AttackKey($0, kind) }
         }
         if group.groupThresholds[kind.name] != nil, let first = firstPrefix(of: host.group) { keys.append(AttackKey(first, kind, .group)) }
-        let enclosing = keys.filter { !policy.isException(target, within: $0) }.compactMap(track)
+        let enclosing = keys.filter { !policy.isException(target, within: $0) }.compactMap { track($0) }
         (host.enclosing, host.total) = (enclosing, track(AttackKey(target, .total)))
         return enclosing
     }
@@ -42,16 +44,15 @@ extension Detector {
         protected = AddressRanges(policy.groups.flatMap(\.prefixes))
         uncounted = AddressRanges(policy.partners + policy.excludedSources)
         cachedPlan = nil
-        for (key, track) in tracks {
+        tracks.removeAll { track in
             (track.enclosing, track.total) = (nil, nil)
-            guard let group = index.match(key.target)?.group else {
-                // An attack whose track is gone ends with the next poll.
-                tracks[key] = nil
-                continue
-            }
-            (track.group, track.thresholds) = (group, thresholds(of: key, in: policy.groups[group]))
+            // An attack whose track is gone ends with the next poll.
+            guard let group = index.match(track.key.target)?.group else { return true }
+            (track.group, track.thresholds) = (group, thresholds(of: track.key, in: policy.groups[group]))
+            guard track.isAttacked else { return false }
             track.attack?.group = policy.groups[group].name
             track.attack?.thresholds = track.thresholds
+            return false
         }
     }
 
@@ -62,24 +63,29 @@ extension Detector {
         let size = max(seriesCount, tracks.count)
         guard size < 1_000 || size > Detector.seriesMax || abs(now - lastCleanup) >= Detector.lifetime.usual / 2 else { return }
         (cleanups, lastCleanup) = (cleanups + 1, now)
-        let all = Array(tracks.values)
-        for track in all {
+        let cutoff = removeIdleSeries()
+        func isNeeded(_ track: Track) -> Bool { track.isAttacked || !track.series.isEmpty }
+        seriesCount = 0
+        for track in tracks {
+            if let cutoff { track.removeSeries { track.size(of: $0) <= cutoff } }
+            seriesCount += track.series.count
+            guard isNeeded(track), let enclosing = track.enclosing else { continue }
+            track.total?.referenced = cleanups
+            for wider in enclosing { wider.referenced = cleanups }
+        }
+        tracks.removeAll { $0.referenced != cleanups && !isNeeded($0) }
+    }
+
+    /// - Returns: if too many series remain, the size up to which they must be dropped.
+    private func removeIdleSeries() -> Double? {
+        var sizes: [Double] = []
+        for track in tracks {
             track.removeSeries { series in
                 let idle = now - series.lastSample, lifetime = Detector.lifetime
                 return idle > lifetime.usual && (idle > lifetime.withEvidence || !series.excess.isAlive(track.thresholds, at: now))
             }
+            if seriesCount > Detector.seriesMax { for series in track.series { sizes.append(track.size(of: series)) } }
         }
-        seriesCount = all.reduce(0) { $0 + $1.series.count }
-        if seriesCount > Detector.seriesMax {
-            let sizes = all.flatMap { track in track.series.map(track.size) }.sorted(by: >), cutoff = sizes[Detector.seriesMax / 2]
-            for track in all { track.removeSeries { track.size(of: $0) <= cutoff } }
-            seriesCount = all.reduce(0) { $0 + $1.series.count }
-        }
-        func isNeeded(_ track: Track) -> Bool { track.attack != nil || !track.series.isEmpty }
-        for host in tracks.values where host.enclosing != nil && isNeeded(host) {
-            host.total?.referenced = cleanups
-            for track in host.enclosing ?? [] { track.referenced = cleanups }
-        }
-        for track in all where track.referenced != cleanups && !isNeeded(track) { tracks[track.key] = nil }
+        return sizes.count > Detector.seriesMax ? sizes.sorted(by: >)[Detector.seriesMax / 2] : nil
     }
 }

@@ -30,7 +30,7 @@ package final class Detector {
     package internal(set) var baseline = Baseline()
 
     var expectations = Expectations()
-    var tracks: [AttackKey: Track] = [:]
+    var tracks = ObjectSet<Track>()
     /// The tracks with an attack, in the order in which they began.
     var attacked: [Track] = []
     /// nil after a change that may affect it.
@@ -77,7 +77,7 @@ package final class Detector {
         (first, self.now) = (first ?? now, now)
         if updateExpectations() { applyPolicy() }
         if !isComplete || elapsed > Detector.stall || now - lastDatagram > Detector.silence.outage { skip(elapsed) }
-        for sample in samples { count(sample) }
+        forEachPrefetched(samples) { count($0, $1) }
         let events = advance(canEnd: isComplete && now - lastDatagram < Detector.silence.pause, isNewSecond: isNewSecond)
         if isNewSecond {
             if isComplete { learn() }
@@ -88,31 +88,32 @@ package final class Detector {
 
     // MARK: Counting
 
-    private func count(_ sample: FloodSample) {
+    private func count(_ sample: FloodSample, _ hashes: SampleHashes) {
         let packet = sample.packet
         guard !uncounted.contains(packet.source) else { return }
         guard protected.contains(packet.destination) else {
             guard policy.outgoingFactor > 0, !packet.kind.isBulk, !uncounted.contains(packet.destination),
                 let track = track(AttackKey(AddressPrefix(host: packet.source), packet.kind, .outgoing))
             else { return }
-            return count(sample, in: track, isExplained: false, isCovered: false)
+            return count(sample, hashes, in: track, isExplained: false, isCovered: false)
         }
-        guard var host = track(AttackKey(AddressPrefix(host: packet.destination), packet.kind)) else { return }
+        guard var host = track(AttackKey(AddressPrefix(host: packet.destination), packet.kind), hash: hashes.host) else { return }
         if packet.kind == .rst || packet.kind == .pshAck, countsAsTCP(host), let tcp = track(AttackKey(host.key.target, .tcp)) {
             host = tcp
         }
         let enclosing = host.enclosing ?? link(host)
         // The narrowest attack explains a sample, so that an attack on one host is none on its prefix. The widest one covers those inside it.
-        let covering = enclosing.lastIndex { $0.attack?.coversTarget == true } ?? -1
-        count(sample, in: host, isExplained: false, isCovered: covering >= 0)
+        let covering = enclosing.lastIndex { $0.isAttacked && $0.attack?.coversTarget == true } ?? -1
+        count(sample, hashes, in: host, isExplained: false, isCovered: covering >= 0)
         if covering >= 0, host.proven?.time == now { enclosing[covering].provenHosts[packet.destination] = now }
-        var isExplained = host.attack?.explainsItsTraffic == true
+        var isExplained = host.isAttacked && host.attack?.explainsItsTraffic == true
         for (level, track) in enclosing.enumerated() {
-            count(sample, in: track, isExplained: isExplained, isCovered: covering > level)
-            isExplained = isExplained || track.attack?.explainsItsTraffic == true
+            count(sample, hashes, in: track, isExplained: isExplained, isCovered: covering > level)
+            isExplained = isExplained || track.isAttacked && track.attack?.explainsItsTraffic == true
         }
         if let total = host.total {
-            count(sample, in: total, isExplained: host.attack?.confirmed != nil || covering >= 0, isCovered: false)
+            let isConfirmed = host.isAttacked && host.attack?.confirmed != nil
+            count(sample, hashes, in: total, isExplained: isConfirmed || covering >= 0, isCovered: false)
         }
     }
 
@@ -122,11 +123,12 @@ package final class Detector {
         return policy.configuredThresholds(of: .tcp, in: group) != nil && policy.configuredThresholds(of: host.key.kind, in: group) == nil
     }
 
-    private func count(_ sample: FloodSample, in track: Track, isExplained: Bool, isCovered: Bool) {
+    private func count(_ sample: FloodSample, _ hashes: SampleHashes, in track: Track, isExplained: Bool, isCovered: Bool) {
         let time = Double(sample.time) / 1e9
-        guard !track.thresholds.isEmpty || track.attack != nil else { return }
+        guard !track.thresholds.isEmpty || track.isAttacked else { return }
         let known = track.series.count
-        var proven = count(sample, at: time, track.series(at: .agent(sample.agent, sample.viewpoint), time: time), of: track, isExplained)
+        let series = track.series(at: .agent(sample.agent, sample.viewpoint), hash: hashes.vantage, time: time)
+        var proven = count(sample, at: time, series, of: track, isExplained)
         if case .undirectedPort = sample.viewpoint {
             var half = sample
             half.packets /= 2
@@ -139,13 +141,13 @@ package final class Detector {
         if let proven {
             if now - (track.proven?.time ?? 0) > Detector.provenSeconds { track.provenSince = now }
             track.proven = (now, proven)
-            track.attack?.recordProof(of: proven)
+            if track.isAttacked { track.attack?.recordProof(of: proven) }
             // The sum of several floods is proven before each of them, and its only mitigation may be a blackhole: they get a head start.
             let isDue = track.key.kind != .total || hasPassed(1, since: track.provenSince, at: now)
             if track.attack?.confirmed == nil, !isCovered, isDue { begin(track, load: proven, at: time) }
-            if track.attack != nil, track.attack?.isReported == false { resetEvidence(around: track, from: sample.packet.destination) }
+            if track.isAttacked, track.attack?.isReported == false { resetEvidence(around: track, from: sample.packet.destination) }
         }
-        if track.attack != nil, !isExplained { track.profile.add(sample) }
+        if track.isAttacked, !isExplained { track.profile.add(sample) }
     }
 
     /// - Returns: the rate, if this sample completes the proof that it is above the thresholds.
@@ -161,7 +163,7 @@ package final class Detector {
             series.isWitness = true
             series.calm.restart(at: time)
         }
-        guard let level = track.attack?.endLevel else { return proven }
+        guard track.isAttacked, let level = track.attack?.endLevel else { return proven }
         series.calm.add(amount, at: time, thresholds, level: level)
         // Routers need a moment to install a rule.
         let isMatched = track.attack?.focus.matches(sample.packet) == true

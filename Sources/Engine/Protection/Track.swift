@@ -22,24 +22,26 @@ final class Track {
     var enclosing: [Track]?
     /// For a host: the track of all kinds together.
     var total: Track?
-    var attack: Attack?
+    private(set) var series = ObjectSet<Series>()
+    /// The latest clean-up at which a host's track referred to this one.
+    var referenced = 0
+    /// Equals `attack != nil`, without copying the attack.
+    private(set) var isAttacked = false
+    /// During an attack on a prefix: the hosts inside it whose traffic does not prolong it.
+    var remainingHosts: Set<IPAddress> = []
+    // Samples read the properties up to here.
+    /// An attack is larger than all the rest, so tracks share this array until they change it.
+    private var attackStorage = Track.noAttack
     /// Recent samples of the attack.
     var profile = AttackProfile()
     /// When an excess was last proven, and its rate.
     var proven: (time: Double, load: Load)?
     /// The first of the latest proofs that followed one another closely.
     var provenSince = 0.0
-    /// During an attack on a prefix: when hosts inside it last exceeded their own thresholds, and those whose traffic does not prolong it.
-    var provenHosts: [IPAddress: Double] = [:], remainingHosts: Set<IPAddress> = []
-    /// The latest clean-up at which a host's track referred to this one.
-    var referenced = 0
-    private(set) var series: [Series] = []
-    /// Those of `series`, so that a search does not wait for each of them.
-    private var vantages: [Vantage] = []
-    /// Empty while there are few series, as with most hosts; a prefix's traffic can pass thousands of agents.
-    private var seriesByVantage: [Vantage: Series] = [:]
+    /// During an attack on a prefix: when hosts inside it last exceeded their own thresholds.
+    var provenHosts: [IPAddress: Double] = [:]
 
-    private static let searchedMax = 16
+    private static let noAttack: [Attack?] = [nil]
 
     init(_ key: AttackKey, group: Int, thresholds: Thresholds) {
         self.key = key
@@ -47,15 +49,23 @@ final class Track {
         self.thresholds = thresholds
     }
 
-    func series(at vantage: Vantage, time: Double) -> Series {
-        if series.count > Track.searchedMax, seriesByVantage.isEmpty { for one in series { seriesByVantage[one.vantage] = one } }
-        if let known = seriesByVantage.isEmpty ? vantages.firstIndex(of: vantage).map({ series[$0] }) : seriesByVantage[vantage] {
-            return known
+    var attack: Attack? {
+        _read { yield attackStorage[0] }
+        _modify {
+            defer {
+                isAttacked = attackStorage[0] != nil
+                if !isAttacked { attackStorage = Track.noAttack }
+            }
+            yield &attackStorage[0]
         }
+    }
+
+    /// - Parameter hash: that of the vantage point, if it is known.
+    func series(at vantage: Vantage, hash: Int? = nil, time: Double) -> Series {
+        let hash = hash ?? vantage.hashValue
+        if let known = series.find(hash, where: { $0.vantage == vantage }) { return known.object }
         let new = Series(vantage, since: attack?.seen ?? time)
-        series.append(new)
-        vantages.append(vantage)
-        if !seriesByVantage.isEmpty { seriesByVantage[vantage] = new }
+        series.insert(new, hash: hash)
         return new
     }
 
@@ -63,19 +73,19 @@ final class Track {
     func size(of series: Series) -> Double { thresholds.excess(of: series.history.sum) }
 
     /// Those that have seen the current attack stay.
-    func removeSeries(where isObsolete: (Series) -> Bool) {
-        let count = series.count
-        series.removeAll { (attack == nil || !$0.isWitness) && isObsolete($0) }
-        if series.count != count { (seriesByVantage, vantages) = ([:], series.map(\.vantage)) }
-    }
+    func removeSeries(where isObsolete: (Series) -> Bool) { series.removeAll { (!isAttacked || !$0.isWitness) && isObsolete($0) } }
 
     /// The vantage points that have seen the attack; all of them after a takeover, until one has.
-    var witnesses: [Series] { series.contains(where: \.isWitness) ? series.filter(\.isWitness) : series }
+    var witnesses: [Series] { series.contains(where: \.isWitness) ? series.filter(\.isWitness) : Array(series) }
 
     /// The mean rate over some of the detector's seconds, of which the last may be incomplete.
     func rate(from first: Int, until end: Double) -> Load {
         series.reduce(Load()) { $0.joined(with: $1.history.rate(from: first, until: end)) }
     }
+}
+
+extension ObjectSet<Track> {
+    subscript(key: AttackKey) -> Track? { find(key.hashValue) { $0.key == key }?.object }
 }
 
 /// A track's traffic at one vantage point.
@@ -134,6 +144,8 @@ struct History {
 
     func rate(from first: Int, until end: Double) -> Load {
         var sum = SIMD3<Float>.zero, second = max(first, newest - History.seconds + 1, 0)
+        // The compiler (6.3) would copy the array for each element.
+        let amounts = amounts.span
         while second <= newest, Double(second) < end {
             sum += amounts[second % History.seconds]
             second += 1
