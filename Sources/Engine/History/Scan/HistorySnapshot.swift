@@ -93,6 +93,20 @@ final class HistorySnapshot {
         }
     }
 
+    /// Removes the blocks of the parts' layers that certainly have no entry of any of these agents at that agent's stored times.
+    func removeBlocks(of parts: [Part], without times: [IPAddress: Intervals]) {
+        let wanted = times.flatMap { agent, times in times.ranges.map { (agentHash: agent.stableHash, interval: $0) } }
+            .ordered { $0.interval.lowerBound < $1.interval.lowerBound }
+        for layer in Set(parts.map(\.layer)) {
+            slices[layer].removeAll { slice in
+                guard let interval = slice.extent?.interval else { return true }
+                return !wanted.lazy.prefix { $0.interval.lowerBound < interval.upperBound }.contains {
+                    $0.interval.overlaps(interval) && slice.block.mayContain(agentHash: $0.agentHash)
+                }
+            }
+        }
+    }
+
     /// Calls `body` with the entries of the parts and their payloads, in no particular order. The snapshot cannot be used afterwards:
     /// it releases its memory as soon as possible, so that a long scan retains little that has been evicted.
     /// - Parameters:

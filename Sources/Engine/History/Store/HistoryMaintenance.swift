@@ -34,13 +34,9 @@ package final class HistoryMaintenance {
     }
 
     private func copyPins(settled: Int64, now: Int64) {
-        let (pending, floor, horizon) = store.state.withLock { ($0.pendingPins, $0.floor, $0.layers[0].horizon) }
+        let (pending, floor, horizon) = store.state.withLock { ($0.pendingPins, $0.floor, $0.horizon(of: .original)) }
         guard !pending.isEmpty else { return }
-        // Until something has been evicted, the reach is only known to be the time since the start.
-        let evicted = store.state.withLock { $0.layers[DatagramForm.compact.layer(rank: 0)].horizon }
-        let reach = now - max(evicted, store.seen?.lowerBound ?? now)
-        let pause = min(HistoryMaintenance.decodingInterval, (reach - HistoryMaintenance.lateness) / 4)
-        let isDue = lastDecoding.map { now - $0 >= pause } ?? true
+        let isDue = lastDecoding.map { now - $0 >= decodingPause(at: now) } ?? true
         if isDue { lastDecoding = copy(pending, as: .compact, in: floor..<max(floor, settled)) ? now : nil }
         // At high rates, waiting for late datagrams would lose the originals of all others.
         copy(pending, as: .original, in: floor..<max(floor, settled, horizon > floor ? min(now, horizon / 2 + now / 2) : 0))
@@ -52,6 +48,18 @@ package final class HistoryMaintenance {
                 state.pendingPins[agent] = left?.isEmpty == false ? left : nil
             }
         }
+    }
+
+    /// Short enough to copy pins before they leave the complete tier.
+    private func decodingPause(at now: Int64) -> Int64 {
+        let (evicted, isShareHalfUsed) = store.state.withLock { state in
+            let bytes = state.layers[DatagramForm.compact.layers].reduce(0) { $0 + $1.sealedBytes }
+            return (state.horizon(of: .compact), bytes > state.bytesMax / 100 * Layer.compactShare / 2)
+        }
+        let start = store.seen?.lowerBound ?? now
+        guard evicted > start || isShareHalfUsed else { return HistoryMaintenance.decodingInterval }
+        // Until something has been evicted, the reach is only known to be the time since the start.
+        return min(HistoryMaintenance.decodingInterval, (now - max(evicted, start) - HistoryMaintenance.lateness) / 4)
     }
 
     /// - Returns: whether compact frames were read.
@@ -68,6 +76,8 @@ package final class HistoryMaintenance {
         }
         let levels = all.ranges.flatMap { snapshot.levels(in: $0, for: form == .original ? .payload : .datagrams) }
         let parts = snapshot.parts(of: levels, level: 0)
+        // A new pin reaches minutes back, where nearly every block has one of the agents that were pinned before.
+        snapshot.removeBlocks(of: parts, without: due)
         let unreadable = snapshot.read(parts, agents: Set(due.keys), isCancelled: { false }) { entry, payload, part in
             guard due[entry.agent]?.contains(entry.arrival) == true else { return }
             var copy = entry
@@ -79,4 +89,9 @@ package final class HistoryMaintenance {
         store.state.withLock { $0.metadata[pins: form] = pins }
         return levels.contains { $0.form == .compact }
     }
+}
+
+extension HistoryStore.State {
+    /// Where the complete tier begins. Any rank can decide this: the lowest one is empty unless some agent is very busy.
+    fileprivate func horizon(of form: DatagramForm) -> Int64 { layers[form.layers].reduce(0) { max($0, $1.horizon) } }
 }

@@ -49,10 +49,13 @@ package enum Layer {
     /// The number of datagrams that one represents at a level.
     static func oneIn(level: Int, rarity: Int) -> Int { 1 << (2 * max(0, level - rarity)) }
 
+    /// Compact datagrams are not evicted while they take less than this percentage of the evictable bytes.
+    static let compactShare = 36
+
     /// The shares of the budget in percent, and the relative sizes of the layers within each. A share that is not used goes to the
     /// others. A compact layer gets two thirds as much as the one below it, and so reaches up to 2.7 times as far back.
     private static let groups: [(share: Int, layers: [(layer: Int, size: Double)])] = [
-        (36, Array(zip(DatagramForm.compact.layers, sequence(first: 1) { $0 / 1.5 }))),
+        (compactShare, Array(zip(DatagramForm.compact.layers, sequence(first: 1) { $0 / 1.5 }))),
         (14, Array(zip(DatagramForm.original.layers, sequence(first: 1) { $0 / 2 }))),
         (40, Array(zip(ports, [1, 1, 2]))),
         (10, [(DatagramForm.original.pinned, 2), (DatagramForm.compact.pinned, 1)]),

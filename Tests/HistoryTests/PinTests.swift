@@ -1,0 +1,89 @@
+// Pinned datagrams are copied before they are downsampled, however their copying is postponed.
+
+import Bytes
+import DatagramBuilding
+import Queries
+import SFlow
+import SeededRandom
+import Testing
+
+@testable import History
+
+/// Agents that send 25 datagrams per second each into a small history: so few that none has the lowest rank.
+private struct PinnedTraffic {
+    let history = RecordedHistory(bytesMax: 1 << 20)
+    private(set) var now = start
+    var random: SeededGenerator
+    private let maintenance: HistoryMaintenance
+    private var sequences: [UInt32: UInt32] = [:]
+
+    init(seed: UInt64) { (random, maintenance) = (SeededGenerator(seed: seed), HistoryMaintenance(history.store)) }
+
+    /// - Parameter groups: of sixteen agents each.
+    mutating func run(seconds: Int, groups: UInt32) {
+        for number in 0..<400 * UInt32(seconds) {
+            for group in 0..<groups { send(from: 1 + 16 * group + number % 16) }
+            now += second / 400
+            if number % 100 == 99 { maintenance.run() }
+        }
+    }
+
+    private mutating func send(from agent: UInt32) {
+        let sequence = sequences[agent, default: 0] + 1
+        sequences[agent] = sequence
+        let samples = (0..<4).map {
+            Framed.packet(
+                4 * sequence + $0, DataSource(classNumber: 0, index: 1), from: .random(in: 1...1 << 30, using: &random),
+                to: .random(in: 1...1 << 30, using: &random), frameBytes: 100)
+        }
+        let uptime = UInt32((now - start) / 1_000_000)
+        history.ingest(Datagram(agent: IPAddress(v4: agent), sequence: sequence, uptime: uptime, samples).bytes, at: now)
+    }
+
+    func pin(_ agent: IPAddress, _ interval: Range<Int64>) async {
+        await RecordedHistory.coordinator([history]).pin([agent: Intervals(interval)])
+    }
+
+    func expectOnlyComplete(_ agent: IPAddress, _ interval: Range<Int64>, keys: String = "ipttl") async throws {
+        var query = HistoryFlowsQuery(keys: keys, value: "frames")
+        (query.interval, query.isExact) = (interval, true)
+        #expect(try await history.flows(query).oneIn > 1)
+        query.agents = .listed(addresses: [agent], names: [])
+        let pinned = try await history.flows(query), packets = Double(Int64(interval.count) / second * 25 * 4 * 1000)
+        #expect(pinned.oneIn == 1 && pinned.totals.values.reduce(0, +) == packets, "from second \((interval.lowerBound - start) / second)")
+    }
+}
+
+@Suite struct Pins {
+    /// From the start until long after the first eviction. The complete tier reaches less far back than a pin may otherwise wait.
+    @Test(arguments: seeds(2)) func aNewPinEverySecond(seed: UInt64) async throws {
+        var traffic = PinnedTraffic(seed: seed), pins: [(agent: IPAddress, interval: Range<Int64>)] = []
+        traffic.run(seconds: 5, groups: 3)
+        for _ in 0..<20 {
+            let agent = IPAddress(v4: .random(in: 1...16, using: &traffic.random)), first = traffic.now - 4 * second
+            pins.append((agent, first..<first + second))
+            await traffic.pin(agent, first..<first + second)
+            traffic.run(seconds: 1, groups: 3)
+        }
+        traffic.run(seconds: 12, groups: 3)
+        for (agent, interval) in pins { try await traffic.expectOnlyComplete(agent, interval) }
+    }
+
+    @Test(arguments: [20, 22, 24]) func aFloodShortensTheReach(quietSeconds: Int) async throws {
+        var traffic = PinnedTraffic(seed: 1)
+        let agent = IPAddress(v4: 1), interval = start + 12 * second..<start + 28 * second
+        await traffic.pin(agent, interval)
+        traffic.run(seconds: quietSeconds, groups: 1)
+        traffic.run(seconds: 14, groups: 4)
+        try await traffic.expectOnlyComplete(agent, interval)
+    }
+
+    /// Originals reach less far back than late datagrams are awaited.
+    @Test func originalsAreCopiedEarlyAtHighRates() async throws {
+        var traffic = PinnedTraffic(seed: 1)
+        let agent = IPAddress(v4: 1), interval = start + 5 * second..<start + 6 * second
+        await traffic.pin(agent, interval)
+        traffic.run(seconds: 10, groups: 1)
+        try await traffic.expectOnlyComplete(agent, interval, keys: "ipid")
+    }
+}
