@@ -26,6 +26,8 @@ TOOLS = SHARED / "bench"
 CLONE_NEWNET = 0x40000000
 # Live runs are in a network namespace of their own, where this port is free and the UDP statistics count nothing else.
 PORT = 6343
+# A single comparison says little on shared cores.
+ROUNDS = 3
 SITE = "--leaves 200 --spines 16 --hosts 24 --elephants 600 --mice 1500 --rate 4000"
 FABRIC = "--spines 16 --hosts 16 --rate 5000 --polling 10 --duration 25"
 QUERIES = {
@@ -54,9 +56,10 @@ class Cost(NamedTuple):
     loss: float
     megabytes: float
 
-    def cells(self, peer: "Cost | None") -> list[str]:
-        return [f"{self.microseconds:.1f}", f"{self.microseconds * self.rate / 1e6:.2f}",
-                f"{self.microseconds / peer.microseconds:.2f}" if peer else "", f"{100 * self.loss:.1f} %", f"{self.megabytes:,.0f} MB"]
+    @property
+    def cores(self) -> float:
+        """What the whole load would need, lost datagrams included."""
+        return self.microseconds * self.rate / 1e6
 
 
 class Features(NamedTuple):
@@ -69,9 +72,17 @@ class Features(NamedTuple):
 
 def predicted_cores(rate: float, agents: int, ports: int, features: Features) -> float:
     """The formula of deploy/docs/sizing.md."""
-    per_datagram = 3.8 + 0.55 * features.definitions + 0.2 * features.thresholds + 2.3 * features.history + (features.ddos_pairs > 0)
-    per_second = 4 * agents + ports * (0.7 + 0.09 * features.definitions) + 2.2 * features.ddos_pairs
+    per_datagram = 3.4 + 0.42 * features.definitions + 0.2 * features.thresholds + 2 * features.history + (features.ddos_pairs > 0)
+    per_second = 6 * agents + ports * (0.45 + 0.07 * features.definitions) + 1.6 * features.ddos_pairs
     return (rate * per_datagram + per_second) / 1e6
+
+
+def spread(values: list[float], decimals: int) -> str:
+    """The median, and the range if the values differ."""
+    if not values:
+        return ""
+    least, median, most = (f"{value:,.{decimals}f}" for value in (min(values), statistics.median(values), max(values)))
+    return median if least == most else f"{median} ({least}–{most})"
 
 
 def run(*command: object) -> list[dict[str, str]]:
@@ -174,7 +185,7 @@ class Benchmark:
                 peer.kill()
 
     def floor(self, load: Load, definitions: int, history_megabytes: int) -> Cost:
-        run("cc", "-O3", "-o", self.work / "floor", ROOT / "Tests/floor.c")
+        run("cc", "-O3", "-march=native", "-o", self.work / "floor", ROOT / "Tests/floor.c", "-lm", "-lzstd")
         with subprocess.Popen(list(map(str, [self.work / "floor", PORT, definitions, history_megabytes]))) as floor:
             try:
                 wait_until("the C program listens", lambda: f":{PORT:04X} " in proc("net/udp"), 30)
@@ -198,29 +209,37 @@ class Benchmark:
         sender = [weir(), "simulate", "--target", f"127.0.0.1:{PORT}", "--duration", seconds, *SITE.split()]
         return Load(sender, seconds, "10.1.0.0/17", warm_up * self.scale)
 
-    def live(self) -> Table:
+    def live_round(self) -> Iterator[tuple[str, Cost, Cost | None]]:
+        """Each set-up's name, its cost, and that of FastNetMon under the same load."""
         load = self.replay(100_000, 10)
-        yield ["Set-up", "µs per datagram", "Cores", "× FastNetMon", "Loss", "Memory"]
-        if peer := self.fastnetmon(load):
-            yield ["FastNetMon", *peer.cells(peer)]
-        yield ["One definition, no history", *self.server(load, "--define", self.one, "--history-memory", 0).cells(peer)]
-        yield ["Its floor in C", *self.floor(load, 1, 0).cells(peer)]
+        yield "Production", self.production(load, "10.128.0.0/16"), (peer := self.fastnetmon(load))
+        if peer:
+            yield "FastNetMon", peer, peer
+        yield "One definition, no history", self.server(load, "--define", self.one, "--history-memory", 0), peer
         with self.cluster("--sflow-port", PORT) as (front, pids):
-            yield ["One definition, cluster", *self.send(load, pids, lambda: front.json("/analyzer/json")["stages"]["shards"]["accepted"]).cells(peer)]
-        yield ["One definition, history on disk", *self.server(load, "--define", self.one, "--data-dir", self.work / "data").cells(peer)]
-        yield ["Ten definitions, no history", *self.server(load, "--define", TOOLS / "definitions.json", "--history-memory", 0).cells(peer)]
-        yield ["Production", *self.production(load, "10.128.0.0/16").cells(peer)]
-        yield ["Its floor in C", *self.floor(load, 10, 256).cells(peer)]
+            yield "One definition, cluster", self.send(load, pids, lambda: front.json("/analyzer/json")["stages"]["shards"]["accepted"]), peer
+        with tempfile.TemporaryDirectory(dir=self.work) as data:
+            yield "One definition, history on disk", self.server(load, "--define", self.one, "--data-dir", data), peer
+        yield "Ten definitions, no history", self.server(load, "--define", TOOLS / "definitions.json", "--history-memory", 0), peer
+        yield "Floor in C: production", self.floor(load, 10, 256), peer
+        yield "Floor in C: one definition", self.floor(load, 1, 0), peer
 
         load = self.site(30)
-        if peer := self.fastnetmon(load):
-            yield ["Ordinary site: FastNetMon", *peer.cells(peer)]
-        site = self.production(load, "10.0.0.0/8")
-        yield [f"Ordinary site: production, {site.rate:,.0f} datagrams/s", *site.cells(peer)]
+        yield "Ordinary site: production", self.production(load, "10.0.0.0/8"), (peer := self.fastnetmon(load))
+        if peer:
+            yield "Ordinary site: FastNetMon", peer, peer
+
+    def live(self) -> Table:
+        yield ["Set-up", "µs per datagram", "Cores", "× FastNetMon", "Loss, %", "Memory, MB"]
+        for rounds in zip(*(list(self.live_round()) for _ in range(ROUNDS if self.scale == 1 else 1)), strict=True):
+            names, costs, peers = zip(*rounds, strict=True)
+            yield [names[0], spread([cost.microseconds for cost in costs], 1), spread([cost.cores for cost in costs], 3),
+                   spread([cost.microseconds / peer.microseconds for cost, peer in zip(costs, peers, strict=True) if peer], 2),
+                   spread([100 * cost.loss for cost in costs], 1), spread([cost.megabytes for cost in costs], 0)]
 
     def sizing(self) -> Table:
         def row(name: str, cost: Cost, agents: int, ports: int, features: Features) -> list[str]:
-            measured, predicted = cost.microseconds * cost.rate / 1e6, predicted_cores(cost.rate, agents, ports, features)
+            measured, predicted = cost.cores, predicted_cores(cost.rate, agents, ports, features)
             return [name, f"{round(cost.rate, -2):,.0f}", f"{measured:.3f}", f"{predicted:.3f}", f"{100 * (predicted / measured - 1):+.0f} %"]
 
         yield ["Set-up", "Datagrams/s", "Cores", "Formula", "Error"]
