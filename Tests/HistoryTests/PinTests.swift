@@ -22,13 +22,13 @@ private struct PinnedTraffic {
     /// - Parameter groups: of sixteen agents each.
     mutating func run(seconds: Int, groups: UInt32) {
         for number in 0..<400 * UInt32(seconds) {
-            for group in 0..<groups { send(from: 1 + 16 * group + number % 16) }
+            for group in 0..<groups { send(from: 1 + 16 * group + number % 16, at: now) }
             now += second / 400
             if number % 100 == 99 { maintenance.run() }
         }
     }
 
-    private mutating func send(from agent: UInt32) {
+    mutating func send(from agent: UInt32, at arrival: Int64) {
         let sequence = sequences[agent, default: 0] + 1
         sequences[agent] = sequence
         let samples = (0..<4).map {
@@ -36,16 +36,16 @@ private struct PinnedTraffic {
                 4 * sequence + $0, DataSource(classNumber: 0, index: 1), from: .random(in: 1...1 << 30, using: &random),
                 to: .random(in: 1...1 << 30, using: &random), frameBytes: 100)
         }
-        let uptime = UInt32((now - start) / 1_000_000)
-        history.ingest(Datagram(agent: IPAddress(v4: agent), sequence: sequence, uptime: uptime, samples).bytes, at: now)
+        let uptime = UInt32((arrival - start) / 1_000_000)
+        history.ingest(Datagram(agent: IPAddress(v4: agent), sequence: sequence, uptime: uptime, samples).bytes, at: arrival)
     }
 
     func pin(_ agent: IPAddress, _ interval: Range<Int64>) async {
         await RecordedHistory.coordinator([history]).pin([agent: Intervals(interval)])
     }
 
-    func expectOnlyComplete(_ agent: IPAddress, _ interval: Range<Int64>, keys: String = "ipttl") async throws {
-        var query = HistoryFlowsQuery(keys: keys, value: "frames")
+    func expectOnlyComplete(_ agent: IPAddress, _ interval: Range<Int64>) async throws {
+        var query = HistoryFlowsQuery(keys: "ipttl", value: "frames")
         (query.interval, query.isExact) = (interval, true)
         #expect(try await history.flows(query).oneIn > 1)
         query.agents = .listed(addresses: [agent], names: [])
@@ -78,12 +78,16 @@ private struct PinnedTraffic {
         try await traffic.expectOnlyComplete(agent, interval)
     }
 
-    /// Originals reach less far back than late datagrams are awaited.
-    @Test func originalsAreCopiedEarlyAtHighRates() async throws {
-        var traffic = PinnedTraffic(seed: 1)
+    /// The originals reach back a little less than the three seconds for which late datagrams are awaited.
+    @Test func aTotalThatIsCompleteIncludesLateDatagrams() async throws {
+        var traffic = PinnedTraffic(seed: 1), query = HistoryFlowsQuery(keys: "ipid", value: "frames")
         let agent = IPAddress(v4: 1), interval = start + 5 * second..<start + 6 * second
         await traffic.pin(agent, interval)
-        traffic.run(seconds: 10, groups: 1)
-        try await traffic.expectOnlyComplete(agent, interval, keys: "ipid")
+        traffic.run(seconds: 8, groups: 1)
+        traffic.send(from: 1, at: interval.upperBound - second / 10)
+        traffic.run(seconds: 6, groups: 1)
+        (query.agents, query.interval, query.isExact) = (.listed(addresses: [agent], names: []), interval, true)
+        let result = try await traffic.history.flows(query), total = result.totals.values.reduce(0, +)
+        #expect(total > 0 && (result.oneIn > 1 || total == 26 * 4 * 1000), "\(total) at 1 in \(result.oneIn)")
     }
 }

@@ -34,11 +34,12 @@ package final class HistoryMaintenance {
     }
 
     private func copyPins(settled: Int64, now: Int64) {
-        let (pending, floor, horizon) = store.state.withLock { ($0.pendingPins, $0.floor, $0.horizon(of: .original)) }
+        let (pending, floor, horizon) = store.state.withLock { ($0.pendingPins, $0.floor, $0.layers[0].horizon) }
         guard !pending.isEmpty else { return }
         let isDue = lastDecoding.map { now - $0 >= decodingPause(at: now) } ?? true
         if isDue { lastDecoding = copy(pending, as: .compact, in: floor..<max(floor, settled)) ? now : nil }
-        // At high rates, waiting for late datagrams would lose the originals of all others.
+        // At high rates, waiting for late datagrams would lose the originals of all others. Not waiting loses the late ones, so this is
+        // limited to networks with very busy agents, which alone have rank 0.
         copy(pending, as: .original, in: floor..<max(floor, settled, horizon > floor ? min(now, horizon / 2 + now / 2) : 0))
         guard isDue else { return }
         store.state.withLock { state in
@@ -53,8 +54,9 @@ package final class HistoryMaintenance {
     /// Short enough to copy pins before they leave the complete tier.
     private func decodingPause(at now: Int64) -> Int64 {
         let (evicted, isShareHalfUsed) = store.state.withLock { state in
-            let bytes = state.layers[DatagramForm.compact.layers].reduce(0) { $0 + $1.sealedBytes }
-            return (state.horizon(of: .compact), bytes > state.bytesMax / 100 * Layer.compactShare / 2)
+            let layers = state.layers[DatagramForm.compact.layers], bytes = layers.reduce(0) { $0 + $1.sealedBytes }
+            // Any rank can end the complete tier: the lowest one is empty unless some agent is very busy.
+            return (layers.reduce(0) { max($0, $1.horizon) }, bytes > state.bytesMax / 100 * Layer.compactShare / 2)
         }
         let start = store.seen?.lowerBound ?? now
         guard evicted > start || isShareHalfUsed else { return HistoryMaintenance.decodingInterval }
@@ -89,9 +91,4 @@ package final class HistoryMaintenance {
         store.state.withLock { $0.metadata[pins: form] = pins }
         return levels.contains { $0.form == .compact }
     }
-}
-
-extension HistoryStore.State {
-    /// Where the complete tier begins. Any rank can decide this: the lowest one is empty unless some agent is very busy.
-    fileprivate func horizon(of form: DatagramForm) -> Int64 { layers[form.layers].reduce(0) { max($0, $1.horizon) } }
 }
