@@ -19,10 +19,13 @@ private struct PinnedTraffic {
 
     init(seed: UInt64) { (random, maintenance) = (SeededGenerator(seed: seed), HistoryMaintenance(history.store)) }
 
-    /// - Parameter groups: of sixteen agents each.
-    mutating func run(seconds: Int, groups: UInt32) {
+    /// - Parameters:
+    ///   - groups: of sixteen agents each.
+    ///   - busyAgent: sends 400 datagrams per second in addition. After 4,096 it has the lowest rank.
+    mutating func run(seconds: Int, groups: UInt32, busyAgent: UInt32? = nil) {
         for number in 0..<400 * UInt32(seconds) {
             for group in 0..<groups { send(from: 1 + 16 * group + number % 16, at: now) }
+            if let busyAgent { send(from: busyAgent, at: now) }
             now += second / 400
             if number % 100 == 99 { maintenance.run() }
         }
@@ -44,13 +47,17 @@ private struct PinnedTraffic {
         await RecordedHistory.coordinator([history]).pin([agent: Intervals(interval)])
     }
 
-    func expectOnlyComplete(_ agent: IPAddress, _ interval: Range<Int64>) async throws {
-        var query = HistoryFlowsQuery(keys: "ipttl", value: "frames")
+    func expectOnlyComplete(_ agent: IPAddress, _ interval: Range<Int64>, keys: String = "ipttl", lateCount: Int64 = 0) async throws {
+        var query = HistoryFlowsQuery(keys: keys, value: "frames")
         (query.interval, query.isExact) = (interval, true)
         #expect(try await history.flows(query).oneIn > 1)
+        query.agents = .listed(addresses: [agent, IPAddress(v4: 20)], names: [])
+        #expect(try await history.flows(query).oneIn > 1)
         query.agents = .listed(addresses: [agent], names: [])
-        let pinned = try await history.flows(query), packets = Double(Int64(interval.count) / second * 25 * 4 * 1000)
-        #expect(pinned.oneIn == 1 && pinned.totals.values.reduce(0, +) == packets, "from second \((interval.lowerBound - start) / second)")
+        let pinned = try await history.flows(query), packets = Double((Int64(interval.count) / second * 25 + lateCount) * 4 * 1000)
+        let comment: Comment = "\(keys) from second \((interval.lowerBound - start) / second)"
+        #expect(pinned.oneIn == 1, comment)
+        #expect(pinned.totals.values.reduce(0, +) == packets, comment)
     }
 }
 
@@ -89,5 +96,23 @@ private struct PinnedTraffic {
         (query.agents, query.interval, query.isExact) = (.listed(addresses: [agent], names: []), interval, true)
         let result = try await traffic.history.flows(query), total = result.totals.values.reduce(0, +)
         #expect(total > 0 && (result.oneIn > 1 || total == 26 * 4 * 1000), "\(total) at 1 in \(result.oneIn)")
+    }
+
+    /// Each second, datagrams arrive for times that have been copied, and for times that have not. Each must count exactly once.
+    @Test func lateDatagramsAreAddedToPins() async throws {
+        var traffic = PinnedTraffic(seed: 1)
+        let agent = IPAddress(v4: 1), interval = start + 4 * second..<start + 5 * second
+        for _ in 0..<4096 { traffic.send(from: 100, at: start) }
+        traffic.run(seconds: 3, groups: 1, busyAgent: 100)
+        await traffic.pin(agent, interval)
+        traffic.run(seconds: 2, groups: 1, busyAgent: 100)
+        for _ in 0..<25 {
+            for arrival in [interval.lowerBound - 1, .random(in: interval, using: &traffic.random), interval.upperBound] {
+                for agent: UInt32 in [1, 2] { traffic.send(from: agent, at: arrival) }
+            }
+            traffic.run(seconds: 1, groups: 1, busyAgent: 100)
+        }
+        // The first key needs the originals.
+        for keys in ["ipid", "ipttl"] { try await traffic.expectOnlyComplete(agent, interval, keys: keys, lateCount: 25) }
     }
 }

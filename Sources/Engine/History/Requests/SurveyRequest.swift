@@ -24,19 +24,18 @@ struct SurveyRequest: HistoryRequest {
         let seen = context.store.seen, snapshot = HistorySnapshot(context.store), listed = context.addresses(agents)
         let (shardCount, holdings) = holdings(in: snapshot, since: seen?.lowerBound)
         var survey = Survey(shardCount: shardCount, agents: listed?.ordered() ?? [], holdings: holdings)
+        var costs = ScanCosts(snapshot, agents: listed)
         switch reading {
         case .status: survey.status = HistoryStatus(snapshot, of: context.store)
         case .datagrams:
             let levels = snapshot.levels(in: interval, for: listed == nil ? .frames : .datagrams)
             for level in Layer.ranks where survey.costs.last ?? .max > ScanPlan.costMax / 1024 {
                 let parts = snapshot.parts(of: levels, level: level), pinned = snapshot.pinned(of: levels, level: level).parts
-                survey.costs.append(snapshot.cost(of: parts, agents: listed) + snapshot.cost(of: pinned, agents: listed) >> level)
+                survey.costs.append(costs.cost(of: parts) + costs.cost(of: pinned) >> level)
             }
         case .ports:
             // A byte of port counters takes about four times as long as a byte of a datagram.
-            survey.costs = Layer.portSteps.indices.map {
-                4 * snapshot.cost(of: snapshot.portParts(in: interval, tier: $0), agents: listed)
-            }
+            survey.costs = Layer.portSteps.indices.map { 4 * costs.cost(of: snapshot.portParts(in: interval, tier: $0)) }
         }
         return survey
     }

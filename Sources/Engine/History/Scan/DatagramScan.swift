@@ -19,6 +19,7 @@ final class DatagramScan {
     private var agents: ScannedAgents
     /// That of the latest entry, if it is selected; `agents` retains it. Frames have the entries of an agent in a row.
     private var agent: Uncounted<ScannedAgent>?
+    /// The coarsest level of an entry that is not pinned.
     private var levelSeen = 0
     private var report = ScanReport()
 
@@ -45,8 +46,13 @@ final class DatagramScan {
         }
         report.unreadable.formUnion(damaged)
         // Downsampling may have left nothing, which must not look like a complete result.
-        if levelSeen == 0 { report.coarsest = max(report.coarsest, oneInMax) }
+        if levelSeen == 0, levelMax > 0, mayLackAgents() { report.coarsest = max(report.coarsest, oneInMax) }
         return report
+    }
+
+    /// Whether downsampling may have removed all datagrams of a selected agent. Pins say nothing about other agents.
+    private func mayLackAgents() -> Bool {
+        listed?.contains { agents[$0].map { !$0.isSeen && $0.coarsestLevel(among: parts) > 0 } ?? false } ?? true
     }
 
     /// nil if the entry does not count.
@@ -70,7 +76,8 @@ final class DatagramScan {
         // Downsampling may have left none of the agent's datagrams in the coarsest interval.
         let coarsest = levelMax == 0 ? 1 : Layer.oneIn(level: agent.coarsestLevel(among: parts), rarity: entry.rarity)
         report.coarsest = max(report.coarsest, weight, coarsest)
-        levelSeen = max(levelSeen, isPinned ? levelMax : level)
+        if !isPinned { levelSeen = max(levelSeen, level) }
+        agent.isSeen = true
         return weight
     }
 }

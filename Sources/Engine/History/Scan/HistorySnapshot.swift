@@ -26,7 +26,7 @@ final class HistorySnapshot {
     }
 
     /// A part within one span of the timeline, with its stored times on disk and in memory.
-    private struct Piece {
+    struct Piece {
         let part: Part, offset: Int64
         let older: Range<Int64>, newer: Range<Int64>
     }
@@ -46,7 +46,8 @@ final class HistorySnapshot {
         metadata = state.metadata
         self.timeline = timeline
         disk = state.disk
-        slices = state.layers.indices.map(state.slices)
+        let pending = state.pendingSlices
+        slices = state.layers.indices.map { state.slices(of: $0, pending: pending) }
         chunks = state.layers.map(\.chunks)
         cuts = state.layers.map(\.horizon)
         missing = state.layers.enumerated().map { layer, contents in
@@ -54,6 +55,12 @@ final class HistorySnapshot {
             missing.formUnion(contents.lost)
             return timeline.clockTimes(missing.clamped(to: 0..<contents.horizon))
         }
+    }
+
+    /// For a second scan of the same moment.
+    init(_ other: HistorySnapshot) {
+        (metadata, timeline, disk) = (other.metadata, other.timeline, other.disk)
+        (slices, chunks, cuts, missing) = (other.slices, other.chunks, other.cuts, other.missing)
     }
 
     func missing(of layer: Int) -> Intervals { missing[layer] }
@@ -68,29 +75,12 @@ final class HistorySnapshot {
         return all.filter { extent in stored.contains { $0.overlaps(extent.interval) } }
     }
 
+    /// The datagrams in memory that have their payload.
+    var originalSlices: [BlockSlice] { Array(slices[DatagramForm.original.layers].joined()) }
+
     /// The times at which a layer is complete in memory.
     func timesInMemory(of layer: Int) -> Intervals {
         timeline.clockTimes(Intervals(from: cuts[layer], to: .max)).subtracting(missing[layer])
-    }
-
-    /// An estimate of the work of reading, as a number of bytes in blocks.
-    func cost(of parts: [Part], agents: Set<IPAddress>?) -> Int {
-        let hashes = agents.map { $0.map(\.stableHash) }, ranges = hashes?.map { $0...$0 }
-        return pieces(of: parts).reduce(0) { sum, piece in
-            var bytes = piece.older.isEmpty ? 0 : disk?.cost(of: piece.part.layer, in: piece.older, agentHashes: ranges) ?? 0
-            for chunk in chunks(of: piece) {
-                let share = chunk.extent.share(in: piece.newer) * FrameSummary.share(of: ranges, in: chunk.frames, chunk.encoding)
-                bytes += Int(Double(chunk.extent.bytes) * share)
-            }
-            for slice in slices(of: piece, agentHashes: hashes) {
-                if let agents {
-                    slice.withBytes { Entry.forEach(in: $0) { entry, _ in if agents.contains(entry.agent) { bytes += entry.byteCount } } }
-                } else {
-                    bytes += Int(Double(slice.range.count) * (slice.extent?.share(in: piece.newer) ?? 0))
-                }
-            }
-            return sum + bytes
-        }
     }
 
     /// Removes the blocks of the parts' layers that certainly have no entry of any of these agents at that agent's stored times.
@@ -158,7 +148,7 @@ final class HistorySnapshot {
         return unreadable
     }
 
-    private func pieces(of parts: [Part]) -> [Piece] {
+    func pieces(of parts: [Part]) -> [Piece] {
         parts.flatMap { part in
             timeline.visible.filter { $0.interval.overlaps(part.interval) }.map { span in
                 var part = part
@@ -171,9 +161,9 @@ final class HistorySnapshot {
         }
     }
 
-    private func chunks(of piece: Piece) -> [Chunk] { chunks[piece.part.layer].filter { $0.extent.interval.overlaps(piece.newer) } }
+    func chunks(of piece: Piece) -> [Chunk] { chunks[piece.part.layer].filter { $0.extent.interval.overlaps(piece.newer) } }
 
-    private func slices(of piece: Piece, agentHashes: [UInt64]?) -> [BlockSlice] {
+    func slices(of piece: Piece, agentHashes: [UInt64]?) -> [BlockSlice] {
         slices[piece.part.layer].filter {
             $0.extent?.interval.overlaps(piece.newer) == true && agentHashes?.contains(where: $0.block.mayContain) ?? true
         }

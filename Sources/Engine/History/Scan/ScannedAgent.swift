@@ -12,6 +12,8 @@ final class ScannedAgent {
     let times: Intervals, pins: Intervals
     let profile: AgentProfile?
     let naming: AgentNaming
+    /// Whether any of its datagrams has counted.
+    var isSeen = false
     private lazy var linksOfLAGs = naming.links(ofLAGs: profile?.lags ?? []) { profile?.interfaceNames[$0] }
     private var classes: [UInt32: PortClass] = [:]
     private var coarsestLevel: Int?

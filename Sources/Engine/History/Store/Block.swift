@@ -47,6 +47,9 @@ package struct BlockSlice: Sendable {
         BlockSlice(block: block, range: range.clamped(to: min(block.journaledBytes.load(ordering: .relaxed), range.upperBound)..<Int.max))
     }
 
+    /// Including the earlier entries of the block.
+    var fromStart: BlockSlice { BlockSlice(block: block, range: 0..<range.upperBound) }
+
     private init(block: Block, range: Range<Int>) { (self.block, self.range) = (block, range) }
 
     func withBytes<Result>(_ body: (RawSpan) -> Result) -> Result { block.withBytes { body($0.extracting(range)) } }
@@ -64,6 +67,8 @@ package final class Block: @unchecked Sendable {
     private let agents0 = Atomic<UInt64>(0), agents1 = Atomic<UInt64>(0), agents2 = Atomic<UInt64>(0), agents3 = Atomic<UInt64>(0)
     /// Number of bytes that are on disk as they are, and in compact form in a journal.
     package let persistedBytes = Atomic(0), journaledBytes = Atomic(0)
+    /// Number of bytes that `PinCopier` has checked for late datagrams.
+    let pinCheckedBytes = Atomic(0)
 
     init(capacity: Int, in memory: BlockMemory) {
         (self.capacity, self.memory) = (capacity, memory)

@@ -125,9 +125,12 @@ extension HistoryStore.State {
         layers[layer].pending.removeAll(where: isDone)
     }
 
+    var pendingSlices: [[BlockSlice]] { layers.map { $0.pending.map(\.slice) } }
+
     /// The entries of a layer that are not in chunks.
-    func slices(of layer: Int) -> [BlockSlice] {
-        let shared = DatagramForm.original.rank(of: layer).map { layers[DatagramForm.compact.layer(rank: $0)].pending.map(\.block) } ?? []
-        return (layers[layer].blocks + shared).map { BlockSlice($0, from: 0) } + layers[layer].pending.map(\.slice)
+    /// - Parameter pending: `pendingSlices`, read once, so that both forms have the same datagrams while an executor appends.
+    func slices(of layer: Int, pending: [[BlockSlice]]) -> [BlockSlice] {
+        let shared = DatagramForm.original.rank(of: layer).map { pending[DatagramForm.compact.layer(rank: $0)].map(\.fromStart) } ?? []
+        return layers[layer].blocks.map { BlockSlice($0, from: 0) } + shared + pending[layer]
     }
 }

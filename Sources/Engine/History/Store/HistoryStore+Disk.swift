@@ -75,7 +75,7 @@ extension HistoryStore {
     package func unsaved(withOriginals: Bool) -> UnsavedHistory {
         let seen = seen
         // Not during a compaction: its chunk would replace a journal that has later entries too.
-        let (state, pending) = encoder.withLock { _ in self.state.withLock { ($0, $0.layers.map { $0.pending.map(\.slice) }) } }
+        let (state, pending) = encoder.withLock { _ in self.state.withLock { ($0, $0.pendingSlices) } }
         var metadata = state.metadata
         metadata.holdings = metadata.holdings.ended(seen: seen?.clamped(to: state.floor..<historyTimeMax))
         let layers = state.layers.enumerated().map { layer, contents in
@@ -86,7 +86,7 @@ extension HistoryStore {
                     Unsaved(content: $0, interval: $0.extent.interval, byteCount: $0.byteCount)
                 }
             } else if withOriginals {
-                unsaved.blocks = state.slices(of: layer).compactMap { slice in
+                unsaved.blocks = state.slices(of: layer, pending: pending).compactMap { slice in
                     let byteCount = slice.range.count - slice.block.persistedBytes.load(ordering: .relaxed)
                     return byteCount > 0
                         ? slice.extent.map { Unsaved(content: slice.block, interval: $0.interval, byteCount: byteCount) } : nil

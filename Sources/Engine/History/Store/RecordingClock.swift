@@ -15,7 +15,7 @@ package struct RecordingClock {
     /// Announcements come every second.
     private static let silenceMax = 5 * second
     /// Older datagrams follow a step back that has not been announced yet.
-    private static let latenessMax = 590 * second
+    static let latenessMax = 590 * second
 
     init(_ store: HistoryStore, writer: Int) { (self.store, self.writer) = (store, writer) }
 
