@@ -14,13 +14,13 @@ import Testing
     }
 
     /// Blocks do not overlap, and start at cache lines; empty regions are freed, except for one.
-    @Test func blocksComeFromRegions() {
-        var blocks = FlowBlocks()
+    @Test(arguments: [1, FlowChunks.blockChunks]) func blocksComeFromRegions(chunkCount: Int) {
+        var blocks = FlowBlocks(chunkCount: chunkCount)
         var taken: [UInt] = []
         while blocks.regionCount < 4 { taken.append(unsafe UInt(bitPattern: blocks.take())) }
         let sorted = taken.sorted()
-        #expect(zip(sorted, sorted.dropFirst()).allSatisfy { $1 - $0 >= UInt(FlowChunks.blockBytes) })
-        #expect(sorted.allSatisfy { $0 % 64 == 0 })
+        #expect(zip(sorted, sorted.dropFirst()).allSatisfy { $1 - $0 >= UInt(chunkCount * FlowChunkLines.byteCount) })
+        #expect(sorted.allSatisfy { $0 % 128 == 0 })
         for block in taken {
             if let block = unsafe UnsafeMutableRawPointer(bitPattern: block) { unsafe blocks.giveBack(block) }
         }

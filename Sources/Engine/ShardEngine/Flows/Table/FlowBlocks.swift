@@ -1,28 +1,32 @@
-// Memory for flow tables: blocks of one size, cut from regions that the kernel maps with one large page each. A sample touches
+// Memory for flow tables: blocks, cut from regions that the kernel maps with one large page each. A sample touches
 // a chunk that has not been used for a while. With 4 KiB pages its address translation would have left the processor's TLB as
 // well, and looking it up takes as long as fetching the chunk.
 
 internal import CPrefetch
 internal import Synchronization
 
-/// All blocks of the process. Tables of all shards share them, since a region per table would stay mostly empty. One block
-/// serves eight chunks, so the lock is rarely taken.
+/// All blocks of one size. Tables of all shards share them, since a region per table would stay mostly empty.
 @safe
 struct FlowBlocks: ~Copyable {
     /// Size and alignment of a region: that of a large page. Unit: bytes.
     private static let regionBytes = 2 << 20
-    private static let blocksPerRegion = regionBytes / FlowChunks.blockBytes
 
-    private static let shared = Mutex(FlowBlocks())
+    private static let shared = Mutex(Pools())
 
-    /// Takes a block of `FlowChunks.blockBytes` from the process's pool. It is aligned to a cache line; its contents are
-    /// undefined.
-    static func takeShared() -> UnsafeMutableRawPointer { unsafe shared.withLock { unsafe Lent($0.take()) }.block }
+    private struct Pools: ~Copyable {
+        var small = FlowBlocks(chunkCount: 1), large = FlowBlocks(chunkCount: FlowChunks.blockChunks)
+    }
+
+    /// Takes a block from the process's pools. It is aligned like a chunk; its contents are undefined.
+    /// - Parameter isLarge: for `FlowChunks.blockChunks` instead of one.
+    static func takeShared(isLarge: Bool) -> UnsafeMutableRawPointer {
+        unsafe shared.withLock { unsafe Lent(isLarge ? $0.large.take() : $0.small.take()) }.block
+    }
 
     /// Returns a block that is not used any more.
-    static func giveBackShared(_ block: UnsafeMutableRawPointer) {
-        let block = unsafe Lent(block)
-        shared.withLock { unsafe $0.giveBack(block.block) }
+    static func giveBackShared(_ block: UnsafeMutableRawPointer, isLarge: Bool) {
+        let lent = unsafe Lent(block)
+        shared.withLock { if isLarge { unsafe $0.large.giveBack(lent.block) } else { unsafe $0.small.giveBack(lent.block) } }
     }
 
     /// Carries a block through the lock's closure. Sendable because a block has one owner.
@@ -32,11 +36,15 @@ struct FlowBlocks: ~Copyable {
         init(_ block: UnsafeMutableRawPointer) { unsafe self.block = block }
     }
 
+    let blockBytes: Int
     private var free: [UnsafeMutableRawPointer] = unsafe []
     /// Number of used blocks, by the address of their region.
     private var used: [UInt: Int] = [:]
 
+    init(chunkCount: Int) { blockBytes = chunkCount * FlowChunkLines.byteCount }
+
     var regionCount: Int { used.count }
+    private var blocksPerRegion: Int { FlowBlocks.regionBytes / blockBytes }
 
     deinit { for region in used.keys { unsafe UnsafeMutableRawPointer(bitPattern: region)?.deallocate() } }
 
@@ -53,7 +61,7 @@ struct FlowBlocks: ~Copyable {
         unsafe prefer_large_pages(region, FlowBlocks.regionBytes)
         used[UInt(bitPattern: region)] = 0
         // `free` is used from its end: the blocks of a region are handed out in ascending order.
-        for place in (0..<FlowBlocks.blocksPerRegion).reversed() { unsafe free.append(region + place * FlowChunks.blockBytes) }
+        for place in (0..<blocksPerRegion).reversed() { unsafe free.append(region + place * blockBytes) }
     }
 
     mutating func giveBack(_ block: UnsafeMutableRawPointer) {
@@ -61,7 +69,7 @@ struct FlowBlocks: ~Copyable {
         unsafe free.append(block)
         used[region, default: 1] -= 1
         // Keep an empty region for the next table until as many blocks are free elsewhere.
-        guard used[region] == 0, unsafe free.count >= 2 * FlowBlocks.blocksPerRegion else { return }
+        guard used[region] == 0, unsafe free.count >= 2 * blocksPerRegion else { return }
         used[region] = nil
         unsafe free.removeAll { unsafe FlowBlocks.region(of: $0) == region }
         unsafe UnsafeMutableRawPointer(bitPattern: region)?.deallocate()

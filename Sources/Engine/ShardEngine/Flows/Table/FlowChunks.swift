@@ -6,8 +6,9 @@
 // byte 0      32            64                 128                              640
 //      | head | 16 × 2 tags | 16 × 4 estimates | 16 × 32 entries              |
 // ```
-// Chunks are allocated eight at a time and never move: all agents grow at the same time when a collector starts, and memory
-// freed by moving would have the wrong size for the next table. Every access checks that the chunk's block exists.
+// Chunks never move: all agents grow at the same time when a collector starts, and memory freed by moving would have the wrong size
+// for the next table. The first eight have a block each, because most hosts have one data source. The others are allocated eight at a
+// time, so that a query reads few pages. Every access checks that the chunk's block exists.
 
 internal import Bytes
 internal import CPrefetch
@@ -55,18 +56,18 @@ struct FlowChunks: ~Copyable, @unchecked Sendable {
     /// Places in a chunk.
     static let places = 16
     private static let byteCount = FlowChunkLines.byteCount
-    /// Chunks per block, the unit of allocation.
-    private static let blockChunks = 1 << blockShift
+    /// Chunks in a large block, and the number of small blocks before the first large one.
+    static let blockChunks = 1 << blockShift
     private static let blockShift = 3
-    /// Size of a block, a multiple of a cache line. Unit: bytes.
-    static let blockBytes = blockChunks * byteCount
 
     private var blocks = unsafe Slab<UnsafeMutableRawPointer>()
     private(set) var count = 0
 
     init() {}
 
-    deinit { for place in unsafe blocks.indices { unsafe FlowBlocks.giveBackShared(blocks[place]) } }
+    deinit {
+        for index in unsafe blocks.indices { unsafe FlowBlocks.giveBackShared(blocks[index], isLarge: index >= FlowChunks.blockChunks) }
+    }
 
     /// Indices of all places, free ones included.
     var allPlaces: Range<Int> { 0..<count * FlowChunks.places }
@@ -110,9 +111,8 @@ struct FlowChunks: ~Copyable, @unchecked Sendable {
 
     /// Adds a chunk with sixteen free places.
     mutating func append() {
-        if count % FlowChunks.blockChunks == 0 {
-            unsafe blocks.append(FlowBlocks.takeShared())
-        }
+        let isLarge = count >= FlowChunks.blockChunks
+        if !isLarge || count % FlowChunks.blockChunks == 0 { unsafe blocks.append(FlowBlocks.takeShared(isLarge: isLarge)) }
         count += 1
         let lines = lines(of: count - 1)
         lines.head = FlowTable.Chunk()
@@ -131,6 +131,8 @@ struct FlowChunks: ~Copyable, @unchecked Sendable {
     /// In bounds: the subscript checks that the block exists, and every block has all of its chunks.
     @inline(__always)
     private func start(of chunk: Int) -> UnsafeMutableRawPointer {
-        unsafe blocks[chunk >> FlowChunks.blockShift] + (chunk & (FlowChunks.blockChunks - 1)) &* FlowChunks.byteCount
+        guard chunk >= FlowChunks.blockChunks else { return unsafe blocks[chunk] }
+        let block = unsafe blocks[FlowChunks.blockChunks &- 1 &+ chunk >> FlowChunks.blockShift]
+        return unsafe block + (chunk & (FlowChunks.blockChunks - 1)) &* FlowChunks.byteCount
     }
 }
