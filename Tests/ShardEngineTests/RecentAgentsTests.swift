@@ -13,11 +13,11 @@ import Testing
         let addresses = Set((0..<count).map { _ in UInt32(truncatingIfNeeded: random.next()) })
         let agents = addresses.sorted().map { Agent(address: IPAddress(v4: $0), arrival: 1) }
         for agent in agents { recent.note(agent, of: count) }
-        let found = agents.map { recent.find($0.address)?.object }
+        let found = agents.map { recent.find($0.address).agent?.object }
         #expect(agents.indices.allSatisfy { found[$0] == nil || found[$0] === agents[$0] })
         #expect(found.count { $0 == nil } <= count / 100)
         recent.forget()
-        let stale = agents.compactMap { recent.find($0.address) }
+        let stale = agents.compactMap { recent.find($0.address).agent }
         #expect(stale.isEmpty)
     }
 
@@ -25,7 +25,7 @@ import Testing
         let shard = Shard(), addresses = (1...count).map { IPAddress(v4: 0x0A00_0000 + $0) }
         send(addresses, to: shard, sequence: 1, at: second)
         send(addresses + [IPAddress(v4: 1)], to: shard, sequence: 2, at: 2 * second)
-        let missing = addresses.count { shard.recentAgents.find($0) == nil }
+        let missing = addresses.count { shard.recentAgents.find($0).agent == nil }
         #expect(missing <= count / 100)
     }
 
@@ -34,9 +34,20 @@ import Testing
         send([address], to: shard, sequence: 1, at: second)
         let expired = shard.agents[address]
         send([address], to: shard, sequence: 2, at: 86_400 * second)
-        let cached = shard.recentAgents.find(address)?.object
+        let cached = shard.recentAgents.find(address).agent?.object
         #expect(cached !== expired)
         #expect(cached === shard.agents[address])
+    }
+
+    /// Both datagrams are read ahead before the first one replaces their agent.
+    @Test func aDatagramThatWasReadAheadGoesToTheNewAgent() {
+        let shard = Shard(), address = IPAddress(v4: 1)
+        send([address], to: shard, sequence: 1, at: second)
+        let expired = shard.agents[address]
+        let datagrams = [2, 3].map { Datagram(agent: address, sequence: $0, uptime: 1_000 * $0, [.packet($0, from: 1)]) }
+        shard.ingest(datagrams.map { MixedStream.Arrival(bytes: $0.bytes, time: 86_400 * second) })
+        #expect(expired?.statistics.datagrams == 1)
+        #expect(shard.agents[address]?.statistics.datagrams == 2)
     }
 
     private func send(_ agents: [IPAddress], to shard: Shard, sequence: UInt32, at time: Int64) {

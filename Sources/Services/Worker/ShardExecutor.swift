@@ -190,11 +190,11 @@ package final class ShardExecutor: Sendable {
     private func take(_ batch: DatagramBatch, _ owned: Owned) {
         if let origin = batch.origin { owned.positions.note(origin) }
         var newest = owned.lastSweep, oldest = Int64.max
-        let recorder = owned.recorder
+        let recorder = owned.recorder.map(Uncounted.init)
         for envelope in batch.envelopes {
             newest = max(newest, envelope.arrival)
             oldest = min(oldest, envelope.arrival)
-            if let recorder {
+            recorder?.with { recorder in
                 if recorder.isStep(to: envelope.arrival) { owned.datagrams.ingestAll() }
                 recorder.clock.note(arrival: envelope.arrival)
             }

@@ -159,6 +159,9 @@ package final class SampleRows {
         count &+= 1
     }
 
+    /// `nextFacts` without preparing them for a sample.
+    package var unusedFacts: Uncounted<SampleFacts> { facts[count] }
+
     /// The object in which to collect the facts of the next sample.
     package var nextFacts: Uncounted<SampleFacts> {
         facts[count].with { $0.beginDatagram(of: agent, weight: weight, arrival: arrival) }

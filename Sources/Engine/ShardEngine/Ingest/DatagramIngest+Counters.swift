@@ -29,10 +29,11 @@ extension DatagramIngest {
         if layout == .hostDescription { SampleNames.noteHostName(of: agent) }
         if layout == .hostAdapters { noteAdapters(body) }
         for index in shard.catalogue.structures(of: layout) {
-            let structure = shard.catalogue.structures[Int(index)]
-            if let wanted = structure.rule.classNumber, wanted != sourceClass { continue }
-            if structure.rule.classNumber == nil, isOverridden(layout) { continue }
-            update(agent, StructureID(index: index), structure, body)
+            // All threads share the structures, so their reference counts are rarely in this core's cache.
+            Uncounted(shard.catalogue.structures[Int(index)]).with { structure in
+                guard structure.rule.classNumber.map({ $0 == sourceClass }) ?? !isOverridden(layout) else { return }
+                update(agent, StructureID(index: index), structure, body)
+            }
         }
         if layout == .interfaceCounters { memory.recording?.notePort(source, of: agent, at: arrival) }
     }

@@ -9,8 +9,6 @@ internal import SFlow
 struct DatagramIngest: DatagramVisitor, ~Copyable {
     let shard: Shard
     let agent: Agent
-    let memory: IngestMemory
-    let samples: SampleRows
     /// Facts about the current sample.
     var facts: Uncounted<SampleFacts>
     let hasFlows: Bool
@@ -54,11 +52,13 @@ struct DatagramIngest: DatagramVisitor, ~Copyable {
         device = place.device
         subAgent = header.subAgent
         time = RecordArrival(arrival: arrival, uptimeMilliseconds: header.uptimeMilliseconds, elementOffset: 0)
-        memory = shard.memory
-        samples = memory.flows.samples
-        facts = samples.nextFacts
+        facts = Uncounted(shard.memory.flows.samples).with { $0.unusedFacts }
         self.weight = UInt32(weight)
     }
+
+    // Stored references would be counted for every datagram.
+    var memory: IngestMemory { shard.memory }
+    var samples: SampleRows { shard.memory.flows.samples }
 
     /// The index of the sample's series in the agent's table, added if necessary; nil for a new one beyond the limit.
     mutating func instance(_ kind: SampleKind, _ dataSource: DataSource) -> Int? {
@@ -74,17 +74,23 @@ struct DatagramIngest: DatagramVisitor, ~Copyable {
     // MARK: Flow samples and notifications
 
     /// Processes samples that were read ahead.
-    mutating func take(_ indices: Range<Int>, in datagram: RawSpan) {
-        for index in indices {
-            memory.laterDatagram.advance()
-            if memory.ahead.samples[index].kind == .plainFlow, takePlain(index, in: datagram) { continue }
-            decodeSample(datagram, at: Int(memory.ahead.samples[index].offset), into: &self)
+    mutating func take(_ indices: Range<Int>, in datagram: RawSpan, _ memory: IngestMemory) {
+        Uncounted(memory.flows).with { batch in
+            Uncounted(batch.samples).with { samples in
+                for index in indices {
+                    memory.laterDatagram.advance()
+                    if memory.ahead.samples[index].kind == .plainFlow, takePlain(index, in: datagram, memory, batch, samples) { continue }
+                    decodeSample(datagram, at: Int(memory.ahead.samples[index].offset), into: &self)
+                }
+            }
         }
     }
 
     /// Most samples come this way, and are counted without their facts.
     /// - Returns: false, and nothing is counted, when the sample has to be decoded.
-    private mutating func takePlain(_ index: Int, in datagram: RawSpan) -> Bool {
+    private mutating func takePlain(
+        _ index: Int, in datagram: RawSpan, _ memory: IngestMemory, _ batch: FlowBatch, _ samples: SampleRows
+    ) -> Bool {
         let sample = memory.ahead.samples.flow(index)
         guard sample.samplingRate != 0 else { return false }
         if sample.omitsDataSource, showsEgress(sample.flowSample) { return false }
@@ -113,7 +119,7 @@ struct DatagramIngest: DatagramVisitor, ~Copyable {
         }
         guard hasFlows else { return true }
         samples.appendPrepared(in: datagram)
-        addOrigin()
+        batch.add(shard, agent, source: source, isIngress: isIngress)
         return true
     }
 
@@ -198,12 +204,6 @@ struct DatagramIngest: DatagramVisitor, ~Copyable {
         noteKeys(datagram)
         guard hasFlows else { return }
         samples.appendFacts(in: datagram)
-        addOrigin()
-    }
-
-    /// Completes the row that was just appended.
-    @inline(__always)
-    private func addOrigin() {
         memory.flows.add(shard, agent, source: source, isIngress: isIngress)
     }
 

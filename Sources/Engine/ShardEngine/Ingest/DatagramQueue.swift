@@ -128,11 +128,9 @@ package final class DatagramQueue {
         for turn in turns {
             if let next = order[ifThere: turn + SampleLookahead.datagramsMax] { prefetch(items[Int(next)]) }
             if let later = order[ifThere: turn + 2 * SampleLookahead.datagramsMax] { items.prefetch(Int(later)) }
-            let item = items[Int(order[turn])], samples = memory.ahead.samples(ofDatagram: turn - turns.lowerBound)
+            let item = items[Int(order[turn])], ahead = memory.ahead.datagrams[turn - turns.lowerBound]
             item.withBytes { bytes in
-                item.shard.with {
-                    $0.ingest(bytes, samples: samples, udpSource: item.udpSource, arrival: item.arrival, weight: item.weight)
-                }
+                item.shard.with { $0.ingest(bytes, ahead, udpSource: item.udpSource, arrival: item.arrival, weight: item.weight) }
             }
         }
     }

@@ -79,8 +79,10 @@ final class FlowBatch {
     func flush(ifWaiting agent: Agent, mayRestart: Bool) { if agent.batchNumber == number, mayRestart || !spansDatagrams { flush() } }
 
     @inline(__always)
-    func beginDatagram(_ header: DatagramHeader, byteCount: Int, weight: UInt32, arrival: Int64, _ active: InstalledDefinitions) {
-        if self.active !== active { prepare(active) }
+    func beginDatagram(
+        _ header: DatagramHeader, byteCount: Int, weight: UInt32, arrival: Int64, _ active: Uncounted<InstalledDefinitions>
+    ) {
+        if self.active.map(Uncounted.init) != active { prepare(active.object) }
         if !samples.hasRoom(forSamples: header.sampleCount, byteCount: byteCount) { flush() }
         self.arrival = arrival
         hasMoment = false

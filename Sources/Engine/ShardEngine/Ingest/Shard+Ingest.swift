@@ -22,23 +22,23 @@ extension Shard {
         memory.ahead.removeAll()
         memory.ahead.read(bytes, udpSource: udpSource, for: self)
         memory.ahead.prefetch()
-        ingest(bytes, samples: memory.ahead.samples(ofDatagram: 0), udpSource: udpSource, arrival: arrival, weight: weight)
+        ingest(bytes, memory.ahead.datagrams[0], udpSource: udpSource, arrival: arrival, weight: weight)
         memory.flows.flush()
     }
 
     /// The same, but flow samples may remain in `memory.flows`.
-    /// - Parameter samples: their indices in `memory.ahead`; nil if they have not been read.
-    func ingest(_ bytes: RawSpan, samples: Range<Int>?, udpSource: IPAddress, arrival: Int64, weight: UInt8) {
-        let arrival = max(1, arrival)
+    /// - Parameter ahead: what `memory.ahead` has read of the datagram.
+    func ingest(_ bytes: RawSpan, _ ahead: SampleLookahead.Datagram, udpSource: IPAddress, arrival: Int64, weight: UInt8) {
+        let arrival = max(1, arrival), samples = ahead.isRead ? ahead.samples : nil
         counters.note(datagramOf: bytes.byteCount)
         let header: DatagramHeader
         do {
-            header = try DatagramHeader(bytes, udpSource: udpSource)
+            header = if let header = ahead.header { header } else { try DatagramHeader(bytes, udpSource: udpSource) }
         } catch {
             counters.refused[error.reason, default: 0] &+= 1
             return
         }
-        guard let agent = openAgent(header, arrival: arrival) else {
+        guard let agent = openAgent(header, recent: ahead.recent, arrival: arrival) else {
             counters.agentsRefused &+= 1
             return
         }
@@ -56,13 +56,15 @@ extension Shard {
             return
         }
         counters.accepted &+= 1
-        memory.flows.beginDatagram(header, byteCount: bytes.byteCount, weight: UInt32(weight), arrival: arrival, installed)
+        Uncounted(memory.flows).with {
+            $0.beginDatagram(header, byteCount: bytes.byteCount, weight: UInt32(weight), arrival: arrival, Uncounted(installed))
+        }
         if asksNames { names.begin(agent, arrival: arrival) }
         var visitor = DatagramIngest(
             shard: self, agent: agent, header, place, arrival: arrival, weight: weight)
         let samplesBefore = counters.samples, notificationsBefore = counters.notifications
         if let samples {
-            visitor.take(samples, in: bytes)
+            Uncounted(memory).with { visitor.take(samples, in: bytes, $0) }
         } else {
             decodeSamples(bytes, header, into: &visitor)
         }
@@ -73,8 +75,8 @@ extension Shard {
 
     /// The agent of a datagram, added if necessary; nil when the shard is full. If all its metrics have expired, the agent
     /// begins anew, exactly as if it had been removed in between; likewise if its last datagram is from the future.
-    private func openAgent(_ header: DatagramHeader, arrival: Int64) -> Uncounted<Agent>? {
-        guard let known = recentAgents.find(header.agent) ?? lookUp(header.agent) else { return addAgent(header.agent, arrival: arrival) }
+    private func openAgent(_ header: DatagramHeader, recent: RecentAgents.Entry, arrival: Int64) -> Uncounted<Agent>? {
+        guard let known = recentAgents.agent(in: recent) ?? lookUp(header.agent) else { return addAgent(header.agent, arrival: arrival) }
         let continues = known.with { agent in
             let silence = arrival - agent.lastArrival
             memory.flows.flush(ifWaiting: agent, mayRestart: silence > expiry.minimum || silence < -Shard.latenessMax)

@@ -20,8 +20,17 @@ struct RecentAgents: ~Copyable {
     private var entries = Slab<Entry>()
     private var generation: UInt32 = 1
 
+    /// An entry without an agent if the address is not in the cache.
     @inline(__always)
-    func find(_ address: IPAddress) -> Uncounted<Agent>? { entries.count > 0 ? agent(in: entries[slot(for: address)], address) : nil }
+    func find(_ address: IPAddress) -> Entry {
+        guard entries.count > 0 else { return Entry() }
+        let entry = entries[slot(for: address)]
+        return agent(in: entry, address) == nil ? Entry() : entry
+    }
+
+    /// The agent of an entry that `find` has returned, unless the cache has been invalidated since.
+    @inline(__always)
+    func agent(in entry: Entry) -> Uncounted<Agent>? { entry.generation == generation ? entry.agent : nil }
 
     @inline(__always)
     func prefetch(_ address: IPAddress) { entries.prefetch(firstSlot(for: address)) }

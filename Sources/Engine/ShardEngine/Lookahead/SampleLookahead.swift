@@ -12,13 +12,16 @@ struct SampleLookahead: ~Copyable {
     /// Number of their samples that are read ahead: several times what Ethernet frames hold.
     private static let samplesMax = 256
 
-    private struct Datagram: BitwiseCopyable {
-        /// nil if unknown.
-        var agent: Uncounted<Agent>?
-        var firstSample = 0, sampleCount = 0
+    struct Datagram: BitwiseCopyable {
+        /// nil if it is invalid.
+        fileprivate(set) var header: DatagramHeader?
+        /// Its agent in the shard's `recentAgents`.
+        fileprivate(set) var recent = RecentAgents.Entry()
+        fileprivate var firstSample = 0, sampleCount = 0
         /// False if the samples have to be decoded one by one.
-        var isRead = false
+        fileprivate(set) var isRead = false
 
+        /// Indices in the lookahead's `samples`.
         var samples: Range<Int> {
             @inline(__always) get { firstSample..<firstSample &+ sampleCount }
         }
@@ -27,7 +30,7 @@ struct SampleLookahead: ~Copyable {
     private(set) var samples = SamplesAhead(count: samplesMax)
     /// For each sample, where its series and its data source most likely are.
     private(set) var hints = Slab(repeating: SeriesHint.none, count: samplesMax)
-    private var datagrams = Slab<Datagram>()
+    private(set) var datagrams = Slab<Datagram>()
 
     mutating func removeAll() {
         datagrams.removeAll()
@@ -38,19 +41,18 @@ struct SampleLookahead: ~Copyable {
     mutating func read(_ bytes: RawSpan, udpSource: IPAddress, for shard: Shard) {
         guard let header = try? DatagramHeader(bytes, udpSource: udpSource) else { return datagrams.append(Datagram()) }
         shard.recentAgents.prefetch(header.agent)
-        let read = samples.read(bytes, header), agent = shard.recentAgents.find(header.agent)
-        agent?.prefetch(byteCount: Agent.sampledBytes)
-        datagrams.append(Datagram(agent: agent, firstSample: read?.lowerBound ?? 0, sampleCount: read?.count ?? 0, isRead: read != nil))
+        let read = samples.read(bytes, header), recent = shard.recentAgents.find(header.agent)
+        recent.agent?.prefetch(byteCount: Agent.sampledBytes)
+        let indices = read ?? 0..<0
+        datagrams.append(
+            Datagram(header: header, recent: recent, firstSample: indices.lowerBound, sampleCount: indices.count, isRead: read != nil))
     }
-
-    /// The indices in `samples`; nil if the samples have to be decoded one by one.
-    func samples(ofDatagram index: Int) -> Range<Int>? { datagrams[index].isRead ? datagrams[index].samples : nil }
 
     /// Prefetches in rounds over all datagrams: each round fetches what the next one reads. No agent may have been removed since `read`.
     mutating func prefetch() {
         for place in datagrams.indices {
             let datagram = datagrams[place]
-            datagram.agent?.with { agent in
+            datagram.recent.agent?.with { agent in
                 agent.prefetchBooks()
                 for index in datagram.samples {
                     agent.instanceTable.prefetchHint(samples[index].dataSource)
@@ -60,7 +62,7 @@ struct SampleLookahead: ~Copyable {
         }
         for place in datagrams.indices {
             let datagram = datagrams[place]
-            datagram.agent?.with { agent in
+            datagram.recent.agent?.with { agent in
                 for index in datagram.samples {
                     let sample = samples[index], isCounter = sample.kind == .counter
                     let hint = agent.instanceTable.hint(isCounter ? .counter : .flow, sample.dataSource)
@@ -72,7 +74,7 @@ struct SampleLookahead: ~Copyable {
         }
         for place in datagrams.indices {
             let datagram = datagrams[place]
-            datagram.agent?.with { agent in
+            datagram.recent.agent?.with { agent in
                 agent.prefetchFlowTables()
                 agent.floodMeter.map(Uncounted.init)?.with { for index in datagram.samples { $0.prefetch(source: hints[index].source) } }
                 for index in datagram.samples where samples[index].kind == .counter { agent.prefetchRows(hints[index].source) }

@@ -61,7 +61,9 @@ final class FlowDirectory {
     /// Prefetches a data source's row. The directory itself must be in the cache.
     @inline(__always)
     func prefetch(_ source: Int) {
-        for column in stride(from: 0, to: min(columnCount, FlowDirectory.columnsPrefetched), by: 8) {
+        words.prefetch(source &<< rowShift)
+        guard columnCount > 8 else { return }
+        for column in stride(from: 8, to: min(columnCount, FlowDirectory.columnsPrefetched), by: 8) {
             words.prefetch(source &<< rowShift | column)
         }
     }
