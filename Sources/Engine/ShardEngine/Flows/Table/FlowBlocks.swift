@@ -37,21 +37,23 @@ struct FlowBlocks: ~Copyable {
     }
 
     let blockBytes: Int
-    private var free: [UnsafeMutableRawPointer] = unsafe []
-    /// Number of used blocks, by the address of their region.
-    private var used: [UInt: Int] = [:]
+    /// The free blocks of each region that has any.
+    private var free: [UnsafeMutableRawPointer: [UnsafeMutableRawPointer]] = unsafe [:]
+    private var freeCount = 0
+    private var regions: Set<UnsafeMutableRawPointer> = unsafe []
 
     init(chunkCount: Int) { blockBytes = chunkCount * FlowChunkLines.byteCount }
 
-    var regionCount: Int { used.count }
+    var regionCount: Int { unsafe regions.count }
     private var blocksPerRegion: Int { FlowBlocks.regionBytes / blockBytes }
 
-    deinit { for region in used.keys { unsafe UnsafeMutableRawPointer(bitPattern: region)?.deallocate() } }
+    deinit { unsafe regions.forEach { unsafe $0.deallocate() } }
 
     mutating func take() -> UnsafeMutableRawPointer {
-        if unsafe free.isEmpty { addRegion() }
-        let block = unsafe free.removeLast()
-        used[unsafe FlowBlocks.region(of: block), default: 0] += 1
+        if freeCount == 0 { addRegion() }
+        let index = unsafe free.startIndex, block = unsafe free.values[index].removeLast()
+        if unsafe free.values[index].isEmpty { unsafe free.remove(at: index) }
+        freeCount -= 1
         return unsafe block
     }
 
@@ -59,23 +61,21 @@ struct FlowBlocks: ~Copyable {
         let region = UnsafeMutableRawPointer.allocate(
             byteCount: FlowBlocks.regionBytes, alignment: FlowBlocks.regionBytes)
         unsafe prefer_large_pages(region, FlowBlocks.regionBytes)
-        used[UInt(bitPattern: region)] = 0
-        // `free` is used from its end: the blocks of a region are handed out in ascending order.
-        for place in (0..<blocksPerRegion).reversed() { unsafe free.append(region + place * blockBytes) }
+        unsafe regions.insert(region)
+        // Lists are used from their end: the blocks of a region are handed out in ascending order.
+        unsafe free[region] = (0..<blocksPerRegion).reversed().map { [blockBytes] in unsafe region + $0 * blockBytes }
+        freeCount += blocksPerRegion
     }
 
     mutating func giveBack(_ block: UnsafeMutableRawPointer) {
-        let region = unsafe FlowBlocks.region(of: block)
-        unsafe free.append(block)
-        used[region, default: 1] -= 1
+        let region = unsafe block - Int(bitPattern: block) & (FlowBlocks.regionBytes - 1)
+        unsafe free[region, default: []].append(block)
+        freeCount += 1
         // Keep an empty region for the next table until as many blocks are free elsewhere.
-        guard used[region] == 0, unsafe free.count >= 2 * blocksPerRegion else { return }
-        used[region] = nil
-        unsafe free.removeAll { unsafe FlowBlocks.region(of: $0) == region }
-        unsafe UnsafeMutableRawPointer(bitPattern: region)?.deallocate()
-    }
-
-    private static func region(of block: UnsafeMutableRawPointer) -> UInt {
-        UInt(bitPattern: block) & ~UInt(regionBytes - 1)
+        guard unsafe free[region]?.count == blocksPerRegion, freeCount >= 2 * blocksPerRegion else { return }
+        unsafe free[region] = nil
+        unsafe regions.remove(region)
+        freeCount -= blocksPerRegion
+        unsafe region.deallocate()
     }
 }
