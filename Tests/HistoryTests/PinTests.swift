@@ -6,6 +6,7 @@ import Queries
 import SFlow
 import SeededRandom
 import Testing
+import Wire
 
 @testable import History
 
@@ -114,5 +115,73 @@ private struct PinnedTraffic {
         }
         // The first key needs the originals.
         for keys in ["ipid", "ipttl"] { try await traffic.expectOnlyComplete(agent, interval, keys: keys, lateCount: 25) }
+    }
+
+    /// Most quarters of a second have no datagram left, and a late one is not downsampled.
+    @Test func aPinOfDownsampledTimesNeverAppearsComplete() async throws {
+        var traffic = PinnedTraffic(seed: 1), query = HistoryFlowsQuery(keys: "ipid", value: "frames"), emptyCount = 0
+        let agent = IPAddress(v4: 1), windows = (0..<8).map { start + 12 * second + $0 * second / 4 }.map { $0..<$0 + second / 4 }
+        traffic.run(seconds: 24, groups: 1)
+        await traffic.pin(agent, start + 12 * second..<start + 14 * second)
+        traffic.run(seconds: 1, groups: 1)
+        (query.agents, query.isExact) = (.listed(addresses: [agent], names: []), true)
+        for window in windows {
+            query.interval = window
+            let before = try await traffic.history.flows(query)
+            traffic.send(from: 1, at: window.lowerBound)
+            traffic.run(seconds: 1, groups: 1)
+            let after = try await traffic.history.flows(query)
+            #expect(before.oneIn > 1 && after.oneIn > 1)
+            let added: Double = after.totals.values.reduce(0, +) - before.totals.values.reduce(0, +)
+            #expect(added == 4_000)
+            if before.totals.isEmpty { emptyCount += 1 }
+        }
+        #expect(emptyCount > 0)
+    }
+
+    /// The quiet agent is exempt from downsampling, and in some intervals its datagram is the only one left.
+    @Test func aQuietAgentDoesNotHideDownsampling() async throws {
+        var traffic = PinnedTraffic(seed: 1), query = HistoryFlowsQuery(keys: "ipid", value: "frames"), windows: [Range<Int64>] = []
+        for _ in 0..<8 {
+            traffic.send(from: 99, at: traffic.now)
+            windows.append(traffic.now..<traffic.now + second / 400)
+            traffic.run(seconds: 1, groups: 1)
+        }
+        traffic.run(seconds: 4, groups: 1)
+        query.isExact = true
+        var aloneCount = 0
+        for window in windows {
+            query.interval = window
+            query.agents = .listed(addresses: [IPAddress(v4: 99)], names: [])
+            let quiet = try await traffic.history.flows(query)
+            for agents in [AgentSelector.all, .listed(addresses: [IPAddress(v4: 1), IPAddress(v4: 99)], names: [])] {
+                query.agents = agents
+                let both = try await traffic.history.flows(query), total = both.totals.values.reduce(0, +)
+                #expect(both.oneIn > 1 || total == 8_000, "\(agents)")
+                if quiet.oneIn == 1, total == 4_000 { aloneCount += 1 }
+            }
+        }
+        #expect(aloneCount > 0)
+    }
+
+    @Test func levelsAreStoredSinceFormat3() throws {
+        var metadata = HistoryMetadata(), levels = PinLevels()
+        let agent = IPAddress(v4: 1)
+        func restored(format: Int, droppingLast count: Int = 0) throws -> HistoryMetadata {
+            var writer = WireWriter()
+            metadata.encode(into: &writer)
+            var reader = WireReader(Array(writer.bytes.dropLast(count)))
+            let restored = try HistoryMetadata(from: &reader, format: format)
+            try reader.finish()
+            return restored
+        }
+        metadata[pins: .compact][agent] = Intervals(10..<40)
+        // Format 2 ends before the two empty dictionaries.
+        #expect(try restored(format: 2, droppingLast: 2)[pins: .compact][agent]?.ranges == [10..<40])
+        levels.insert(Intervals(10..<20), level: 9)
+        levels.insert(Intervals(20..<30), level: 1)
+        metadata[pinLevels: .compact][agent] = levels
+        let stored = try #require(try restored(format: 3)[pinLevels: .compact][agent])
+        #expect([10..<40, 20..<40, 30..<40].map { stored.coarsest(at: Intervals($0)) } == [9, 1, 0])
     }
 }

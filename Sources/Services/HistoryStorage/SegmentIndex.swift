@@ -52,7 +52,7 @@ struct VersionedFile {
     let format: Int
     let contents: [UInt8]
 
-    static let version: UInt8 = 2
+    static let version: UInt8 = 3
     private static let bytesMax = 256 << 20
 
     static func bytes(_ contents: [UInt8]) -> [UInt8] {

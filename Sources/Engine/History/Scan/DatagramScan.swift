@@ -19,8 +19,8 @@ final class DatagramScan {
     private var agents: ScannedAgents
     /// That of the latest entry, if it is selected; `agents` retains it. Frames have the entries of an agent in a row.
     private var agent: Uncounted<ScannedAgent>?
-    /// The coarsest level of an entry that is not pinned.
-    private var levelSeen = 0
+    /// Whether an entry that is not pinned has represented others because of downsampling.
+    private var hasSeenDownsampling = false
     private var report = ScanReport()
 
     init(_ selection: Selection, _ context: ScanContext, for use: DatagramUse) {
@@ -34,7 +34,7 @@ final class DatagramScan {
         (parts, pinnedParts) = (snapshot.parts(of: levels, level: selection.level), pinned.parts)
         levelMax = parts.map(\.level).max() ?? 0
         oneInMax = levelMax > 0 ? snapshot.oneIn(level: levelMax, in: bounds) : 1
-        agents = ScannedAgents(context, selection, pins: pinned.times)
+        agents = ScannedAgents(context, selection, pins: pinned.agents)
         let absent = levels.reduce(Intervals(bounds)) { $0.subtracting(Intervals($1.interval)) }
         for times in selection.times where !absent.isEmpty { report.unreadable.formUnion(times.intersection(absent)) }
     }
@@ -46,13 +46,16 @@ final class DatagramScan {
         }
         report.unreadable.formUnion(damaged)
         // Downsampling may have left nothing, which must not look like a complete result.
-        if levelSeen == 0, levelMax > 0, mayLackAgents() { report.coarsest = max(report.coarsest, oneInMax) }
+        if levelMax > 0, mayLackAgents() { report.coarsest = max(report.coarsest, oneInMax) }
         return report
     }
 
-    /// Whether downsampling may have removed all datagrams of a selected agent. Pins say nothing about other agents.
+    /// Whether downsampling may have removed all datagrams of a selected agent. Pins and quiet agents say nothing about the others.
     private func mayLackAgents() -> Bool {
-        listed?.contains { agents[$0].map { !$0.isSeen && $0.coarsestLevel(among: parts) > 0 } ?? false } ?? true
+        guard let listed else { return !hasSeenDownsampling }
+        return listed.contains { address in
+            agents[address].map { agent in !agent.isSeen && parts.contains { $0.level > 0 && agent.times.overlaps($0.interval) } } ?? false
+        }
     }
 
     /// nil if the entry does not count.
@@ -76,7 +79,7 @@ final class DatagramScan {
         // Downsampling may have left none of the agent's datagrams in the coarsest interval.
         let coarsest = levelMax == 0 ? 1 : Layer.oneIn(level: agent.coarsestLevel(among: parts), rarity: entry.rarity)
         report.coarsest = max(report.coarsest, weight, coarsest)
-        if !isPinned { levelSeen = max(levelSeen, level) }
+        if !isPinned, level > entry.rarity { hasSeenDownsampling = true }
         agent.isSeen = true
         return weight
     }

@@ -53,16 +53,25 @@ extension HistorySnapshot {
         }
     }
 
+    struct AgentPins {
+        var times = Intervals(), levels = PinLevels()
+    }
+
     /// The parts of the pinned layers that have more datagrams than ``parts(of:level:)``, and the times of each agent in them.
-    func pinned(of levels: [Level], level wanted: Int) -> (parts: [Part], times: [IPAddress: Intervals]) {
-        var parts: [Part] = [], times: [IPAddress: Intervals] = [:]
+    func pinned(of levels: [Level], level wanted: Int) -> (parts: [Part], agents: [IPAddress: AgentPins]) {
+        var parts: [Part] = [], agents: [IPAddress: AgentPins] = [:]
         for form in DatagramForm.allCases where !metadata[pins: form].isEmpty {
             var coarser = Intervals()
             for one in levels where one.form == form && one.level > wanted { coarser.insert(one.interval) }
             parts += coarser.subtracting(missing(of: form.pinned)).ranges.map { Part(layer: form.pinned, interval: $0, level: wanted) }
-            for (agent, pinned) in pins(form) { times[agent, default: Intervals()].formUnion(pinned.intersection(coarser)) }
+            for (agent, pinned) in pins(form) {
+                let times = pinned.intersection(coarser)
+                agents[agent, default: AgentPins()].times.formUnion(times)
+                guard !times.isEmpty, let stored = metadata[pinLevels: form][agent] else { continue }
+                agents[agent]?.levels.formUnion(stored.map { timeline.clockTimes($0).intersection(times) })
+            }
         }
-        return (parts, times)
+        return (parts, agents)
     }
 
     func pins(_ form: DatagramForm) -> [IPAddress: Intervals] {

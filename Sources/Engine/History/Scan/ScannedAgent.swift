@@ -10,6 +10,7 @@ internal import ShardEngine
 final class ScannedAgent {
     let address: IPAddress
     let times: Intervals, pins: Intervals
+    private let pinLevels: PinLevels
     let profile: AgentProfile?
     let naming: AgentNaming
     /// Whether any of its datagrams has counted.
@@ -18,21 +19,21 @@ final class ScannedAgent {
     private var classes: [UInt32: PortClass] = [:]
     private var coarsestLevel: Int?
 
-    fileprivate init(_ address: IPAddress, times: Intervals, pins: Intervals, _ context: ScanContext) {
+    fileprivate init(_ address: IPAddress, times: Intervals, pins: HistorySnapshot.AgentPins, _ context: ScanContext) {
         self.address = address
         self.times = times
-        self.pins = pins
+        (self.pins, pinLevels) = (pins.times, pins.levels)
         let profile = context.profiles[address]
         self.profile = profile
         naming = AgentNaming(address, hostName: profile?.hostName, in: context.topology).matching(
             (profile?.interfaceNames.entries ?? []).map { NamedInterface($0.key, name: $0.value, polled: context.deviceNames[address]) })
     }
 
-    /// The coarsest level at which any of the agent's times is read from the layers, rather than from its pins.
+    /// The coarsest level at which any of the agent's times is read, from the layers or from its pins.
     func coarsestLevel(among parts: [HistorySnapshot.Part]) -> Int {
         if let coarsestLevel { return coarsestLevel }
         let unpinned = times.subtracting(pins)
-        let level = parts.reduce(0) { unpinned.overlaps($1.interval) ? max($0, $1.level) : $0 }
+        let level = parts.reduce(pinLevels.coarsest(at: times)) { unpinned.overlaps($1.interval) ? max($0, $1.level) : $0 }
         coarsestLevel = level
         return level
     }
@@ -60,7 +61,7 @@ extension AgentSelector {
 struct ScannedAgents {
     private let context: ScanContext
     private let selection: Selection
-    private let pins: [IPAddress: Intervals]
+    private let pins: [IPAddress: HistorySnapshot.AgentPins]
     private var agents: [IPAddress: ScannedAgent?] = [:]
     /// Frames have the entries of an agent in a row.
     private var last: ScannedAgent?
@@ -68,7 +69,7 @@ struct ScannedAgents {
     /// Forged agent addresses must not fill the memory.
     private static let countMax = 32_768
 
-    init(_ context: ScanContext, _ selection: Selection, pins: [IPAddress: Intervals] = [:]) {
+    init(_ context: ScanContext, _ selection: Selection, pins: [IPAddress: HistorySnapshot.AgentPins] = [:]) {
         self.context = context
         self.selection = selection
         self.pins = pins
@@ -84,7 +85,7 @@ struct ScannedAgents {
             }
             if agents.count >= ScannedAgents.countMax { agents.removeAll(keepingCapacity: true) }
             let times = selection.times[Selection.shard(of: address, count: selection.times.count)]
-            let agent = ScannedAgent(address, times: times, pins: pins[address] ?? Intervals(), context)
+            let agent = ScannedAgent(address, times: times, pins: pins[address] ?? HistorySnapshot.AgentPins(), context)
             let isSelected = !times.isEmpty && (agent.naming.node != nil || ![.topology, .edge, .core].contains(selection.agents))
             agents[address] = .some(isSelected ? agent : nil)
             return isSelected ? agent : nil

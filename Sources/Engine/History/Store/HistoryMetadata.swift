@@ -7,6 +7,7 @@ package struct HistoryMetadata: Sendable {
     var holdings = RecordedIntervals()
     var timeline = Timeline()
     private var originalPins: [IPAddress: Intervals] = [:], compactPins: [IPAddress: Intervals] = [:]
+    private var originalPinLevels: [IPAddress: PinLevels] = [:], compactPinLevels: [IPAddress: PinLevels] = [:]
     /// Earlier times are beyond the retention period.
     package internal(set) var expiredUntil: Int64 = 0
     /// For each layer of port counters, the time up to which it has been computed from the one before.
@@ -18,6 +19,12 @@ package struct HistoryMetadata: Sendable {
     subscript(pins form: DatagramForm) -> [IPAddress: Intervals] {
         get { form == .original ? originalPins : compactPins }
         set { if form == .original { originalPins = newValue } else { compactPins = newValue } }
+    }
+
+    /// Only for agents with times that had been downsampled before they were copied. Formats 1 and 2 do not have these.
+    subscript(pinLevels form: DatagramForm) -> [IPAddress: PinLevels] {
+        get { form == .original ? originalPinLevels : compactPinLevels }
+        set { if form == .original { originalPinLevels = newValue } else { compactPinLevels = newValue } }
     }
 
     /// The time up to which a layer is complete, if datagrams have been recorded up to `until`.
@@ -34,6 +41,8 @@ extension HistoryMetadata {
         writer.write(compactPins)
         writer.write(timeline)
         writer.write(expiredUntil)
+        writer.write(originalPinLevels)
+        writer.write(compactPinLevels)
     }
 
     /// - Parameter format: the version of the history directory.
@@ -46,6 +55,7 @@ extension HistoryMetadata {
             timeline = try reader.value()
             expiredUntil = try reader.value()
         }
+        if format > 2 { (originalPinLevels, compactPinLevels) = (try reader.value(), try reader.value()) }
         guard rolledUntil.count == Layer.ports.count, (rolledUntil + [expiredUntil]).allSatisfy((0...historyTimeMax).contains) else {
             throw reader.fault(.badValue)
         }

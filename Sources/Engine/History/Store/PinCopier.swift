@@ -1,7 +1,7 @@
 // Copies the datagrams of pinned agents and times to the pinned layers, where scans read them instead of the downsampled ones.
 //
-// After each run, those layers have a copy of every datagram in that run's snapshot whose time is pinned. So the next run copies the times
-// that have become due, and for all other pinned times only what has been recorded since: late datagrams.
+// Each run copies the times that have become due. For the other pinned times it copies what has been recorded since the previous run's
+// snapshot: late datagrams, which it finds among the originals in memory.
 
 internal import Bytes
 internal import Synchronization
@@ -32,7 +32,7 @@ final class PinCopier {
         // Only very busy agents have rank 0. Their originals may be evicted before they have settled.
         let end = max(floor, settled, horizon > floor ? min(now, horizon / 2 + now / 2) : 0)
         pinnedUntil = max(pinnedUntil, end)
-        // The originals come first: `snapshot` retains all blocks until it is read, and decoding takes long.
+        // A snapshot retains evicted blocks until it is read, so none may wait for the compact form, whose decoding takes long.
         copy(pending, as: .original, in: floor..<end, from: HistorySnapshot(snapshot))
         guard isLast || lastDecoding.map({ now - $0 >= decodingPause(settled: settled) }) ?? true else { return }
         lastDecoding = copy(pending, as: .compact, in: floor..<max(floor, settled), from: snapshot) ? now : nil
@@ -97,8 +97,18 @@ final class PinCopier {
             copy.payloadBytes = payload.byteCount
             recorder.append(copy, to: form.pinned) { $0.put(payload) }
         }
-        for (agent, times) in due { pins[agent, default: Intervals()].formUnion(times.subtracting(unreadable)) }
-        store.state.withLock { $0.metadata[pins: form] = pins }
+        var pinLevels = snapshot.metadata[pinLevels: form]
+        for (agent, times) in due {
+            pins[agent, default: Intervals()].formUnion(times.subtracting(unreadable))
+            for one in levels where one.level > 0 {
+                pinLevels[agent, default: PinLevels()].insert(times.clamped(to: one.interval), level: one.level)
+            }
+        }
+        for (agent, known) in pinLevels {
+            let left = known.map { $0.intersection(pins[agent] ?? Intervals()) }
+            pinLevels[agent] = left.isEmpty ? nil : left
+        }
+        store.state.withLock { ($0.metadata[pins: form], $0.metadata[pinLevels: form]) = (pins, pinLevels) }
         return levels.contains { $0.form == .compact }
     }
 }
