@@ -224,7 +224,7 @@ class Benchmark:
         yield "Floor in C: production", self.floor(load, 10, 256), peer
         yield "Floor in C: one definition", self.floor(load, 1, 0), peer
 
-        load = self.site(30)
+        load = self.site(60)
         yield "Ordinary site: production", self.production(load, "10.0.0.0/8"), (peer := self.fastnetmon(load))
         if peer:
             yield "Ordinary site: FastNetMon", peer, peer
@@ -248,7 +248,7 @@ class Benchmark:
             yield row("One definition, no history", self.server(load, "--define", self.one, "--history-memory", 0), 1_000, 48_000, Features(1))
             yield row("Ten definitions, history", self.server(load, "--define", ten), 1_000, 48_000, Features(10, history=True))
             yield row("Production", self.production(load, "10.128.0.0/16"), 1_000, 48_000, production)
-        yield row("Ordinary site", self.production(self.site(70, 40), "10.0.0.0/8"), 5_016, 16_000, production._replace(ddos_pairs=8_000))
+        yield row("Ordinary site", self.production(self.site(160, 40), "10.0.0.0/8"), 5_016, 16_000, production._replace(ddos_pairs=8_000))
 
     def history(self) -> Table:
         capture = self.capture(int(200_000 * self.scale), 10_000)
