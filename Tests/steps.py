@@ -20,9 +20,8 @@ SKIPPED = 77
 SLOWEST_SHOWN = 10
 # A low-priority step gets a tenth of the CPU share of the others.
 NICENESS = 10
-# How Swift tests report an expired deadline: the trait `timeLimit`, an expectation of `comesTrue`, and the helpers built on it.
-SWIFT_TIMEOUT = re.compile(
-    r"Time limit was exceeded|Expectation failed: (try )?(await )?comesTrue\b|Late\(what: \"not within |↳ did not come about in time")
+# How the trait `timeLimit` reports a test that hangs. A condition that `comesTrue` found false is a wrong result.
+SWIFT_TIMEOUT = re.compile(r"Time limit was exceeded")
 
 
 @dataclasses.dataclass

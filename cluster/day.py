@@ -25,7 +25,7 @@ import time
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from weirtest import TIMEOUT_STATUS, Late, Server, record, serving, wait_until
+from weirtest import TIMEOUT_STATUS, Late, Server, Unmet, record, serving, wait_until
 from weirtest.clusters import Cluster, Coordinator, Etcd, Node, free_port
 from weirtest.links import Link
 from weirtest.traffic import THRESHOLD, Client, Traffic
@@ -372,7 +372,8 @@ def main() -> int:
         except Late as late:
             print(f"{late}\n{cluster.log()[-4000:]}")
             has_died = any(program.has_crashed or program.has_failed_unnoticed for program in record.programs)
-            return TIMEOUT_STATUS if day.is_well and not has_died else 1
+            is_wrong = isinstance(late, Unmet) or not day.is_well
+            return 1 if is_wrong or has_died else TIMEOUT_STATUS
     has_passed = day.is_well and not any(program.has_crashed for program in record.programs)
     print("passed" if has_passed else "FAILED")
     return 0 if has_passed else 1

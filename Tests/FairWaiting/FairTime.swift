@@ -43,8 +43,10 @@ package enum FairTime {
 package func comesTrue(within seconds: Double = 60, _ condition: () async throws -> Bool) async throws -> Bool {
     let end = FairTime.now + .seconds(seconds)
     while true {
+        // The last check begins after the deadline, so that a stalled test does not judge an outdated result.
+        let isLast = FairTime.now >= end
         if try await condition() { return true }
-        guard FairTime.now < end else { return false }
+        if isLast { return false }
         try await Task.sleep(for: .milliseconds(2))
     }
 }

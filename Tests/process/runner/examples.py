@@ -5,9 +5,10 @@ import pathlib
 import random
 import signal
 import subprocess
+from unittest.mock import Mock
 
 import pytest
-from weirtest import Program, check, equal, figure, skip, wait_until
+from weirtest import Late, Program, Refused, check, equal, figure, skip, wait_equal, wait_until
 
 
 @pytest.fixture(autouse=True)
@@ -20,7 +21,7 @@ def attempt(request):
 
 
 def time_out():
-    wait_until("the expected value", lambda: False, 0)
+    wait_equal("the expected value", Mock(side_effect=ConnectionRefusedError), 1, 0)
 
 
 def shell(command):
@@ -58,6 +59,30 @@ def test_timeout_of_whole_test():
 
 def test_error_wrong_result(attempt):
     equal("the attempt", attempt, 2)
+
+
+def test_error_wrong_value_at_deadline():
+    wait_equal("copies", lambda: 207, 205, 0)
+
+
+def test_error_false_condition_at_deadline(attempt):
+    wait_until("the second attempt", lambda: attempt == 2, 0)
+
+
+def test_error_status_at_deadline():
+    wait_until("a response", Mock(side_effect=Refused("GET /: 500")), 0)
+
+
+@pytest.mark.timeout(0.01)
+def test_error_wrong_value_at_deadline_of_whole_test():
+    wait_equal("a value", lambda: 1, 2, 600)
+
+
+def test_error_wrong_value_with_added_details():
+    try:
+        wait_equal("a value", lambda: 1, 2, 0)
+    except Late as late:
+        raise Late(f"{late}: the log") from None
 
 
 def test_error_exception(attempt):

@@ -58,6 +58,7 @@ def test_errors_are_never_retried(directory):
     assert (status, output.splitlines()[-2:]) == (1, ["Retries after a timeout: 0", f"0 passed, {len(names)} failed, 0 skipped"])
     assert {name: len(lines) for name, lines in attempts(directory).items()} == dict.fromkeys(names, 1)
     assert "output before the kill" in output
+    assert "207 instead of 205" in output
     leftover = re.search(r"leftover=(\d+)", output)[1]
     state = subprocess.run(["ps", "-o", "stat=", "-p", leftover], capture_output=True, text=True, check=False).stdout
     assert state[:1] in ("", "Z")
@@ -76,17 +77,19 @@ def test_run_without_tests_fails(directory, text):
 
 
 # Issues as Swift Testing 6.3 prints them.
-SWIFT_TIMEOUTS = [
+SWIFT_TIMEOUTS = ["Time limit was exceeded: 60.000 seconds"]
+SWIFT_ERRORS = [
     "Expectation failed: try await comesTrue(within: 2) { false }\n↳ nobody waits",
     'Caught error: Late(what: "not within 60.0 s: a leader")',
     "Issue recorded\n↳ did not come about in time",
+    "Expectation failed: (n → 1) == 2",
+    'Caught error: Late(what: "etcd ended with 1")',
 ]
-SWIFT_ERRORS = ["Expectation failed: (n → 1) == 2", 'Caught error: Late(what: "etcd ended with 1")']
 
 
 @pytest.mark.parametrize(("issues", "ending", "retries"), [
     (SWIFT_TIMEOUTS, "exit 1", 1), (SWIFT_TIMEOUTS, "kill -KILL $$", 0), *(([*SWIFT_TIMEOUTS, error], "exit 1", 0) for error in SWIFT_ERRORS),
-], ids=["timeouts", "killed", "wrong result", "other error"])
+], ids=["timeouts", "killed", "false condition", "no value", "no effect", "wrong result", "other error"])
 def test_swift_tests(directory, issues, ending, retries):
     """The stand-in for the Swift tests fails only the first time, so a retry turns the run green."""
     lines = [f"✘ Test a() recorded an issue at A.swift:4:31: {issue}" for issue in issues]
@@ -97,4 +100,4 @@ def test_swift_tests(directory, issues, ending, retries):
     status, output = runner(directory, f"run.SWIFT_TESTS = ['sh', '-c', {script!r}]; tests.swift_tests('swift test', may_retry=True)")
     totals = "2 passed, 0 failed, 0 skipped" if retries else "1 passed, 1 failed, 0 skipped"
     assert (status, output.splitlines()[-2:]) == (1 - retries, [f"Retries after a timeout: {retries}", totals])
-    assert "nobody waits" in output
+    assert "Time limit was exceeded" in output

@@ -20,7 +20,7 @@ import sys
 import tempfile
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from weirtest import fairtime
@@ -93,6 +93,10 @@ class Late(Exception):
     """A condition did not become true in time."""
 
 
+class Unmet(Late):
+    """At the deadline there was a result, and it was wrong. Unlike a missing response, this is never retried."""
+
+
 class Exited(Exception):
     """A program exited while the test was waiting for its output."""
 
@@ -103,34 +107,46 @@ class Refused(AssertionError):
 
 def wait_until(what: str, probe: Callable[[], Any], seconds: float = 10.0) -> Any:
     """The first true result of `probe`, which is called repeatedly. A request that is refused or cut means: not yet."""
-    began, deadline = time.monotonic(), fairtime.now() + seconds
-    while True:
-        reason = ""
-        try:
-            answer = probe()
-            if answer:
-                return answer
-        except (OSError, http.client.HTTPException, Refused) as error:
-            reason = f" ({type(error).__name__}: {error})"
-        if fairtime.now() > deadline:
-            raise Late(f"not within {seconds} s: {what}{reason}")
-        # What takes long is asked less often: asking costs both sides processor time.
-        time.sleep(min(0.1, 0.02 + (time.monotonic() - began) / 50))
+    return _wait(what, probe, bool, "a true value", seconds)
 
 
 def wait_equal(what, probe, expected, seconds=10.0):
     """Waits until `probe` returns `expected`; if it never does, the last result is printed."""
-    last = None
+    _wait(what, probe, lambda result: result == expected, repr(expected), seconds)
 
-    def arrived():
-        nonlocal last
-        last = probe()
-        return last == expected
 
+def _wait(what: str, probe: Callable[[], Any], accepts: Callable[[Any], bool], expected: str, seconds: float) -> Any:
+    """Raises `Late` if the probe never got a response, and otherwise `Unmet`."""
+    wrong = ""
+    unreachable = ""
     try:
-        wait_until(what, arrived, seconds)
+        for _ in _attempts(seconds):
+            unreachable = ""
+            try:
+                result = probe()
+                if accepts(result):
+                    return result
+                wrong = f"{result!r} instead of {expected}"
+            except Refused as error:
+                wrong = str(error)
+            except (OSError, http.client.HTTPException) as error:
+                unreachable = f" ({type(error).__name__}: {error})"
+        raise Late(f"not within {seconds} s: {what}{unreachable}")
     except Late as late:
-        raise Late(f"{late}: {last} instead of {expected}") from None
+        # The deadline of the whole test also ends up here.
+        if wrong:
+            raise Unmet(f"{late}: {wrong}") from None
+        raise
+
+
+def _attempts(seconds: float) -> Iterator[None]:
+    """The last attempt begins after the deadline, so that a stalled test does not judge an outdated result."""
+    began, deadline = time.monotonic(), fairtime.now() + seconds
+    while fairtime.now() < deadline:
+        yield
+        # What takes long is asked less often: asking costs both sides processor time.
+        time.sleep(min(0.1, 0.02 + (time.monotonic() - began) / 50))
+    yield
 
 
 # --- The program ----------------------------------------------------------------------------------------------------

@@ -19,7 +19,7 @@ import subprocess
 import tempfile
 import time
 
-from . import Late, fairtime, wait_until
+from . import Late, Unmet, fairtime, wait_until
 
 CHROMIUM = shutil.which("chromium") or shutil.which("chromium-browser") or shutil.which("google-chrome")
 MISSING = "chromium is not installed (Debian package chromium)"
@@ -197,7 +197,7 @@ class Page:
             except BrowserError:
                 pass  # between two pages there is nothing to evaluate in
             if fairtime.now() > deadline:
-                raise Late(f"not within {seconds} s: {what}; console {self.console}; the page says {self.text()[:1500]!r}")
+                raise Unmet(f"not within {seconds} s: {what}; console {self.console}; the page says {self.text()[:1500]!r}")
             self._browser.pump(0.02)
 
     def text(self):

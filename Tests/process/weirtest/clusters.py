@@ -124,7 +124,7 @@ class Etcd:
     def is_healthy(self) -> bool:
         try:
             return self.call("/health").get("health") == "true"
-        except (OSError, ValueError):
+        except ValueError:
             return False
 
     def kill(self) -> None:

@@ -58,6 +58,8 @@ def pytest_runtest_makereport(call):
 
 def is_timeout(error):
     """Whether the exception is a timeout that was not raised while another kind of exception was being handled."""
+    if isinstance(error, weirtest.Unmet):
+        return False
     if not isinstance(error, (weirtest.Late, TimeoutError, subprocess.TimeoutExpired)):
         return False
     return error.__context__ is None or is_timeout(error.__context__)
