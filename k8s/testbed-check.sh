@@ -267,6 +267,8 @@ part_failures() {
     asked
 
     title "Scaling: 2, 4, 3 workers"
+    check "the autoscaler removes no worker, which would lose history" \
+        test "$(kubectl -n weir get hpa/weir-worker -o 'jsonpath={.spec.behavior.scaleDown.selectPolicy}')" = Disabled
     kubectl -n weir scale statefulset/weir-worker --replicas=4 >/dev/null
     check "four workers are there" soon 60 has_workers 4
     settle 4

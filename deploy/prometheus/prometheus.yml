@@ -49,6 +49,7 @@ scrape_configs:
 
   # Flows. A scrape defines its flow: the first returns nothing yet, and five minutes without one remove it. `n` bounds the flows
   # per port and `maxFlows` the series of a scrape; the series of a day are as many as there were different large flows.
+  # Keep "n" quoted: Helm and Kubernetes read a bare n as false.
   - job_name: weir-flows-pairs
     # Two targets share each definition. weir_flow_* is a flow's rate at its busiest port, which is a lower bound. weir_edge_* is
     # its sum over the edge ports, which needs a topology.
@@ -70,7 +71,7 @@ scrape_configs:
       label: ["src,dst"]
       value: [bytes]
       scale: ["8"]
-      n: ["20"]
+      "n": ["20"]
       maxFlows: ["20"]
       minValue: ["1000"]
   - job_name: weir-flows-sources
@@ -81,7 +82,7 @@ scrape_configs:
       label: ["src"]
       value: [bytes]
       scale: ["8"]
-      n: ["20"]
+      "n": ["20"]
       maxFlows: ["20"]
   - job_name: weir-flows-protocols
     <<: *flows
@@ -91,7 +92,7 @@ scrape_configs:
       label: ["stack"]
       value: [bytes]
       scale: ["8"]
-      n: ["20"]
+      "n": ["20"]
       maxFlows: ["20"]
   - job_name: weir-flows-networks
     <<: *flows
@@ -101,7 +102,7 @@ scrape_configs:
       label: ["src,dst"]
       value: [bytes]
       scale: ["8"]
-      n: ["50"]
+      "n": ["50"]
       maxFlows: ["50"]
   - job_name: weir-flows-source-networks
     <<: *flows
@@ -111,7 +112,7 @@ scrape_configs:
       label: ["src"]
       value: [bytes]
       scale: ["8"]
-      n: ["50"]
+      "n": ["50"]
       maxFlows: ["50"]
 
   # Countries and autonomous systems: empty unless the server has the databases (geo.country, geo.asn).
@@ -123,7 +124,7 @@ scrape_configs:
       label: ["src,dst"]
       value: [bytes]
       scale: ["8"]
-      n: ["20"]
+      "n": ["20"]
       maxFlows: ["20"]
   - job_name: weir-flows-source-countries
     <<: *flows
@@ -133,7 +134,7 @@ scrape_configs:
       label: ["src"]
       value: [bytes]
       scale: ["8"]
-      n: ["20"]
+      "n": ["20"]
       maxFlows: ["20"]
   - job_name: weir-flows-systems
     <<: *flows
@@ -143,7 +144,7 @@ scrape_configs:
       label: ["src"]
       value: [bytes]
       scale: ["8"]
-      n: ["20"]
+      "n": ["20"]
       maxFlows: ["20"]
 
   # Drop notifications. Only one switch reports each drop, so these are summed over all ports.

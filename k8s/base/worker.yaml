@@ -116,12 +116,14 @@ spec:
         name: cpu
         target: { type: Utilization, averageUtilization: 60 }
   behavior:
-    # Each step moves shards: at most double in a minute, shrink one by one and only after ten quiet minutes.
+    # Each step moves shards: at most double in a minute.
     scaleUp:
       stabilizationWindowSeconds: 30
       policies:
         - { type: Percent, value: 100, periodSeconds: 60 }
     scaleDown:
+      # History does not move with a shard, so removing workers loses it. If it is disabled, set this to Max.
+      selectPolicy: Disabled
       stabilizationWindowSeconds: 600
       policies:
         - { type: Pods, value: 1, periodSeconds: 120 }

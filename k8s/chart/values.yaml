@@ -18,7 +18,8 @@ settings: {}
 properties: {}
 
 # Flows, thresholds and other definitions, in the format of --define. They are stored in a ConfigMap: do not include secrets.
-definitions: {}
+# Either a mapping, or JSON text as from `--set-file definitions=FILE`.
+definitions:
 
 sflow:
   # Also receive on UDP port 6343 of every node, with two ingest pods per node. Only for a cluster.
@@ -78,6 +79,7 @@ coordinator:
     limits: { memory: 1Gi }
 worker:
   # The bounds of the autoscaler. Make them equal for a fixed number of workers.
+  # Removing workers loses their history, so it scales in only with the setting `history.memory: 0`.
   minReplicas: 2
   maxReplicas: 16
   resources:

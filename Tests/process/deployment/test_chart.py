@@ -38,10 +38,10 @@ def tool(name: str) -> str:
     return manifests.tool(name) or pytest.skip(f"{name} is not installed")
 
 
-def helm(*assignments: str, values: dict | None = None) -> subprocess.CompletedProcess:
+def helm(*assignments: str, values: dict | str | None = None) -> subprocess.CompletedProcess:
     return manifests.run(
         tool("helm"), "template", "weir", ROOT / "k8s/chart", "--namespace=weir", "--values=-", *(f"--set={one}" for one in assignments),
-        input=json.dumps(values or {}))
+        input=values if isinstance(values, str) else json.dumps(values or {}))
 
 
 def objects(done: subprocess.CompletedProcess) -> dict[str, Any]:
@@ -88,6 +88,66 @@ def test_settings_and_definitions(directory: pathlib.Path) -> None:
         assert server.json("/session/json")["readOnly"]
 
 
+def test_scale_in_only_without_history() -> None:
+    for values, policy in {
+        "persistence: {enabled: false}": "Disabled",
+        "settings: {history.memory: 0}": None,
+        "worker: {settings: {history-memory: '0'}}": None,
+        "coordinator: {settings: {history.memory: 0}}": "Disabled",
+        "{settings: {history.memory: 0}, worker: {settings: {history.memory: 1G}}}": "Disabled",
+    }.items():
+        behavior = objects(helm(values=values))["HorizontalPodAutoscaler/weir-worker"]["spec"]["behavior"]
+        assert behavior["scaleDown"].get("selectPolicy") == policy, values
+
+
+def definitions(*assignments: str, values: dict | str) -> str:
+    return objects(helm(*assignments, values=values))["ConfigMap/weir-definitions"]["data"]["definitions.json"]
+
+
+def test_unquoted_definitions(directory: pathlib.Path) -> None:
+    values = """
+        definitions:
+          flows:
+            bare: {keys: ipsource, value: bytes, n: 20, log: yes}
+            quoted: {keys: ipsource, value: bytes, "n": 15}
+            overridden: {keys: ipsource, value: bytes, n: 20}
+          thresholds:
+            large: {metric: bare, value: 12500000001}
+          maps:
+            "no": {4200000001: [4200000002, "NO"]}
+    """
+    (directory / "definitions.json").write_text(definitions("definitions.flows.overridden.n=10", values=values))
+    with serving("--sflow-port", "0", "--define", directory / "definitions.json") as server:
+        flows = server.json("/flow/json")
+        assert {name: flow["n"] for name, flow in flows.items()} == {"bare": 20, "quoted": 15, "overridden": 10}
+        assert flows["bare"]["log"]
+        assert server.json("/threshold/large/json")["value"] == 12500000001
+        assert server.json("/map/no/json") == {"4200000001": ["4200000002", "NO"]}
+
+
+def test_misread_values_are_rejected() -> None:
+    for values, message in {
+        "definitions: {flows: {y: {value: bytes}}}": "a name in definitions.flows was read as true",
+        "definitions: {groups: {sites: {NO: [10.0.0.0/8]}}}": "a name in definitions.groups.sites was read as false",
+        "definitions: {maps: {region: {north: [SE, NO]}}}": "an element of definitions.maps.region.north",
+        "properties: {chat.channel: 1234567890123456789}": "rounded",
+    }.items():
+        done = helm(values=values)
+        assert done.returncode != 0 and message in done.stderr, (values, done.stderr)
+    text = json.dumps({"maps": {"web": {"true": ["80"]}}})
+    assert definitions(values={"definitions": text}) == text
+
+
+def test_shipped_yaml_is_unambiguous() -> None:
+    """PyYAML and Prometheus read a bare n as text, so no other test would notice what Helm and kubectl make of it."""
+    ambiguous = re.compile(r"y|n|yes|no|on|off|0\d+", re.IGNORECASE)
+    paths = [path for path in (ROOT / "k8s").rglob("*.y*ml") if path.parent.name != "templates"]
+    for path in paths:
+        for token in yaml.scan(path.read_text()):
+            if isinstance(token, yaml.ScalarToken) and token.plain:
+                assert not ambiguous.fullmatch(token.value), f"{path}:{token.start_mark.line + 1}: quote it"
+
+
 def test_overrides() -> None:
     rendered = objects(helm(values={
         "podSecurityContext": None, "properties": {"browse-flows.maxFlows": 1_000_000},
@@ -121,3 +181,7 @@ def test_monitoring(server: Server) -> None:
     assert [one["params"]["aggMode"] for one in endpoints if one["params"].get("metric") == ["weir_edge_pair_bits"]] == [["edge"]]
     for one in endpoints:
         server.get(f"{one['path']}?{urllib.parse.urlencode(one['params'], doseq=True)}")
+    configuration = yaml.safe_load((ROOT / "deploy/prometheus/prometheus.yml").read_text())
+    sizes = {job["job_name"]: job.get("params", {}).get("n") for job in configuration["scrape_configs"]}
+    for one in endpoints:
+        assert one["params"].get("n") == sizes[one["relabelings"][0]["replacement"]]

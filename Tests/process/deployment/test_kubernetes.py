@@ -151,7 +151,7 @@ def volumes(name, objects):
             check(f"{name}: the history and its reserve fit", int(limit.removesuffix("G")) + 1 < int(size.removesuffix("Gi")), (limit, size))
     equal(f"{name}: volume claims", count, int(name.endswith("persistent")))
     for one in objects:
-        if count and one["kind"] == "HorizontalPodAutoscaler":
+        if one["kind"] == "HorizontalPodAutoscaler":
             equal(f"{name}: the autoscaler removes no worker", one["spec"]["behavior"]["scaleDown"].get("selectPolicy"), "Disabled")
 
 

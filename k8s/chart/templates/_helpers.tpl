@@ -11,6 +11,7 @@
 
 {{/* A value for env or args, in which Kubernetes expands $$ and $(NAME). Without toJson, a million would become 1e+06. */}}
 {{- define "weir.literal" -}}
+{{- include "weir.rejectRounded" . -}}
 {{ ternary . (toJson .) (kindIs "string" .) | replace "$" "$$" }}
 {{- end }}
 

@@ -4,5 +4,5 @@ kind: ConfigMap
 metadata:
   name: weir-definitions
 data:
-  definitions.json: {{ toJson . | quote }}
+  definitions.json: {{ include "weir.definitions" . | quote }}
 {{- end }}

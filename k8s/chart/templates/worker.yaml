@@ -53,7 +53,13 @@ spec:
       stabilizationWindowSeconds: 600
       policies:
         - { type: Pods, value: 1, periodSeconds: 120 }
-      {{- if .Values.persistence.enabled }}
+      {{- $historyMemory := "" }}
+      {{- range list .Values.settings .Values.worker.settings }}
+        {{- range $name, $value := . }}
+          {{- if eq (replace "-" "." $name) "history.memory" }}{{ $historyMemory = toString $value }}{{ end }}
+        {{- end }}
+      {{- end }}
+      {{- if ne $historyMemory "0" }}
       selectPolicy: Disabled
       {{- end }}
 {{- end }}

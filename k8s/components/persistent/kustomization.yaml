@@ -37,9 +37,3 @@ patches:
               accessModes: [ReadWriteOnce]
               resources:
                 requests: { storage: 12Gi }
-  # History does not move with a shard, so that of a removed worker cannot be queried.
-  - target: { kind: HorizontalPodAutoscaler, name: weir-worker }
-    patch: |
-      - op: add
-        path: /spec/behavior/scaleDown/selectPolicy
-        value: Disabled
