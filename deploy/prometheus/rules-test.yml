@@ -207,4 +207,27 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, instance: one }
             exp_annotations:
-              summary: "No sFlow received at one: check agents, firewalls, and on Kubernetes connection tracking"
+              summary: "No sFlow accepted at one: check agents, allow lists, firewalls, and on Kubernetes connection tracking"
+
+  - name: one retry is no alert, but a heartbeat that fails every minute is, and so is a message that was given up
+    interval: 1m
+    input_series:
+      - series: 'sflow_notifications_retries_total{destination="once"}'
+        values: 0x10 1x20
+      - series: 'sflow_notifications_retries_total{destination="heartbeat"}'
+        values: 0x10 1+1x20
+      - series: 'sflow_notifications_failed_total{destination="given-up"}'
+        values: 0x10 1x20
+    promql_expr_test:
+      - expr: max by (destination) (max_over_time(ALERTS{alertname="WeirNotificationsFailing", alertstate="firing"}[30m]))
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{destination="heartbeat"}', value: 1 }
+          - { labels: '{destination="given-up"}', value: 1 }
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: WeirDown
+        exp_alerts:
+          - exp_labels: { severity: critical, job: weir-analyzer }
+            exp_annotations:
+              summary: "Weir is unreachable: it has no target"

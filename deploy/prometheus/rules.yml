@@ -12,21 +12,44 @@ groups:
       # Counts a packet at every hop, so compare it only with its own past. The fabric's traffic is sflow_sum_ifinoctets{group="edge"}.
       - record: weir:fabric_in_bits:sum
         expr: 8 * sum(sflow_ifinoctets) and on () (min(weir:complete) == 1)
+      # 0 if the leader knows of none, and absent without a leader.
+      - record: weir:ingest_nodes:count
+        expr: >-
+          count by (instance) (sflow_cluster_member_up{role="ingest"})
+          or 0 * count by (instance) (sflow_cluster_leader_info)
 
   - name: weir-health
     rules:
       - alert: WeirDown
-        expr: up{job="weir-analyzer"} == 0
+        # A target that service discovery has removed has no `up` at all.
+        expr: up{job="weir-analyzer"} == 0 or absent(up{job="weir-analyzer"})
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: "Weir is unreachable at {{ $labels.instance }}"
+          summary: "Weir is unreachable{{ with $labels.instance }} at {{ . }}{{ else }}: it has no target{{ end }}"
+      - alert: WeirScrapeFailing
+        # Only jobs that have worked, because some do not apply to every installation.
+        expr: >-
+          (
+            (up{job=~"weir-.+", job!="weir-analyzer"} == 0 and max_over_time(up{job=~"weir-.+"}[1d]) == 1)
+            or (max by (job) (max_over_time(up{job=~"weir-.+"}[1d])) == 1 unless on (job) up{job=~"weir-.+"})
+          )
+          and on () up{job="weir-analyzer"} == 1
+          unless on (instance) up{job="weir-analyzer"} == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The job {{ $labels.job }} fails or has no target: alerts on its metrics cannot fire"
       - alert: WeirReceivesNothing
-        expr: rate(sflow_analyzer_received_datagrams[5m]) == 0
+        # Received datagrams include those that are not allowed or cannot be decoded.
+        expr: >-
+          rate(sflow_analyzer_received_datagrams[5m]) == 0
+          or sum without (stage, what) (
+            rate(sflow_analyzer_stage_counts_total{stage="shards", what="accepted"}[5m])) == 0
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "No sFlow received at {{ $labels.instance }}: check agents, firewalls, and on Kubernetes connection tracking"
+          summary: "No sFlow accepted at {{ $labels.instance }}: check agents, allow lists, firewalls, and on Kubernetes connection tracking"
       - alert: WeirDropsDatagrams
         expr: rate(sflow_analyzer_discarded_datagrams[5m]) > 0
         for: 5m
@@ -34,7 +57,13 @@ groups:
         annotations:
           summary: "The kernel drops {{ $value | humanize }} datagrams/s: raise net.core.rmem_max or sflow.sockets"
       - alert: WeirNotificationsFailing
-        expr: increase(sflow_notifications_failed_total[15m]) > 0
+        # A page counts as failed only a day after its incident. Until then it is queued, and retried about once per
+        # minute. The window for retries is shorter than `for`, so that a single retry does not alert.
+        expr: >-
+          sflow_notifications_queued > 0
+          or increase(sflow_notifications_retries_total[3m]) > 0
+          or increase(sflow_notifications_failed_total[15m]) > 0
+        for: 5m
         labels: { severity: warning }
         annotations:
           summary: "Notifications to {{ $labels.destination }} were not delivered: see lastError in /alerts/json"
@@ -49,7 +78,7 @@ groups:
         expr: increase(sflow_analyzer_events_lost[15m]) > 0 or increase(sflow_analyzer_flows_lost[15m]) > 0
         labels: { severity: warning }
         annotations:
-          summary: "Events or flow records were lost unread: raise events.max or flows.max, or check for a slow client"
+          summary: "Events or flow records were lost: check for failed nodes, and for definitions that match too much"
 
   - name: weir-cluster
     rules:
@@ -77,6 +106,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.role }} {{ $labels.name }} has sent no heartbeat for {{ $value | humanizeDuration }}"
+      - alert: WeirIngestNodeGone
+        # The leader forgets a silent ingest node within seconds, too soon for WeirMemberSilent. Nodes are counted,
+        # because a replaced pod has a new name; the minimum ignores the additional pods of a rolling upgrade.
+        expr: min_over_time(weir:ingest_nodes:count[10m] offset 15m) - weir:ingest_nodes:count > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} fewer ingest node(s) than 15 minutes ago: sFlow that is still sent to them is lost"
       - alert: WeirMemberBehind
         expr: sflow_cluster_member_lag_seconds > 1
         for: 1m
