@@ -14,7 +14,8 @@ internal import FlowLanguage
 internal import SFlow
 
 struct SampleEncoder: DatagramVisitor, ~Copyable {
-    private struct Waiting: BitwiseCopyable {
+    /// Not private: Swift 6.3 would crash in a debug build, when another file needs the layout of this type.
+    struct Waiting: BitwiseCopyable {
         let sample: CompactSample
         var header: PendingString, records: PendingString
     }
