@@ -3,7 +3,7 @@
 # program. Manifests and examples cannot do that, so this script rewrites them, and a test fails if they are out of date.
 #
 #     bash deploy/version.sh            prints MAJOR.MINOR-BUILD
-#     bash deploy/version.sh 0.3-1      sets it everywhere
+#     bash deploy/version.sh 1.2-1      sets it everywhere
 #     bash deploy/version.sh --check    lists the lines that name another version, and fails if there are any
 #
 # Image tags are MAJOR.MINOR. Every release needs a new one, or Kubernetes rolls out nothing.
