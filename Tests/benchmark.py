@@ -1,5 +1,5 @@
 """Measures an optimized executable, prints the tables of deploy/docs/performance.md, and replaces them there. Run it as root on an
-idle machine. The load generator and the definitions come from bench in WEIR_SHARED; FastNetMon is measured if it is on the PATH."""
+idle machine. The load generator and the definitions are in Tests/Load; FastNetMon is measured if it is on the PATH."""
 
 import argparse
 import contextlib
@@ -18,11 +18,11 @@ from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent / "process"))
-from weirtest import CACHE, ROOT, SHARED, Rest, serving, wait_until, weir
+from weirtest import CACHE, ROOT, Rest, serving, wait_until, weir
 from weirtest.clusters import clustered
 
 PAGE = ROOT / "deploy/docs/performance.md"
-TOOLS = SHARED / "bench"
+TOOLS = ROOT / "Tests/Load"
 CLONE_NEWNET = 0x40000000
 # Live runs are in a network namespace of their own, where this port is free and the UDP statistics count nothing else.
 PORT = 6343
@@ -125,7 +125,7 @@ class Benchmark:
         if not path.exists():
             print(f"Generating {path}", file=sys.stderr)
             self.captures.mkdir(parents=True, exist_ok=True)
-            run(sys.executable, TOOLS / "make-load.py", "--out", path.with_suffix(".partial"), "--datagrams", datagrams, "--rate", rate)
+            run(sys.executable, TOOLS / "make_load.py", "--out", path.with_suffix(".partial"), "--datagrams", datagrams, "--rate", rate)
             path.with_suffix(".partial").rename(path)
         return path
 
@@ -133,7 +133,8 @@ class Benchmark:
         count, cpu, sent, start = processed(), cpu_seconds(pids), udp_counter("OutDatagrams"), time.monotonic()
         warm_up = 0.0
         with subprocess.Popen(list(map(str, load.sender)), stdout=subprocess.DEVNULL) as sender:
-            if load.warm_up:
+            # A smoke test is too short for a warm-up: its sender may finish before the counters are read.
+            if load.warm_up and self.scale == 1:
                 time.sleep(load.warm_up)
                 count, cpu, sent, warm_up = processed(), cpu_seconds(pids), udp_counter("OutDatagrams"), time.monotonic() - start
         if sender.returncode:
@@ -199,15 +200,15 @@ class Benchmark:
         return self.server(load, "--define", TOOLS / "production.json", "--protect", protected)
 
     def replay(self, rate: int, seconds: float, warm_up: float = 0) -> Load:
-        run("cc", "-O2", "-o", self.work / "udpblast", TOOLS / "udpblast.c")
+        run("cc", "-O2", "-o", self.work / "udpblast", TOOLS / "udpblast.c", "-lm")
         capture, count = self.capture(int(1_000_000 * self.scale), 100_000), int(rate * seconds * self.scale)
-        sender = [self.work / "udpblast", "-r", capture, "-p", PORT, "-R", rate, "-n", count, "-t", 60, "-s", 16]
-        return Load(sender, count / rate, "10.128.0.0/19 10.128.32.0/21 fd00::/115 fd00::2000/117", warm_up * self.scale)
+        sender = [self.work / "udpblast", capture, PORT, rate, count]
+        return Load(sender, count / rate, "10.128.0.0/19 10.128.32.0/21 fd00::/115 fd00::2000/117", warm_up)
 
     def site(self, seconds: int, warm_up: float = 0) -> Load:
         seconds = max(2, int(seconds * self.scale))
         sender = [weir(), "simulate", "--target", f"127.0.0.1:{PORT}", "--duration", seconds, *SITE.split()]
-        return Load(sender, seconds, "10.1.0.0/17", warm_up * self.scale)
+        return Load(sender, seconds, "10.1.0.0/17", warm_up)
 
     def live_round(self) -> Iterator[tuple[str, Cost, Cost | None]]:
         """Each set-up's name, its cost, and that of FastNetMon under the same load."""
@@ -300,9 +301,7 @@ def main() -> None:
         for name, measure in {"live": benchmark.live, "sizing": benchmark.sizing, "history": benchmark.history, "queries": benchmark.queries}.items():
             if arguments.only not in (None, name):
                 continue
-            if name != "queries" and not TOOLS.is_dir():
-                print(f"Skipped the table {name}: WEIR_SHARED has no directory bench.", file=sys.stderr)
-            elif name in ("live", "sizing") and not is_isolated:
+            if name in ("live", "sizing") and not is_isolated:
                 print(f"Skipped the table {name}: no permission to create a network namespace.", file=sys.stderr)
             else:
                 page = replace_table(PAGE.read_text(), name, measure())
