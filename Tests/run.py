@@ -32,7 +32,9 @@ SCRATCH = pathlib.Path(os.environ.get("SWIFT_SCRATCH", pathlib.Path.home() / ".c
 # Python files other than tests, for which mypy's rules are strict.
 TYPED = [
     "Tests/run.py", "Tests/steps.py", "Tests/changes.py", "Tests/process_tests.py", "Tests/references.py", "Tests/skips.py",
-    "cluster/measure.py", "cluster/day.py", "k8s/testbed-tee.py", "Tests/benchmark.py", "deploy/sbom.py", "deploy/tarball/lower_glibc.py"]
+    "cluster/measure.py", "cluster/day.py", "k8s/testbed-tee.py", "Tests/benchmark.py", "deploy/sbom.py", "deploy/tarball/lower_glibc.py",
+    "Tests/Load", "Tests/Releases", "Tests/process/weirtest/compatibility", "Tests/process/weirtest/inputs.py",
+    "Tests/process/weirtest/release_catalog.py"]
 PROGRAM = SCRATCH / "release/release/weir"
 # Not `swift test`, which locks the build's folder.
 SWIFT_TESTS = [str(SCRATCH / "test/debug/weirPackageTests.xctest"), "--testing-library", "swift-testing"]

@@ -4,14 +4,9 @@ import pytest
 from weirtest import *
 from weirtest.captures import replay
 from weirtest.faults import simulate_faults
+from weirtest.inputs import input_file
 
 from .support import QUIET, SECRET, hooks, incidents
-
-
-def shared(name):
-    if not (path := SHARED / "data" / name).exists():
-        pytest.skip(f"no {name} in WEIR_SHARED")
-    return path
 
 
 @contextlib.contextmanager
@@ -41,7 +36,7 @@ LAB = {
 
 @pytest.mark.parametrize("name", LAB)
 def test_real_network(directory, name):
-    with notifying(shared(f"lab/{name}.pcap"), directory, json.loads(shared("lab/clos.json").read_text())) as (server, messages):
+    with notifying(input_file(f"lab/{name}.pcap"), directory, json.loads(input_file("lab/clos.json").read_text())) as (server, messages):
         first = {message["id"]: message for message in reversed(messages)}
         equal("the pages", [cause(message) for message in first.values()], LAB[name])
         equal("the cabling is correct", incidents(server, kind="miscabling"), [])
@@ -69,7 +64,7 @@ def test_a_mute_of_a_lag_covers_its_members(directory):
 
 
 def test_errors_get_worse(directory):
-    with notifying(shared("devices/worse.pcap"), directory, {}, format="pagerduty", key=SECRET) as (server, events):
+    with notifying(input_file("devices/worse.pcap"), directory, {}, format="pagerduty", key=SECRET) as (server, events):
         [incident] = incidents(server)
         equal("the severities", [one["severity"] for one in incident["severities"]], ["warning", "critical"])
         equal("one alert", {(event["event_action"], event["dedup_key"]) for event in events}, {("trigger", incident["id"])})

@@ -10,6 +10,7 @@ from collections import defaultdict
 
 from weirtest import *
 from weirtest.captures import replay, simulated
+from weirtest.inputs import input_file
 
 KEYS = "ipsource,ipdestination,tcpsourceport,tcpdestinationport"
 # The filter excludes TCP packets that are only in the tunnel.
@@ -172,12 +173,12 @@ def check_limits(server):
 
 
 def check_fabric(folder: pathlib.Path) -> None:
-    truth = json.loads((CAPTURES / "fabric.truth.json").read_text())
+    truth = json.loads(input_file("captures/fabric.truth.json").read_text())
     flows = {
         ",".join(map(str, [flow["src"], flow["dst"], flow["src_port"], flow["dst_port"]])): flow for flow in truth["flows"]
         if flow["protocol"] == 6 and flow["ip_version"] == 4 and flow["kind"] != "discard"
         and any(sight["samples"] > 0 for sight in flow["seen_by"])}
-    with serving(*replay(CAPTURES / "fabric.pcap", "--define", define(folder, topology=truth["topology"]), "-Dflows.max=100000")) as server:
+    with serving(*replay(input_file("captures/fabric.pcap"), "--define", define(folder, topology=truth["topology"]), "-Dflows.max=100000")) as server:
         server.wait_line("replayed ", 60)
         check_places(server, flows)
         check_elephants(server, flows)
@@ -188,9 +189,9 @@ def check_fabric(folder: pathlib.Path) -> None:
 def test_flows():
     with temporary_directory() as name:
         folder = pathlib.Path(name)
+        check_fabric(folder)
         if HAS_CAPTURES:
             check_demonstration(folder)
-            check_fabric(folder)
         else:
             skip("flows of the shared captures", f"no captures in {CAPTURES}")
         with serving(*simulated(folder).replay("--definitions-max", "1000", "--define", define(folder))) as server:

@@ -1,7 +1,7 @@
 """The route that imports topologies: its parameters, warnings and errors. TopologyImportTests has the formats."""
 
-import pytest
 from weirtest import *
+from weirtest.inputs import input_file
 
 LINKS = {("leaf1", "swp49", "spine1", "Ethernet1/1"), ("leaf1", "swp50", "spine1", "Ethernet1/2")}
 CSV = """node1,port1,node2,port2,status
@@ -65,9 +65,7 @@ def test_one_cable_with_two_port_names(server):
 
 
 def test_port_ids_of_junos(server):
-    file = SHARED / "data" / "devices" / "lldpctl.same.json"
-    if not file.exists():
-        pytest.skip(f"no {file.name} in WEIR_SHARED")
+    file = input_file("devices/lldpctl.same.json")
     document = send(server, file.read_bytes(), "node=leaf1").json
     equal("no description is a name", links(document), {
         ("leaf1", "swp1", "spine1", "513"), ("leaf1", "swp2", "spine1", "518"), ("leaf1", "swp3", "spine2", "swp7")})

@@ -7,9 +7,10 @@ import gzip
 import urllib.request
 
 import pytest
+from alerts.support import hooks
 from security.accounts import BGP, PASSWORD, add_token, add_user, bearer, certificate
 from weirtest.clusters import *
-from weirtest.releases import RELEASES, needs_releases
+from weirtest.releases import each_of, needs_releases, release_of, releases_since
 
 CLONE_NEWNS = 0x20000
 SECRET = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "weir-weir-encryption-key", "labels": {"owner": "helm"}}}
@@ -51,7 +52,7 @@ def decompressed(value):
 @needs_releases
 def test_upgrade_and_downgrade(directory, monkeypatch):
     # The newest release that stores secrets in clear text.
-    program = next(release for release in RELEASES if release.name.endswith("fbdcd78")).unpack(directory)
+    program = release_of((0, 2)).unpack(directory)
     users = directory / "users"
     admin = bearer(add_token(users, "admin", "admin"))
     add_user(users, "alice", "admin")
@@ -106,3 +107,25 @@ def test_upgrade_and_downgrade(directory, monkeypatch):
         backup = json.loads(subprocess.run([program, "coordinator", "--store", "kubernetes", "--export-definitions"], capture_output=True, check=True).stdout)
         equal("the release has the password after a downgrade", backup["neighbors"]["edge"]["password"], "s3cret")
         equal("and the destinations", {name: {member: backup["notifications"][name][member] for member in ("url", "key")} for name in destinations}, destinations)
+
+
+@each_of(releases_since((0, 3)))
+def test_versions_decrypt_the_secrets_of_each_other(directory, monkeypatch, release):
+    programs = [str(release.unpack(directory)), weir()]
+    with contextlib.closing(FakeKubernetes(directory)) as api, hooks() as hook:
+        monkeypatch.setenv("KUBERNETES_SERVICE_HOST", "127.0.0.1")
+        monkeypatch.setenv("KUBERNETES_SERVICE_PORT", str(api.port))
+        api.call("/api/v1/namespaces/weir/secrets", SECRET)
+        expected = {}
+        for name, (writer, reader) in {"upgrade": programs, "downgrade": programs[::-1]}.items():
+            monkeypatch.setenv("WEIR", writer)
+            expected[name] = f"s3cret-{name}"
+            body = json.dumps({"url": hook.url(name), "key": expected[name]})
+            with clustered(workers=0, store="kubernetes") as cluster:
+                path = f"/notification/{name}/json"
+                wait_equal("it is stored", lambda: cluster.front.ask(path, "PUT", body=body).status, 204, 30)
+                wait_equal("it is encrypted", api.reveals_secrets, False, 40)
+                cluster.front.terminate()
+            backup = subprocess.check_output([reader, "coordinator", "--store", "kubernetes", "--export-definitions"])
+            keys = {stored: one["key"] for stored, one in json.loads(backup)["notifications"].items()}
+            equal(f"the keys after the {name}", keys, expected)

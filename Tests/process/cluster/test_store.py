@@ -9,7 +9,7 @@ import shutil
 
 import pytest
 from weirtest.clusters import *
-from weirtest.releases import each_release, version_of
+from weirtest.releases import each_release
 
 needs_etcd = pytest.mark.skipif(not shutil.which("etcd"), reason="etcd is not installed")
 RULE = {"match": {"destination": "192.0.2.1/32"}, "then": {"traffic-rate": "0"}}
@@ -158,7 +158,7 @@ def test_a_shared_etcd_retains_its_history_and_room_for_mitigations(directory, b
 @each_release
 def test_upgrade_and_downgrade(directory, monkeypatch, release):
     program = release.unpack(directory)
-    reads_chunks = version_of(program) >= (0, 2)
+    reads_chunks = release.version >= (0, 2)
     maps = {}
 
     def add_old(name):

@@ -4,10 +4,11 @@ import json
 import pathlib
 
 from weirtest import CAPTURES, HAS_CAPTURES, check, equal, skip, wait_equal
+from weirtest.inputs import input_file
 from weirtest.switches import Network, cables, problems, replayed
 
 
-def test_shared_captures():
+def test_public_capture():
     if not HAS_CAPTURES:
         return skip("the shared captures", "they are not here")
     with replayed(CAPTURES / "ecmp.pcap") as server:
@@ -15,8 +16,11 @@ def test_shared_captures():
         idle = {"leaf1:swp1s0 spine1:swp49", "leaf2:swp1s0 spine2:swp49"}
         truth = cables(json.loads((CAPTURES / "ecmp.topology.json").read_text()))
         equal("ecmp.pcap", cables(server.json("/topology/discovered/json")), truth - idle)
-    with replayed(CAPTURES / "fabric.pcap") as server:
-        truth = json.loads((CAPTURES / "fabric.truth.json").read_text())["topology"]
+
+
+def test_generated_capture():
+    with replayed(input_file("captures/fabric.pcap")) as server:
+        truth = json.loads(input_file("captures/fabric.truth.json").read_text())["topology"]
         server.ask("/topology/json", "PUT", body=json.dumps(truth))
         equal("fabric.pcap", cables(server.json("/topology/discovered/json")), cables(truth))
         equal("no miscabling", [p for p in problems(server) if p["kind"] == "miscabling"], [])

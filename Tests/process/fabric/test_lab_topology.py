@@ -6,10 +6,10 @@ import struct
 import subprocess
 
 import pytest
-from weirtest import SHARED, check, counters_sample, equal, figure, framed, host_description, opaque, skip, weir
+from weirtest import check, counters_sample, equal, figure, framed, host_description, opaque, weir
+from weirtest.inputs import input_file
 from weirtest.switches import Network, cables, frame, mac, problems, replayed
 
-LAB = SHARED / "data" / "lab"
 CLOS = {f"leaf{leaf}:swp{48 + spine} spine{spine}:swp{leaf}" for leaf in (1, 2, 3) for spine in (1, 2)}
 INTERNAL = 0x3FFFFFFF
 
@@ -70,9 +70,7 @@ ROWS = {
 
 @pytest.mark.parametrize("name", ROWS)
 def test_lab(name):
-    if not LAB.is_dir():
-        return skip("the shared captures", "they are not here")
-    with replayed(LAB / f"{name}.pcap", *(["--define", LAB / "clos.json"] if name == "linux-routers-loss" else [])) as server:
+    with replayed(input_file(f"lab/{name}.pcap"), *(["--define", input_file("lab/clos.json")] if name == "linux-routers-loss" else [])) as server:
         ROWS[name](server)
 
 

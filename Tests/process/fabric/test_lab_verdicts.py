@@ -1,18 +1,13 @@
 """The problems that Weir finds in captures of a real network, and in those that imitate untidy devices."""
 
 import pytest
-from weirtest import SHARED, check, equal
+from weirtest import check, equal
+from weirtest.inputs import input_file
 from weirtest.switches import cables, problems, replayed
 
 
-def shared(name):
-    if not (path := SHARED / "data" / name).exists():
-        pytest.skip(f"no {name} in WEIR_SHARED")
-    return path
-
-
 def lab(name, definitions=None):
-    return replayed(shared(f"lab/{name}.pcap"), *(["--define", shared(f"lab/{definitions}.json")] if definitions else []))
+    return replayed(input_file(f"lab/{name}.pcap"), *(["--define", input_file(f"lab/{definitions}.json")] if definitions else []))
 
 
 def place(location):
@@ -88,17 +83,17 @@ def test_flood():
 
 
 def test_standby_members():
-    with replayed(shared("devices/standby.pcap")) as server:
+    with replayed(input_file("devices/standby.pcap")) as server:
         equal("only the uneven LAG", verdicts(problems(server)), ["warning lag_imbalance leaf1 swp3"])
         equal("the others have one member", list(groups(server)), [("leaf1", "102")])
 
 
 def test_optics():
-    with replayed(shared("devices/dark.pcap")) as server:
+    with replayed(input_file("devices/dark.pcap")) as server:
         equal("neither the spare module nor the breakout", verdicts(problems(server)),
               ["critical optical_power leaf1 swp4", "critical optical_power leaf1 swp5"])
 
 
 def test_reversed_directions():
-    with replayed(shared("captures/hsflowd.pcap")) as server:
+    with replayed(input_file("captures/hsflowd.pcap")) as server:
         equal("one problem", [(one["id"], one["severity"]) for one in problems(server)], [("sampling_mismatch:10.77.1.1:2:reversed", "info")])

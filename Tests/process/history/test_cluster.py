@@ -4,7 +4,7 @@ import pytest
 from weirtest import *
 from weirtest.captures import replay, simulated
 from weirtest.clusters import clustered
-from weirtest.releases import RELEASES, needs_releases
+from weirtest.releases import RELEASES, each_of, needs_releases, releases_since
 from weirtest.traffic import Agent, Client
 
 from history.test_flows import START, packet, replayed, totals
@@ -154,11 +154,11 @@ def test_upgrade_from_a_release_without_history(directory):
         check("nothing is counted twice", max(totals(cluster.front, COUNTS).values()) < 1000 * (before + 10))
 
 
-@needs_releases
-def test_history_spans_workers_of_the_latest_release(directory):
+@each_of(releases_since((0, 2)))
+def test_history_spans_released_workers(directory, release):
     with clustered(workers=0, options=["--shards", 16]) as cluster:
         with pytest.MonkeyPatch.context() as patch:
-            patch.setenv("WEIR", str(RELEASES[-1].unpack(directory)))
+            patch.setenv("WEIR", str(release.unpack(directory)))
             cluster.add_worker("worker-1")
         cluster.wait_map(1)
         with sending(cluster) as sender:
@@ -166,7 +166,11 @@ def test_history_spans_workers_of_the_latest_release(directory):
             cluster.front.ask("/flow/all/json", "PUT", body='{"value":"frames"}')
             for path in ("/history/flows/ALL/json", "/activeflows/ALL/all/json"):
                 response = cluster.front.ask(f"{path}?aggMode=dedup")
-                check(f"{path}: it does not support dedup", response.status == 503 and "upgrade" in response.text, response.text)
+                if release.version >= (0, 3):
+                    equal(f"{path}: it supports dedup", response.status, 200)
+                else:
+                    is_rejected = response.status == 503 and "upgrade" in response.text
+                    check(f"{path}: it does not support dedup", is_rejected, response.text)
             cluster.add_worker("worker-2")
             wait_settled(cluster, 2)
         wait_equal("every datagram is counted once", lambda: totals(cluster.front, COUNTS), sender.expected)

@@ -8,9 +8,10 @@ import socket
 import struct
 import subprocess
 
-from weirtest import CAPTURES, HAS_CAPTURES, SHARED, check, equal, figure, framed, opaque, skip, wait_equal, weir
+from weirtest import CAPTURES, HAS_CAPTURES, check, equal, figure, framed, opaque, skip, wait_equal, weir
 from weirtest.captures import replay
 from weirtest.clusters import clustered
+from weirtest.inputs import input_file
 from weirtest.switches import Network, mac, replayed
 
 PAIRS = {"keys": "ipsource,ipdestination", "value": "frames", "t": 20, "n": 20}
@@ -276,15 +277,18 @@ def test_live_values_with_a_function(server):
             f"/activeflows/ALL/{function}/json", f"/history/flows/ALL/json?value={function}:bytes&aggMode=dedup")], [200, 200])
 
 
-def test_real_networks():
+def test_public_capture():
     if not HAS_CAPTURES:
         return skip("the shared captures", "they are not here")
     with replayed(CAPTURES / "ecmp.pcap") as server:
         edge = server.json("/fabric/roles/json?role=edge")["ports"]
         equal("ecmp.pcap has four host ports", sorted(port["node"] for port in edge), ["leaf1", "leaf1", "leaf2", "leaf2"])
+
+
+def test_lab():
     # The lab's hosts are at the leaves' ports swp1 and swp2, and one of them has an agent.
     for name in ("healthy", "trunk", "linux-routers-hsflowd"):
-        with replayed(SHARED / "data" / "lab" / f"{name}.pcap") as server:
+        with replayed(input_file(f"lab/{name}.pcap")) as server:
             ports = server.json("/fabric/roles/json")["ports"]
             equal(name, [(port["agent"], port["port"], port["direction"], port["role"]) for port in ports if port["role"] != "transit"],
                   [(f"10.99.0.{leaf}", f"swp{port}", "ingress", "edge") for leaf, port in [(11, 1), (11, 2), (12, 1), (12, 2), (13, 1)]])

@@ -9,7 +9,7 @@ import pytest
 from weirtest import *
 from weirtest.captures import replay
 from weirtest.clusters import clustered
-from weirtest.releases import RELEASES, needs_releases
+from weirtest.releases import each_of, releases_since
 
 from history.test_flows import replayed, totals
 
@@ -125,19 +125,25 @@ def test_percentiles(directory):
         equal("a cluster equals one server", results(cluster.front), results(server))
 
 
-@needs_releases
-def test_worker_of_an_earlier_release(directory):
+@each_of(releases_since((0, 2)))
+def test_worker_of_an_earlier_release(directory, release):
     with clustered(workers=1, options=["--shards", 16]) as cluster:
         frame = sample(1, ipv6(17, acknowledgement()))
         port = int(cluster.add_ingest("ingest-1", "--sflow-port", "0").ready["sflow"])
         wait_until("the ingest node has the map", lambda: cluster.ingests[0].probe("/readyz") == 200)
         send_udp(port, [datagram(f"10.0.0.{number}", 1, frame) for number in range(1, 33)])
         wait_until("the new keys are seen", lambda: "istrimmed" in cluster.front.json("/flowkeys/json"))
-        os.environ["WEIR"] = str(next(release for release in RELEASES if "fbdcd78" in release.name).unpack(directory))
+        os.environ["WEIR"] = str(release.unpack(directory))
         cluster.add_worker("worker-2")
         cluster.wait_map(2)
         equal("it accepts the shards", (cluster.front.status()["lostShards"], [line for line in cluster.workers[1].errors if "shard=" in line]), (0, []))
         for value in ("p99:bytes", "max:uetpsn", "count:workload:ipsource"):
-            check(f"{value} is rejected", b"earlier release" in cluster.front.ask("/flow/new/json", "PUT", body=json.dumps({"value": value})).body)
-            wait_until("the history rejects it too", lambda value=value: cluster.front.ask(f"/history/flows/ALL/json?value={value}").status == 503)
+            response = cluster.front.ask("/flow/new/json", "PUT", body=json.dumps({"value": value}))
+            query = f"/history/flows/ALL/json?value={value}"
+            if release.version >= (0, 3):
+                equal(f"{value} is accepted", response.status, 204)
+                wait_equal("the history accepts it too", lambda: cluster.front.ask(query).status, 200)
+            else:
+                check(f"{value} is rejected", b"earlier release" in response.body)
+                wait_equal("the history rejects it too", lambda: cluster.front.ask(query).status, 503)
         equal("other flows are accepted", cluster.front.ask("/flow/old/json", "PUT", body='{"value":"bytes"}').status, 204)

@@ -1,4 +1,4 @@
-"""Links that name LAGs, and names after a change of address or ifIndex, on one server and in a cluster; and the shared captures of
+"""Links that name LAGs, and names after a change of address or ifIndex, on one server and in a cluster; and captures of
 agents that deviate from the usual."""
 
 import contextlib
@@ -8,7 +8,6 @@ import struct
 
 import pytest
 from weirtest import (
-    SHARED,
     capture,
     check,
     counters_sample,
@@ -22,13 +21,12 @@ from weirtest import (
 )
 from weirtest.captures import replay
 from weirtest.clusters import clustered
+from weirtest.inputs import input_file
 from weirtest.traffic import packet_sample
 
 A, C = "198.51.100.1", "203.0.113.9"
-FIELD = SHARED / "data" / "field"
 PAIR = {"keys": "ipsource,ipdestination", "value": "bytes", "t": 10}
 everywhere = pytest.mark.parametrize("workers", [0, 2], ids=["server", "cluster"])
-with_field = pytest.mark.skipif(not FIELD.exists(), reason=f"no captures in {FIELD}")
 
 
 @contextlib.contextmanager
@@ -140,10 +138,9 @@ def test_names(directory, workers):
 
 
 def field(directory, name, topology=None, **flows):
-    return replayed(directory, FIELD / f"{name}.pcap", topology and json.loads((FIELD / f"{name}.{topology}.json").read_text()), **flows)
+    return replayed(directory, input_file(f"field/{name}.pcap"), topology and json.loads(input_file(f"field/{name}.{topology}.json").read_text()), **flows)
 
 
-@with_field
 def test_field_topologies(directory):
     with field(directory, "ovs", "topology", entering=PAIR | {"filter": "direction=ingress"}) as server:
         equal("input ports", [one["dataSource"] for one in server.json("/dump/ALL/pair/json")], ["3", "5", "7"])
@@ -160,7 +157,6 @@ def test_field_topologies(directory):
         near("the agent by name", server.json("/metric/leaf1/json")["41.ifinoctets"], 2e8)
 
 
-@with_field
 def test_field_records(directory):
     with field(directory, "rates", frames={"value": "frames", "t": 10}) as server:
         near("a sampling rate of 0", server.json("/metric/ALL/3.frames/json")[0]["metricValue"], 4203)

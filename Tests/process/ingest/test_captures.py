@@ -10,12 +10,12 @@ import pytest
 from cluster.test_same import events
 from weirtest.captures import replay
 from weirtest.clusters import *
+from weirtest.inputs import input_file
 from weirtest.traffic import packet_sample
 
 pytestmark = pytest.mark.timeout(240)
 
 AGENT = "192.0.2.41"
-REPORTS = SHARED / "data" / "reports"
 DEFINITIONS = {
     "flows": {"pair": {"keys": "ipsource,ipdestination", "value": "bytes", "log": True, "activeTimeout": 20}},
     "thresholds": {"busy": {"metric": "ifinoctets", "value": 1e7}},
@@ -168,10 +168,8 @@ def without_sflow(directory: pathlib.Path) -> None:
 
 def reported(define: pathlib.Path) -> None:
     """Captures that reproduce public bug reports, with their correct answers."""
-    if not REPORTS.exists():
-        return skip("captures of reports", f"none in {REPORTS}")
     for name in ["clock.pcap", "sflowtool-M.pcap"]:
-        one, log, _ = alone(REPORTS / name, define)
+        one, log, _ = alone(input_file(f"reports/{name}"), define)
         check(f"{name}: there are metrics", json.loads(one["/dump/ALL/ALL/json"]))
         [agent] = json.loads(one["/agents/json"]).values()
         check(f"{name}: no fault is booked", "faults" not in agent, agent)
@@ -180,7 +178,7 @@ def reported(define: pathlib.Path) -> None:
             check(f"{name}: and flows", json.loads(one["/activeflows/ALL/pair/json"]))
         else:
             equal(f"{name}: both samples of all seven datagrams are there", agent["sFlowFlowSamples"] + agent["sFlowCounterSamples"], 14)
-        many, _ = in_cluster(REPORTS / name, define)
+        many, _ = in_cluster(input_file(f"reports/{name}"), define)
         same(f"{name} in a cluster", many, one)
 
 

@@ -3,7 +3,7 @@
 
 import pytest
 from weirtest.clusters import *
-from weirtest.releases import RELEASES
+from weirtest.releases import RELEASES, SKIP_REASON
 from weirtest.traffic import *
 from weirtest.wrong_clock import *
 
@@ -98,7 +98,7 @@ def test_clocks():
     with temporary_directory() as folder:
         one_process(folder)
         a_cluster(folder)
-        if RELEASES:
+        if RELEASES[0].archive.exists():
             an_older_ingest_node(folder)
         else:
-            skip("an older ingest node's clock", "no released versions")
+            skip("an older ingest node's clock", SKIP_REASON)

@@ -5,7 +5,6 @@ import itertools
 
 import pytest
 from weirtest import (
-    SHARED,
     check,
     counters_sample,
     datagram,
@@ -18,6 +17,7 @@ from weirtest import (
     wait_until,
 )
 from weirtest.clusters import clustered
+from weirtest.inputs import input_file
 
 from migration.snmp_agents import Device, agents, read_snmprec
 from migration.test_forwarding import packet, put
@@ -173,9 +173,7 @@ def test_a_topology_may_use_any_name():
     ("sonic", ["Ethernet0", "Ethernet4"], None), ("junos", ["et-0/0/0", "et-0/0/1"], None),
     ("plain", ["Ethernet1", "Ethernet2"], "lab.clab.yml"), ("abbreviated", ["Te1/0/1", "Te1/0/2"], "abbreviated.csv")])
 def test_recorded_devices(name, ports, inventory):
-    folder = SHARED / "data" / "devices"
-    if not (folder / f"{name}.pcap").exists():
-        pytest.skip(f"no {name}.pcap in WEIR_SHARED")
+    folder = input_file("devices")
     devices = {f"127.0.4.{number}": Device(read_snmprec(folder / f"{name}.{node}.snmprec")) for number, node in [(1, "leaf1"), (2, "spine1")]}
     with agents(PORT, devices), serving("--replay", folder / f"{name}.pcap", "--replay-pace", "fast", "--replay-end", "hold", *SNMP) as server:
         wait_equal("discovery", lambda: links(server), [f"leaf1:{port} spine1:{port}" for port in ports])

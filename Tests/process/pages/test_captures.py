@@ -1,4 +1,4 @@
-"""The console on the shared captures, whose agents sample and name their ports differently from the simulator's."""
+"""The console on captures whose agents sample and name their ports differently from the simulator's."""
 
 import os
 import pathlib
@@ -6,14 +6,17 @@ import pathlib
 import pytest
 from weirtest import CAPTURES, HAS_CAPTURES, check, equal
 from weirtest.console import Console
+from weirtest.inputs import input_file
 from weirtest.switches import replayed
 
-pytestmark = [pytest.mark.timeout(240), pytest.mark.skipif(not HAS_CAPTURES, reason="the shared captures are not here")]
+pytestmark = pytest.mark.timeout(240)
+PUBLIC = pytest.param("ecmp.pcap", marks=pytest.mark.skipif(not HAS_CAPTURES, reason="no shared captures"))
 
 
-@pytest.mark.parametrize("capture", ["ecmp.pcap", "fabric.pcap"])
+@pytest.mark.parametrize("capture", [PUBLIC, "fabric.pcap"])
 def test_busiest_port(capture, browser, directory):
-    with replayed(CAPTURES / capture) as server:
+    path = CAPTURES / capture if capture == "ecmp.pcap" else input_file(f"captures/{capture}")
+    with replayed(path) as server:
         console = Console(browser.page(), f"http://127.0.0.1:{server.http}/")
         history = server.json("/history/json")
 
@@ -45,7 +48,7 @@ def test_busiest_port(capture, browser, directory):
 @pytest.mark.parametrize(("capture", "port"), [("bond.pcap", "bond0"), ("ovs.pcap", "s1-eth1")])
 def test_samples_that_name_another_port(capture, port, browser, directory):
     """The samples of a bond name its members, and those of Open vSwitch its bridge. One flow of 8.4 Mbit/s crosses each."""
-    with replayed(CAPTURES.parent / "field" / capture) as server:
+    with replayed(input_file(f"field/{capture}")) as server:
         console = Console(browser.page(), f"http://127.0.0.1:{server.http}/")
         console.open()
         console.search(port, leads_to="port.html")

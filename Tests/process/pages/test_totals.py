@@ -9,7 +9,7 @@ from weirtest import check, equal, weir
 from weirtest.captures import replay
 from weirtest.clusters import clustered
 from weirtest.console import Console
-from weirtest.releases import RELEASES, needs_releases
+from weirtest.releases import needs_releases, release_of
 from weirtest.switches import Network, frame, replayed
 
 pytestmark = pytest.mark.timeout(240)
@@ -51,7 +51,7 @@ def test_totals(browser, directory):
 
 @needs_releases
 def test_a_worker_of_release_0_2(browser, directory):
-    [release] = [release for release in RELEASES if "0.2" in release.archive.name]
+    release = release_of((0, 2))
     net = Network()
     net.receive("leaf1", 1, frame(1, 2))
     with clustered(workers=0) as cluster:

@@ -1,11 +1,11 @@
-"""Traffic that was rebuilt from operators' reports, replayed from the shared captures."""
+"""Traffic that was rebuilt from operators' reports, replayed from Tests/Inputs."""
 
 import json
-import lzma
 import re
 
 import pytest
-from weirtest import SHARED, check, equal, serving, skip
+from weirtest import check, equal, serving
+from weirtest.inputs import input_file
 
 from .support import SERVER, report
 
@@ -36,11 +36,8 @@ CASES = {
 @pytest.mark.parametrize("case", CASES, ids=lambda case: re.sub(r"\W+", "_", case))
 def test_field_capture(case, directory):
     name, settings, expected = CASES[case]
-    packed = SHARED / "data" / "attacks" / f"{name}.pcap.xz"
-    if not packed.exists():
-        return skip(case, "the shared captures are absent")
-    capture, define = directory / "capture.pcap", directory / "define.json"
-    capture.write_bytes(lzma.decompress(packed.read_bytes()))
+    capture = input_file(f"attacks/{name}.pcap")
+    define = directory / "define.json"
     protection = {"groups": SITE, "mode": "automatic", **settings}
     define.write_text(json.dumps({"topology": protection.pop("topology", {}), "protection": protection}))
     with serving(*SERVER, "--replay", capture, "--replay-pace", "fast", "--replay-end", "hold", "--define", define) as server:
@@ -57,9 +54,8 @@ def test_field_capture(case, directory):
 @pytest.mark.parametrize("has_topology", [False, True])
 def test_flood_through_open_vswitch(has_topology, directory):
     """500,000 packets/s cross three bridges."""
-    field, define = SHARED / "data" / "field", directory / "define.json"
-    if not (field / "ovs-flood.pcap").exists():
-        return skip("a flood through Open vSwitch", "the shared captures are absent")
+    field = input_file("field")
+    define = directory / "define.json"
     define.write_text(json.dumps({"topology": json.loads((field / "ovs.topology.json").read_text()) if has_topology else {}}))
     replay = ["--replay", field / "ovs-flood.pcap", "--replay-pace", "fast", "--replay-end", "hold"]
     with serving(*SERVER, *replay, "--define", define, "--protect", "203.0.113.0/24") as server:

@@ -79,7 +79,7 @@ def test_swift_tests_and_steps(directory):
 
 def test_shared_data_may_be_skipped_only_when_it_is_absent(directory, monkeypatch):
     monkeypatch.setenv("WEIR_SHARED", str(directory))
-    statement = "tests.allowed_skips = run.read_allowed_skips([run.ALLOWED_SKIPS]); tests.check_skips([run.Skip('a', 'no shared captures')])"
+    statement = "tests.allowed_skips = run.read_allowed_skips([run.ALLOWED_SKIPS]); tests.check_skips([run.Skip('a', 'shared captures not found: skipped')])"
     assert runner(directory, statement)[0] == 0
     (directory / "data/captures").mkdir(parents=True)
     assert runner(directory, statement)[0] == 1

@@ -1,41 +1,31 @@
-"""The programs of released versions in the shared folder, for tests of compatibility."""
-
-import dataclasses
-import lzma
-import pathlib
-import subprocess
+"""Markers for the tests that run the programs of released versions."""
 
 import pytest
 
-from . import SHARED
+from .release_catalog import RELEASES, SHALLOW_CLONE, has_full_history
+
+NOT_PREPARED = "the released programs are missing: run python3 Tests/Releases/prepare.py"
+SKIP_REASON = NOT_PREPARED if has_full_history() else SHALLOW_CLONE
 
 
-@dataclasses.dataclass(frozen=True)
-class Release:
-    archive: pathlib.Path
-
-    @property
-    def name(self) -> str:
-        return self.archive.parent.name
-
-    def unpack(self, directory: pathlib.Path | str) -> pathlib.Path:
-        program = pathlib.Path(directory, "weir-released")
-        program.write_bytes(lzma.decompress(self.archive.read_bytes()))
-        program.chmod(0o755)
-        return program
+def needs(*releases):
+    return pytest.mark.skipif(not all(release.archive.exists() for release in releases), reason=SKIP_REASON)
 
 
-# From the oldest to the newest.
-RELEASES = [Release(path) for path in sorted(SHARED.glob("released/*/weir*.xz"))]
-needs_releases = pytest.mark.skipif(not RELEASES, reason=f"no released versions in {SHARED}")
+def each_of(releases):
+    """Runs a test once for each of these releases, which is its argument `release`."""
+    cases = [pytest.param(release, id=release.name, marks=needs(release)) for release in releases]
+    return pytest.mark.parametrize("release", cases)
 
 
-def each_release(test):
-    """Runs a test once for each release, which is its argument `release`."""
-    return needs_releases(pytest.mark.parametrize("release", RELEASES, ids=[release.name for release in RELEASES])(test))
+def release_of(version):
+    [release] = [release for release in RELEASES if release.version == version]
+    return release
 
 
-def version_of(program: pathlib.Path) -> tuple[int, ...]:
-    """(0, 2) for a program that prints `weir 0.2-1`."""
-    text = subprocess.run([program, "--version"], capture_output=True, text=True, check=True).stdout
-    return tuple(map(int, text.split()[1].partition("-")[0].split(".")))
+def releases_since(version):
+    return [release for release in RELEASES if release.version >= version]
+
+
+needs_releases = needs(*RELEASES)
+each_release = each_of(RELEASES)

@@ -1,0 +1,50 @@
+"""The generators in Tests/Load write what the figures and inputs were made with, and Weir accepts their output."""
+
+import hashlib
+import json
+import subprocess
+import sys
+
+import pytest
+from weirtest import ROOT, check, equal, wait_equal, weir
+from weirtest.inputs import input_file
+from weirtest.switches import replayed
+
+LOAD = ROOT / "Tests/Load"
+LOAD_SHA256 = "066573da66358eeb6109f640e1197121074a28da48bda21687a8ecaf1935bb0f"
+
+
+def run(*command):
+    return subprocess.check_output(list(map(str, command)), text=True)
+
+
+def compiled(name, directory):
+    run("clang", "-O1", "-Wall", "-Werror", "-o", directory / name, LOAD / f"{name}.c", "-lm")
+    return directory / name
+
+
+def test_benchmark_load(server, directory):
+    capture = directory / "load.pcap"
+    run(sys.executable, LOAD / "make_load.py", "--out", capture, "--datagrams", 1000, "--pairs", 1000)
+    equal("the capture is unchanged", hashlib.sha256(capture.read_bytes()).hexdigest(), LOAD_SHA256)
+    run(compiled("udpblast", directory), capture, server.sflow, 1000, 50)
+    wait_equal("every datagram is accepted", lambda: server.analyzer()["stages"]["shards"]["accepted"], 50)
+
+
+def test_fabric(directory):
+    run(sys.executable, LOAD / "make_fabric.py", directory)
+    for name in ("fabric.pcap", "fabric.truth.json"):
+        check(f"{name} is up to date", (directory / name).read_bytes() == input_file(f"captures/{name}").read_bytes())
+
+
+def test_clos(directory):
+    capture = directory / "clos.pcap"
+    truth = json.loads(run(compiled("clos", directory), 4, 1_000_000, capture, 41))
+    with replayed(capture) as server:
+        [total] = server.json("/metric/ALL/sum:ifinoctets/json")
+    equal("ports", total["metricN"], 272 * 64)
+    equal("their counters add up to the truth", total["metricValue"], pytest.approx(truth["atPorts"], rel=0.001))
+
+
+def test_scale():
+    assert run(sys.executable, LOAD / "scale.py", weir(), 2).startswith("ports=200 ")
