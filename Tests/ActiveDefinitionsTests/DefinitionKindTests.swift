@@ -21,7 +21,9 @@ import Testing
     }
 
     private func leader(of scratch: Scratch) async throws -> (store: ClusterDefinitions, loaded: DefinitionStore.Loaded?) {
-        let store = ClusterDefinitions(store: try FileStore(directory: scratch.path), logger: Logger(label: "test"))
+        let logger = Logger(label: "test")
+        let files = ReservingStore(try FileStore(directory: scratch.path), logger: logger)
+        let store = ClusterDefinitions(store: files, logger: logger)
         return (store, try await store.loadKept(reservedMetricNames: []))
     }
 

@@ -22,7 +22,8 @@ import Testing
 
         init(_ api: FakeKubernetes) throws {
             store = try api.store(time: clock.time)
-            definitions = ClusterDefinitions(store: store, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
+            let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+            definitions = ClusterDefinitions(store: ReservingStore(store, logger: logger), logger: logger)
         }
 
         @discardableResult func lead() async throws -> DefinitionSet {

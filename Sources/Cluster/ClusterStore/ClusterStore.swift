@@ -9,6 +9,12 @@ package protocol ClusterStore: Sendable {
     /// For encrypting secrets; nil if only Weir and its operators can read the store.
     var keyring: Keyring? { get }
 
+    /// Whether compressing a value before writing it would save nothing.
+    var compressesValues: Bool { get }
+
+    /// Whether `.damaged` from a read describes the stored value. Otherwise the fault is in the response.
+    var validatesValues: Bool { get }
+
     /// The value of a key; nil when the key does not exist.
     func read(_ key: String) async throws(StoreFault) -> StoredValue?
 
@@ -43,6 +49,8 @@ package protocol ClusterStore: Sendable {
 
 extension ClusterStore {
     package var keyring: Keyring? { nil }
+    package var compressesValues: Bool { false }
+    package var validatesValues: Bool { true }
     package func usage() async throws(StoreFault) -> StoreUsage? { nil }
     package func compact() async throws(StoreFault) -> CompactionResult { .unnecessary }
     package func close() async {}

@@ -14,6 +14,7 @@ package final class EtcdStore: ClusterStore {
     private static let patience = Duration.seconds(5)
 
     package var valueBytesMax: Int { EtcdStore.valueBytesMax }
+    package var validatesValues: Bool { false }
     private let prefix: String
     private let compaction: EtcdAddress.Compaction
     private let web: StoreClient

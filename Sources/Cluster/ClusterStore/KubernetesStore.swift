@@ -16,6 +16,7 @@ package final class KubernetesStore: ClusterStore {
 
     /// Leaves room for a second gzip header.
     package var valueBytesMax: Int { KubernetesStore.packedBytesMax - 1024 }
+    package var compressesValues: Bool { true }
     package let keyring: Keyring?
     private let prefix: String
     private let web: StoreClient

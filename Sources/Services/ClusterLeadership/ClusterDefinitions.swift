@@ -11,7 +11,6 @@ package actor ClusterDefinitions: DefinitionKeeper {
     /// What exists only while this coordinator leads.
     private struct Term {
         let writer: DocumentWriter
-        let maintenance: StoreMaintenance
         /// The last definitions that were loaded or stored.
         var stored: DefinitionSections
         /// Whether the stored format is the best that a coordinator of a 0.1 release can get.
@@ -50,7 +49,7 @@ package actor ClusterDefinitions: DefinitionKeeper {
     private static let key = "definitions"
     private static let retryPause = Duration.seconds(1)
 
-    private let store: any ClusterStore
+    private let store: ReservingStore
     private let reader: DocumentReader
     private let logger: Logger
     private var term: Term?
@@ -68,7 +67,7 @@ package actor ClusterDefinitions: DefinitionKeeper {
     /// The keys that were last tried on its unreadable secrets.
     private var triedKeys: [EncryptionKey] = []
 
-    package init(store: any ClusterStore, logger: Logger) {
+    package init(store: ReservingStore, logger: Logger) {
         self.store = store
         self.logger = logger
         reader = DocumentReader(ClusterDefinitions.key, in: store)
@@ -177,9 +176,11 @@ package actor ClusterDefinitions: DefinitionKeeper {
         if let document { loaded = try ClusterDefinitions.restore(document.text, reservedMetricNames: reservedMetricNames) }
         checked = loaded?.set ?? .empty
         let stored = document?.stored
-        let writer = DocumentWriter(ClusterDefinitions.key, in: store, replacing: stored)
+        // `write` admits all chunks of a change together, with the share of the reserve that its kind may use.
+        let writer = DocumentWriter(ClusterDefinitions.key, in: store.usingReserve, replacing: stored)
+        await store.maintenance.beginTerm(writer: writer)
         term = Term(
-            writer: writer, maintenance: StoreMaintenance(store: store, writer: writer, logger: logger),
+            writer: writer,
             stored: DefinitionSections(loaded?.set ?? .empty), isFormatForOldRelease: stored?.isSingleValue ?? true)
         if stored?.isSingleValue == true { withoutChunks.expect() }
         if let stored, let loaded, !StoredSecrets.isEncrypted(stored.text) {
@@ -238,10 +239,10 @@ package actor ClusterDefinitions: DefinitionKeeper {
     /// Maintains the store and publishes its status, until the task is cancelled.
     func maintain(publish: @Sendable (StoreStatus) -> Void) async {
         term?.enforcesReserve = true
-        while let maintenance = term?.maintenance {
+        while term != nil {
             await convertFormat()
-            await maintenance.run()
-            var status = await maintenance.status
+            await store.maintenance.run()
+            var status = await store.maintenance.status
             status.definitionBytes = term?.stored.byteCount(of: .analytics) ?? 0
             publish(status)
             guard (try? await Task.sleep(for: StoreMaintenance.interval)) != nil else { return }
@@ -263,9 +264,10 @@ package actor ClusterDefinitions: DefinitionKeeper {
     func waitForConflict() async { await term?.writer.waitForConflict() }
 
     /// Called when this coordinator no longer leads: it writes nothing any more.
-    func rest() {
+    func rest() async {
         term = nil
         writing?.cancel()
+        await store.maintenance.endTerm()
     }
 
     /// Rewrites the document if the followers or the encryption key require it. A failure is retried by the next maintenance pass.
@@ -301,9 +303,9 @@ package actor ClusterDefinitions: DefinitionKeeper {
         let encrypted = encrypt(sections, with: key, in: term)
         let parts = encrypted.parts.isEmpty ? sections.parts : sections.parts(after: encrypted.parts)
         let isSingleValue = try await term.writer.write(parts, prefersSingleValue: prefersSingleValue) {
-            byteCount async throws(StoreFault) in try await term.maintenance.admit(byteCount, reserveShare: share)
+            byteCount async throws(StoreFault) in try await store.maintenance.admit(byteCount, reserveShare: share)
         }
-        await term.maintenance.noteWrite()
+        await store.maintenance.noteWrite()
         guard self.term?.writer === term.writer else { return }
         self.term?.stored = sections
         self.term?.encryptedParts = encrypted.parts

@@ -38,7 +38,7 @@ package actor CoordinatorNode {
     }
 
     private let configuration: Configuration
-    private let store: any ClusterStore
+    private let store: ReservingStore
     private let definitions: DefinitionService
     let keptDefinitions: ClusterDefinitions
     private let events: EventLog
@@ -75,7 +75,7 @@ package actor CoordinatorNode {
     }
 
     package init(
-        _ configuration: Configuration, store: any ClusterStore, definitions: DefinitionService,
+        _ configuration: Configuration, store: ReservingStore, definitions: DefinitionService,
         keptDefinitions: ClusterDefinitions, events: EventLog, view: ClusterView, peers: PeerDialer, logger: Logger
     ) {
         self.keptDefinitions = keptDefinitions
@@ -172,14 +172,15 @@ package actor CoordinatorNode {
         await rest()
         do {
             let sequencer = try EventSequencer(
-                events: events, follower: follower, store: store, kept: try await store.read(EventNumbers.key), logger: logger)
+                events: events, follower: follower, store: store.usingReserve,
+                kept: try await store.read(EventNumbers.key), logger: logger)
             if await sequencer.isBehind(), !hasYielded {
                 hasYielded = true
                 logger.notice("Deferring leader election: another coordinator may have newer events")
                 return false
             }
             let leader = try ClusterLeader(
-                name: configuration.candidate.name, configuration.membership, terms: configuration.terms, store: store,
+                name: configuration.candidate.name, configuration.membership, terms: configuration.terms, store: store.usingReserve,
                 kept: try await store.read(ClusterLeader.mapKey), sequencer: sequencer, view: view, logger: logger
             ) { [weak self] in await self?.putDemoTopology() }
             // `spread` uses this object until the definitions are loaded; members are admitted only after that.

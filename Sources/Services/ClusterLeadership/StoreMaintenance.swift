@@ -1,6 +1,7 @@
 // The leader's housekeeping in the store: garbage collection, compaction, and a reserve of free space that only mitigations, the shard
 // map and the election may use up. A full etcd rejects all of these.
 
+internal import Clocks
 package import ClusterStore
 internal import Logging
 
@@ -28,9 +29,14 @@ actor StoreMaintenance {
     private static let passesPerFullPass = 30
     /// Upper bound of the space that a write takes beside its value, for partly filled pages.
     private static let overheadBytes = 16 << 10
+    /// etcd's usage includes a write only after its next commit; this is the default of `--backend-batch-interval`.
+    private static let commitInterval = Duration.milliseconds(100)
+    /// Rejected writes are retried several times per second, which must not cause as many compactions.
+    private static let retryInterval = Duration.seconds(1)
 
     private let store: any ClusterStore
-    private let writer: DocumentWriter
+    /// That of the definitions; nil unless this coordinator leads.
+    private var writer: DocumentWriter?
     private let logger: Logger
     private(set) var status = StoreStatus()
     /// Upper bound of the space taken since `status.usage` was measured.
@@ -39,12 +45,24 @@ actor StoreMaintenance {
     private var passCount = 0
     private var lastCompaction = CompactionResult.unnecessary
     private var wasLow = false
+    /// When the last pass of this leader term ended.
+    private var lastPass: ContinuousClock.Instant?
+    private var isReclaiming = false
+    private let reclaimed = ChangeSignal()
 
-    init(store: any ClusterStore, writer: DocumentWriter, logger: Logger) {
+    init(store: any ClusterStore, logger: Logger) {
         self.store = store
-        self.writer = writer
         self.logger = logger
     }
+
+    func beginTerm(writer: DocumentWriter) {
+        self.writer = writer
+        hasGarbage = true
+        // Another leader may have written since.
+        lastPass = nil
+    }
+
+    func endTerm() { writer = nil }
 
     func noteWrite() { hasGarbage = true }
 
@@ -56,15 +74,13 @@ actor StoreMaintenance {
         }
         // Mitigations never wait for housekeeping.
         if reserveShare > 0 {
-            if passCount == 0 { try? await measure() }
-            // A burst of writes cannot wait for the periodic pass, or until space is short. etcd's file never shrinks, and a large value
-            // needs contiguous free pages, so the file grows a little each time it is nearly full, and finally reaches the quota.
-            let isPassDue = status.usage.map { writtenBytes > $0.compactionThresholdBytes / 2 } ?? false
-            if isPassDue || isShort() { await reclaim(isUrgent: isShort()) }
+            if lastPass == nil { try? await measure() }
+            if isPassDue || isShort() { await waitUntilReclaimed() }
+            if isPassDue || isShort() && mayHaveChanged { await reclaim(isUrgent: isShort()) }
             if isShort(), let usage = status.usage {
                 throw StoreFault(
                     .tooLarge,
-                    "it has \(usage.freeBytes) bytes free, this change needs \(needed), and \(usage.reservedBytes) are reserved for "
+                    "the store has \(usage.freeBytes) bytes free, this change needs \(needed), and \(usage.reservedBytes) are reserved for "
                         + "DDoS mitigation; delete definitions, or compact or enlarge the store")
             }
             if let usage = status.usage, usage.allocatedBytes + min(needed, store.valueBytesMax) > usage.capacityBytes {
@@ -74,13 +90,38 @@ actor StoreMaintenance {
         writtenBytes += needed
     }
 
+    /// A burst of writes cannot wait for the periodic pass, or until space is short. etcd's file never shrinks, and a
+    /// large value needs contiguous free pages, so the file grows a little each time it is nearly full, and finally
+    /// reaches the quota.
+    private var isPassDue: Bool { status.usage.map { writtenBytes > $0.compactionThresholdBytes / 2 } ?? false }
+
+    /// Whether another pass could find more space than the last one.
+    private var mayHaveChanged: Bool {
+        guard let lastPass, writtenBytes == 0 else { return true }
+        return lastPass.duration(to: .now) > StoreMaintenance.retryInterval
+    }
+
     /// The periodic pass.
     func run() async {
+        await waitUntilReclaimed()
         await reclaim(isUrgent: false)
         passCount += 1
     }
 
+    private func waitUntilReclaimed() async {
+        while isReclaiming, !Task.isCancelled {
+            await reclaimed.wait(atMost: StoreMaintenance.interval) { !isReclaiming }
+        }
+    }
+
     private func reclaim(isUrgent: Bool) async {
+        guard !isReclaiming else { return }
+        isReclaiming = true
+        defer {
+            lastPass = .now
+            isReclaiming = false
+            reclaimed.notify()
+        }
         let isFullPass = passCount % StoreMaintenance.passesPerFullPass == StoreMaintenance.passesPerFullPass - 1
         var failure: StoreFault?
         do throws(StoreFault) {
@@ -108,6 +149,7 @@ actor StoreMaintenance {
     }
 
     private func collectGarbage() async throws(StoreFault) {
+        guard let writer else { return }
         // Cleared first: a write during the collection leaves new garbage.
         hasGarbage = false
         var restored: Int?
@@ -120,6 +162,10 @@ actor StoreMaintenance {
 
     private func measure() async throws(StoreFault) {
         let before = writtenBytes
+        // The estimate is dropped below, so near the reserve the measurement has to include these writes.
+        if let usage = status.usage, before > 0, usage.freeBytes - before < 2 * usage.reservedBytes {
+            try? await Task.sleep(for: StoreMaintenance.commitInterval)
+        }
         status.usage = try await store.usage()
         writtenBytes = max(0, writtenBytes - before)
     }

@@ -65,8 +65,7 @@ package struct RecordBackend: Sendable {
         } read: { key in
             do {
                 return try await store.read(key)?.bytes
-            } catch let fault as StoreFault where fault.reason == .damaged && !(store is EtcdStore) {
-                // etcd returns any value as it is, so there the fault is in the response.
+            } catch let fault as StoreFault where fault.reason == .damaged && store.validatesValues {
                 return []
             }
         } write: { key, bytes in
@@ -77,7 +76,7 @@ package struct RecordBackend: Sendable {
             try await confirmLeadership()
             try await store.delete(key)
         }
-        backend.needsCompression = !(store is KubernetesStore)
+        backend.needsCompression = !store.compressesValues
         return backend
     }
 }

@@ -47,8 +47,9 @@ struct CoordinatorCommand {
         let ends = EndOfService()
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
         let peers = PeerDialer(group: group, tls: peerTLS(settings), secret: try clusterSecret(settings, logger: logger), logger: logger)
-        let store = try clusterStore(settings)
-        let access = try accessPolicy(settings, store: store, logger: logger)
+        let store = ReservingStore(try clusterStore(settings), logger: logger)
+        // It writes only the session key, once. Without it, no operator could sign in to mitigate an attack.
+        let access = try accessPolicy(settings, store: store.usingReserve, logger: logger)
         let exports = flowExports(logger)
         let events = EventLog(eventsMax: settings.eventsMax, flowsMax: settings.flowsMax, exports: exports)
         let view = ClusterView(clock: StateClock(.machine), peers: peers)
@@ -118,7 +119,7 @@ struct CoordinatorCommand {
     }
 
     private func exportDefinitions() async throws {
-        let store = try clusterStore(settings)
+        let store = ReservingStore(try clusterStore(settings), logger: logger)
         let document = try await ClusterDefinitions(store: store, logger: logger).read()
         await store.close()
         guard let document else { throw StoreFault(.rejected, "the cluster store has no definitions; check --store") }
