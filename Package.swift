@@ -206,7 +206,8 @@ let package = Package(
             "Services/AlertService",
             [
                 "Alerts", "Bytes", "Clocks", "Definitions", "EventLogs", "FabricHealth", "FlowLanguage", "History", "JSON", "Monitors",
-                "Notifications", "Queries", "QueryDistribution", "RecordStorage", "ShardEngine", "Supervision", logging,
+                "NetworkTopology", "Notifications", "Protection", "Queries", "QueryDistribution", "RecordStorage",
+                "ShardEngine", "Supervision", logging,
             ], common + requests),
         module(
             "Services/ProtectionService",

@@ -41,6 +41,8 @@ final class Environment: Sendable {
         var utilization: UInt64 = 10
         /// Of the threshold, in seconds.
         var duration = 0
+        /// The definitions that a server starts without.
+        var lostKinds: Set<DefinitionKind> = []
         var octets: UInt64 = 0, polls: UInt32 = 0
     }
 
@@ -87,6 +89,8 @@ final class Environment: Sendable {
 struct SimulatedServer {
     let supervisor: Supervisor
     let alerts: AlertService
+    let definitions: DefinitionService
+    let queries: QueryCoordinator
     let dataClock = StateClock(.capture)
     private let environment: Environment
     private let pool: ExecutorPool
@@ -116,13 +120,15 @@ struct SimulatedServer {
         for (kind, name, text) in [
             (DefinitionKind.notification, "noc", #"{"url":"http://127.0.0.1/","problems":true,"attacks":true}"#),
             (.threshold, "busy", #"{"metric":"ifinutilization","value":50,"notify":["noc"],"duration":\#(duration)}"#),
-        ] {
+        ] where !environment.with({ $0.lostKinds.contains(kind) }) {
             try await definitions.apply(.put(name: name, Definition(kind, json: RelaxedJSON.parse(Array(text.utf8), sizeMax: 1 << 10))))
         }
         dataClock.advance(to: environment.time.now)
         let clock = environment.time.clock.following(dataClock), leader = LeaderStatus { environment.with { $0.term } }
         var queries = QueryCoordinator(hosts: { pool.hosts }, clock: dataClock, catalogue: .standard)
         queries.definitions = { definitions.active }
+        self.definitions = definitions
+        self.queries = queries
         let monitor = FabricMonitor(queries: queries, records: environment.records, collector: { CollectorStatus() }, logger: logger)
         let sources = AlertSources(
             queries: queries, events: events, fabricThresholds: FabricThresholds(queries: queries, events: events, leader: leader) { _ in },
@@ -133,6 +139,11 @@ struct SimulatedServer {
             clock: clock, logger: logger)
         supervisor = Supervisor(clock: clock, leader: leader, isStepping: true, logger: logger)
         supervisor.start([monitor.job, alerts.job])
+    }
+
+    func define(_ kind: DefinitionKind, _ name: String, _ text: String) async throws {
+        let json = try RelaxedJSON.parse(Array(text.utf8), sizeMax: 1 << 10)
+        try await definitions.apply(.put(name: name, Definition(kind, json: json)))
     }
 
     var alertJob: JobStatus { supervisor.statuses[1] }

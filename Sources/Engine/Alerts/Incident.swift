@@ -7,7 +7,7 @@ package struct Symptom: Equatable, Sendable {
     package enum State: String, Sendable { case failing, unknown, resolved }
 
     package struct Key: Hashable, Sendable {
-        let rule: AlertRule.Key
+        package let rule: AlertRule.Key
         let hash: UInt64
     }
 

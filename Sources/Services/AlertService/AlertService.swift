@@ -31,6 +31,9 @@ package actor AlertService {
     var hasWarnedOfLoss = false
     /// New incidents wait for their details and for the store.
     private(set) var incomplete: Set<String> = [], unstored: Set<String> = []
+    private var restored = RestoredSymptoms()
+    /// As of the last evaluation or standby. Only a definition that was seen to disappear counts as deleted.
+    private var lastDefinitions = DefinitionSet.empty
     private var nextEvent: Int64?
     private var isLoaded = false, isDamaged = false
     /// Until then, evaluations wait for the stored incidents.
@@ -140,23 +143,28 @@ package actor AlertService {
         }
         let set = sources.queries.definitions(), instant = sources.queries.now, now = alertTime(on: clock)
         follow(set.notifications.dictionary)
-        tracker.forgetDestinations { set.notifications[$0] == nil }
+        followDeletions(in: set)
         // A store that fails or hangs must not hold back notifications.
         unstored = []
         dispatch()
 
         let observation = await sources.observe(set, firstEvent: nextEvent ?? sources.nextEvent, at: instant)
+        await checkRestoredSymptoms(in: set, at: instant, now: now)
         try Task.checkCancellation()
         nextEvent = observation.nextEvent
         for (condition, end) in observation.pastOutages { tracker.record(outage: condition, end: end) }
-        incomplete = Set(tracker.update(observation.rules, mutes: set.mutes.map(\.value), at: now, wallTime: clock.now()))
+        let rules = observation.rules + restored.placeholders(besides: observation.rules)
+        incomplete = Set(tracker.update(rules, mutes: set.mutes.map(\.value), at: now, wallTime: clock.now()))
         await addDetails(in: set, at: instant)
         if !incomplete.isEmpty { tracker.applyMutes(set.mutes.map(\.value), wallTime: clock.now()) }
         unstored = incomplete
         incomplete = []
 
         evaluationCount += 1
-        let recoveries = await sources.recoveries(of: tracker.unknownSymptoms, after: observation, number: evaluationCount, at: now)
+        let unknown = tracker.unknownSymptoms
+        restored.retain(unknown: unknown)
+        let observable = unknown.filter { !restored.contains($0) }
+        let recoveries = await sources.recoveries(of: observable, after: observation, number: evaluationCount, at: now)
         tracker.conclude(recoveries, at: now)
         giveUpUndelivered(at: now)
         knownOutages.withLock { [outages = tracker.outages] in $0 = outages }
@@ -164,6 +172,24 @@ package actor AlertService {
         dispatch()
         if clock.isStepped { await storing?.value }
         try reportStoreError()
+    }
+
+    private func followDeletions(in set: DefinitionSet) {
+        let previous = lastDefinitions
+        lastDefinitions = set
+        tracker.forgetDestinations { previous.notifications[$0] != nil && set.notifications[$0] == nil }
+        restored.forgetThresholds { previous.thresholds[$0] != nil && set.thresholds[$0] == nil }
+    }
+
+    private func checkRestoredSymptoms(in set: DefinitionSet, at instant: Instant, now: Int64) async {
+        let symptoms = restored.symptoms(among: tracker.active)
+        guard !symptoms.isEmpty else { return }
+        let missing = await MissingDefinitions(queries: sources.queries, set: set, instant: instant).find(for: symptoms)
+        for definition in restored.update(checked: symptoms, missing: missing, at: now).ordered() {
+            logger.warning(
+                "Cannot check open incidents, because a definition is missing; define it again, or close them",
+                metadata: ["definition": "\(definition)"])
+        }
     }
 
     private func addDetails(in set: DefinitionSet, at instant: Instant) async {
@@ -196,6 +222,7 @@ package actor AlertService {
     }
 
     private func standBy() async {
+        lastDefinitions = sources.queries.definitions()
         if standbyCount == 0 {
             for (name, outlet) in outlets {
                 outlet.sender?.cancel()
@@ -273,6 +300,7 @@ package actor AlertService {
             tracker.restore(found.stored, at: now)
             tracker.restore(found.migrated + orphans, needsStoring: true, at: now)
             knownSilences.withLock { [silences = tracker.silences] in $0 = silences }
+            restored = RestoredSymptoms(of: tracker.active)
             orphans = []
             isLoaded = true
             isDamaged = found.isDamaged

@@ -1,0 +1,60 @@
+// Finds the definitions without which the check of a symptom would report nothing, as if it had recovered.
+
+internal import Alerts
+internal import Bytes
+internal import Definitions
+internal import FabricHealth
+internal import FlowLanguage
+internal import NetworkTopology
+internal import Protection
+internal import Queries
+internal import QueryDistribution
+internal import ShardEngine
+
+struct MissingDefinitions: Sendable {
+    let queries: QueryCoordinator
+    let set: DefinitionSet
+    let instant: Instant
+
+    /// - Returns: for each symptom that lacks a definition, its description for the log.
+    func find(for symptoms: [Symptom]) async -> [Symptom.Key: String] {
+        var found: [Symptom.Key: String] = [:]
+        for (rule, symptoms) in Dictionary(grouping: symptoms, by: \.rule) {
+            switch rule.source {
+            case .threshold:
+                let definition = await find(forThreshold: rule.name, at: symptoms.map(\.condition.location))
+                for symptom in symptoms { found[symptom.key] = definition }
+            case .attack:
+                let protected = Set(set.protectionPolicy.groups.filter { !$0.prefixes.isEmpty }.map(\.name))
+                for symptom in symptoms {
+                    let isProtected = symptom.condition.labels["group"].map(protected.contains) ?? !protected.isEmpty
+                    if !isProtected { found[symptom.key] = "protected prefixes" }
+                }
+            case .problem:
+                guard rule.name == FabricProblem.Kind.miscabling.rawValue, set.topology.links.isEmpty else { continue }
+                for symptom in symptoms { found[symptom.key] = "topology" }
+            case .test: break
+            }
+        }
+        return found
+    }
+
+    private func find(forThreshold name: String, at locations: [AlertLocation]) async -> String? {
+        guard let metric = set.thresholds[name]?.metric else { return "threshold \(name)" }
+        if let flow = set.flows[metric] { return find(for: flow) }
+        let isCounter = !queries.catalogue.columns(named: MetricName(metric, in: queries.catalogue).name).isEmpty
+        if isCounter { return nil }
+        // Only a value distinguishes an agent's custom metric from a lost flow.
+        let rows = await MetricRows(metric, at: locations, queries, at: instant)
+        let isReported = locations.contains { rows?.reading(at: $0) != nil }
+        return isReported ? nil : "flow or custom metric \(metric)"
+    }
+
+    private func find(for flow: FlowDefinition) -> String? {
+        if flow.isFabricWide, set.topology.links.isEmpty { return "topology" }
+        guard let tables = try? CompiledFlow(flow, environment: FlowEnvironment(seed: 0)).tables else { return nil }
+        if let group = tables.groups.first(where: { set.groups[$0] == nil }) { return "group \(group)" }
+        if let map = tables.maps.first(where: { set.maps[$0] == nil }) { return "map \(map)" }
+        return nil
+    }
+}
