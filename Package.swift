@@ -226,7 +226,9 @@ let package = Package(
                 "Bytes", "Clocks", "ClusterRPC", "ClusterStore", "FlowLanguage", "History", "JSON", "OutboundHTTP", "Queries",
                 "QueryDistribution", "RecordStorage", "ShardEngine", "Supervision", "Timestamps", "Transport", "Wire", "Workloads", logging,
             ], common + requests),
-        module("Services/RecordStorage", ["Bytes", "ClusterStore", "DataFiles", "JSON", logging], common + requests),
+        module(
+            "Services/RecordStorage", ["Bytes", "Clocks", "ClusterStore", "DataFiles", "JSON", "Supervision", logging],
+            common + requests),
         module("Services/TopologyImport", ["Bytes", "JSON", "NetworkTopology", "YAML"], pure + requests),
         module(
             "Services/SNMPPolling",
@@ -352,7 +354,11 @@ let package = Package(
             ],
             swiftSettings: common),
         .testTarget(
-            name: "RecordStorageTests", dependencies: ["ClusterStore", "JSON", "RecordStorage", "SeededRandom", logging, memoryLog],
+            name: "RecordStorageTests",
+            dependencies: [
+                "Clocks", "ClusterStore", "FairWaiting", "JSON", "RecordStorage", "SeededRandom", "SimulatedTime",
+                "Supervision", logging, memoryLog,
+            ],
             swiftSettings: common),
         .testTarget(name: "GPUJobsTests", dependencies: ["FabricHealth", "GPUJobs", "SeededRandom"], swiftSettings: common),
         .testTarget(name: "JSONTests", dependencies: ["JSON", "SeededRandom"], swiftSettings: common),

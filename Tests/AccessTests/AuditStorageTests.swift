@@ -79,7 +79,7 @@ import Transport
         cluster.state.withLock { $0.isDown = false }
 
         cluster.elect(1)
-        try await first.storage.save(at: nil)
+        await #expect(throws: JobError.self) { try await first.storage.save(at: nil) }
         await second.put("/b", length: 1)
         try await second.storage.save(at: .zero)
         #expect(second.log.entries.map(\.path) == ["/b", "/a"] && second.log.entries.dropFirst().map(\.stored) == original)

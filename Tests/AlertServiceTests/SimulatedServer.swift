@@ -129,7 +129,9 @@ struct SimulatedServer {
         queries.definitions = { definitions.active }
         self.definitions = definitions
         self.queries = queries
-        let monitor = FabricMonitor(queries: queries, records: environment.records, collector: { CollectorStatus() }, logger: logger)
+        let monitor = FabricMonitor(
+            queries: queries, records: environment.records, leader: leader, collector: { CollectorStatus() },
+            logger: logger)
         let sources = AlertSources(
             queries: queries, events: events, fabricThresholds: FabricThresholds(queries: queries, events: events, leader: leader) { _ in },
             fabricMonitor: monitor

@@ -44,7 +44,8 @@ final class Coordinator: @unchecked Sendable {
         let reversed = collector.scenario.isPFCReversed ? [AddressPrefix("10.0.0.0/16")].compactMap(\.self) : []
         let records = collector.store.backend { self.isAlive && self.term != nil }
         let monitor = FabricMonitor(
-            queries: queries, records: records, collector: { collector.status }, logger: logger, pfcReversed: reversed)
+            queries: queries, records: records, leader: leader, collector: { collector.status }, logger: logger,
+            pfcReversed: reversed)
         let thresholds = FabricThresholds(queries: queries, events: events, leader: leader) { _ in }
         let sources = AlertSources(queries: queries, events: events, fabricThresholds: thresholds, fabricMonitor: monitor) { ([], true) }
         let transport: Notifier.Transport = { [self] message, _ in

@@ -99,7 +99,7 @@ package struct AccessRoutes: Sendable {
             answer: .json(schema: AccessRoutes.objects)
         ) { _ in
             // While the store is unavailable, the header shows that older entries are missing.
-            try? await JobClock.machine.withStoreLimit { try await auditStorage?.load() }
+            try? await JobClock.machine.withStoreLimit { try await auditStorage?.completeLog() }
             var response = list(policy.audit.entries) { entry, json in
                 json.member("id", entry.id)
                 json.member("timestamp", entry.timestamp)

@@ -6,7 +6,7 @@ package import Logging
 package import RecordStorage
 package import Supervision
 
-package actor AuditStorage {
+package actor AuditStorage: PersistentService {
     private struct Retained {
         var records: [(id: String, byteCount: Int)] = []
         var byteCount = 0
@@ -15,23 +15,21 @@ package actor AuditStorage {
     private let log: AuditLog
     private let store: RecordStore
     private let isDurable: Bool
-    private let leader: LeaderStatus
 
-    /// The leader term for which the store was loaded.
-    private var loadedTerm: Int?
-    private var loading: Task<Void, any Error>?
+    package var persistence: Persistence
     private var retained: [AuditLog.Category: Retained] = [:]
-    /// The IDs of the first entries that were not yet passed to the store, and not yet written.
+    /// The IDs of the first entries that were not yet added to `changes`, and not yet written.
     private var unappliedID = 0, unwrittenID = 0
     private var lastWrite: Duration?
-    private var isSaving = false
+    /// For the next write.
+    private var changes: [(id: String, value: JSONValue?)] = []
 
     /// Scripts may change routes all the time, so their entries wait for each other.
     private static let scriptInterval = Duration.seconds(60)
 
     package init(_ log: AuditLog, in backend: RecordBackend, leader: LeaderStatus, logger: Logger) {
         self.log = log
-        self.leader = leader
+        persistence = Persistence(of: "the audit log", leader: leader)
         store = RecordStore("audit", in: backend, logger: logger)
         isDurable = backend.isDurable
     }
@@ -39,64 +37,57 @@ package actor AuditStorage {
     package nonisolated var job: Job {
         var job = Job("audit-log", every: .milliseconds(250), .leaderOnly) { clock in
             guard self.isDurable else { return }
-            try await clock.withStoreLimit { try await self.saveUnlessBusy(at: clock.elapsed()) }
+            try await clock.withStoreLimit { try await self.save(at: clock.elapsed()) }
         }
-        job.onStandby = { await self.unload() }
+        job.onStandby = { await self.endOutdatedTerm() }
         job.onStop = { await self.finish() }
         return job
     }
 
-    /// Merges the stored entries into the log, once per leader term. False if this process must not write.
-    @discardableResult func load() async throws -> Bool {
-        guard isDurable, let term = await leader.term() else { return false }
-        if term == loadedTerm { return true }
-        let task = loading ?? Task { try await restore(term: term) }
-        loading = task
-        try await task.value
-        return term == loadedTerm
+    /// Merges the stored entries into the log, unless that has been done in this leader term.
+    func completeLog() async throws {
+        if isDurable { try await load() }
     }
 
     /// - Parameter now: nil to write even if only scripts have made changes.
     func save(at now: Duration?) async throws {
-        guard try await load() else { return }
+        try await load()
         let entries = log.entries(fromID: unappliedID)
         let isDue = now.flatMap { now in lastWrite.map { now - $0 >= AuditStorage.scriptInterval } } ?? true
         if let last = entries.last, isDue || entries.contains(where: { !$0.category.isFrequent }) {
             unappliedID = last.id + 1
             lastWrite = now
-            await store.apply(entries.flatMap { [("\($0.id)", $0.stored)] + retain($0) })
+            changes += entries.flatMap { [("\($0.id)", $0.stored)] + retain($0) }
         }
+        try await flush()
+    }
+
+    package func readStored() async throws -> () -> Void {
+        let records = try await store.load()
+        let stored = records.compactMap { AuditLog.Entry(id: $0.id, stored: $0.value) }.sorted { $0.id < $1.id }
+        return { [self] in
+            unappliedID = log.restore(stored, keepingFromID: unwrittenID)
+            unwrittenID = unappliedID
+            lastWrite = nil
+            retained = [:]
+            changes = stored.flatMap { retain($0) }
+        }
+    }
+
+    package func writeChanges() async throws {
         let flushedID = unappliedID
+        await store.apply(exchange(&changes, with: []))
         try await store.flush()
-        unwrittenID = max(unwrittenID, flushedID)
+        unwrittenID = flushedID
     }
 
-    private func saveUnlessBusy(at now: Duration) async throws {
-        guard !isSaving else { throw JobError("the store does not respond") }
-        isSaving = true
-        defer { isSaving = false }
-        try await save(at: now)
-    }
-
-    private func restore(term: Int) async throws {
-        defer { loading = nil }
-        await store.unload()
-        let stored = try await store.load().compactMap { AuditLog.Entry(id: $0.id, stored: $0.value) }.sorted { $0.id < $1.id }
-        unappliedID = log.restore(stored, keepingFromID: unwrittenID)
-        unwrittenID = unappliedID
-        lastWrite = nil
-        retained = [:]
-        await store.apply(stored.flatMap { retain($0) })
-        loadedTerm = term
-    }
-
-    private func unload() async {
-        guard loadedTerm.take() != nil else { return }
-        await store.unload()
-    }
+    package func unloadStorage() async { await store.unload() }
 
     /// The server's log has the entries too, so an unavailable store is not worth a delay.
-    private func finish() async { if loadedTerm != nil { try? await JobClock.machine.withStoreLimit { try await self.save(at: nil) } } }
+    private func finish() async {
+        guard persistence.isLoaded else { return }
+        try? await JobClock.machine.withStoreLimit { try await self.save(at: nil) }
+    }
 
     /// Accounts for a stored entry, and returns the removals that make room for it.
     private func retain(_ entry: AuditLog.Entry) -> [(id: String, value: JSONValue?)] {

@@ -6,6 +6,7 @@ internal import Clocks
 package import Definitions
 internal import Logging
 package import Notifications
+internal import RecordStorage
 internal import Supervision
 
 extension AlertService {
@@ -91,7 +92,7 @@ extension AlertService {
         guard !Task.isCancelled else { return }
         outlets[name]?.sender = nil
         reportBacklog(of: name)
-        if isLeader { startStoring() }
+        if isLeader { writeBehind() }
     }
 
     /// - Returns: also the severity that they state; nil if the work is no longer due.

@@ -16,7 +16,8 @@ internal import ShardEngine
 package import Supervision
 internal import Synchronization
 
-package actor AlertService {
+package actor AlertService: PersistentService {
+    package var persistence: Persistence
     package nonisolated let notifier: Notifier
     /// Whether incidents survive a restart.
     package nonisolated let isDurable: Bool
@@ -35,11 +36,7 @@ package actor AlertService {
     /// As of the last evaluation or standby. Only a definition that was seen to disappear counts as deleted.
     private var lastDefinitions = DefinitionSet.empty
     private var nextEvent: Int64?
-    private var isLoaded = false, isDamaged = false
-    /// Until then, evaluations wait for the stored incidents.
-    private var loadDeadline: Duration?
-    private var storing: Task<Void, Never>?
-    private var storeError: (any Error)?
+    private var isDamaged = false
     /// The incidents of a term that ended while the store was failing. Destinations know more of them than the store does.
     private var orphans: [Incident] = []
     private var evaluationCount = 0, standbyCount = 0
@@ -48,8 +45,6 @@ package actor AlertService {
     /// The data time with the clock's elapsed time, when the data time last changed.
     private var lastChange: (data: Int64, elapsed: Duration)
 
-    /// The longest time for which the store can hold anything up.
-    private static let storePatience = Duration.seconds(10)
     /// Limit for scans of the history in one evaluation.
     private static let scansMax = 10
 
@@ -62,6 +57,7 @@ package actor AlertService {
         self.clock = clock
         self.logger = logger
         storage = IncidentStorage(in: records, logger: logger)
+        persistence = Persistence(of: "the incidents, so their notifications may be repeated", leader: leader)
         isDurable = records.isDurable
         nextEvent = sources.nextEvent
         lastChange = (clock.dataTime(), clock.elapsed())
@@ -78,14 +74,14 @@ package actor AlertService {
 
     package func incident(_ id: String) throws -> Incident? {
         let found = incomplete.contains(id) ? nil : tracker.incident(id)
-        if found == nil, !isLoaded { throw JobError("the stored incidents are not loaded yet") }
+        if found == nil, !persistence.isLoaded { throw JobError("the stored incidents are not loaded yet") }
         return found
     }
 
     /// The latest first.
     /// - Returns: also whether all stored ones are among them.
     package func incidents(in period: Range<Int64>) -> (incidents: [Incident], isComplete: Bool) {
-        (tracker.incidents(in: period).filter { !incomplete.contains($0.id) }, isLoaded && !isDamaged)
+        (tracker.incidents(in: period).filter { !incomplete.contains($0.id) }, persistence.isLoaded && !isDamaged)
     }
 
     /// - Parameter url: base URL of the console, without a trailing slash.
@@ -121,10 +117,13 @@ package actor AlertService {
 
     private func change(_ body: (inout IncidentTracker, Int64) -> IncidentTracker.Outcome) async throws -> IncidentTracker.Outcome {
         let now = alertTime(on: clock), outcome = body(&tracker, now)
-        if outcome == .notFound, !isLoaded { throw JobError("the stored incidents are not loaded yet") }
+        if outcome == .notFound, !persistence.isLoaded { throw JobError("the stored incidents are not loaded yet") }
         guard outcome == .done else { return outcome }
-        await storeNow()
-        if let storeError { throw JobError("the change is in effect, but not stored yet: \(storeError)") }
+        do {
+            try await flush(limitedBy: clock)
+        } catch {
+            throw JobError("the change is in effect, but not stored yet: \(error)")
+        }
         return outcome
     }
 
@@ -134,13 +133,7 @@ package actor AlertService {
         nextEvent = nextEvent ?? sources.nextEvent
         standbyCount = 0
         // Incidents matter more than their history: if the store stays unreadable, they start afresh and are merged later.
-        let deadline = loadDeadline ?? clock.elapsed() + AlertService.storePatience
-        loadDeadline = deadline
-        if !isLoaded, clock.elapsed() < deadline {
-            startStoring()
-            await clock.wait(for: storing, atMost: deadline - clock.elapsed())
-            guard isLoaded else { return try reportStoreError() }
-        }
+        try await waitForLoad(on: clock)
         let set = sources.queries.definitions(), instant = sources.queries.now, now = alertTime(on: clock)
         follow(set.notifications.dictionary)
         followDeletions(in: set)
@@ -168,10 +161,9 @@ package actor AlertService {
         tracker.conclude(recoveries, at: now)
         giveUpUndelivered(at: now)
         knownOutages.withLock { [outages = tracker.outages] in $0 = outages }
-        startStoring()
+        writeBehind()
         dispatch()
-        if clock.isStepped { await storing?.value }
-        try reportStoreError()
+        try await reportStoreFailure(on: clock)
     }
 
     private func followDeletions(in set: DefinitionSet) {
@@ -221,23 +213,18 @@ package actor AlertService {
         return data + min((clock.elapsed() - lastChange.elapsed).nanoseconds, .max - data)
     }
 
-    private func standBy() async {
+    private func standBy() {
         lastDefinitions = sources.queries.definitions()
         if standbyCount == 0 {
             for (name, outlet) in outlets {
                 outlet.sender?.cancel()
                 notifier.cancel(name, keepingStatistics: true)
             }
-            if storeError != nil { orphans = tracker.incidents(in: alertTime(on: clock) - 3_600_000_000_000..<Int64.max) + orphans }
-            storing?.cancel()
-            storing = nil
-            storeError = nil
+            if persistence.isFailing { orphans = tracker.incidents(in: alertTime(on: clock) - 3_600_000_000_000..<Int64.max) + orphans }
+            endTerm()
             outlets = [:]
             tracker = IncidentTracker()
             nextEvent = nil
-            isLoaded = false
-            loadDeadline = nil
-            await storage.unload()
         }
         defer { standbyCount += 1 }
         guard standbyCount % 10 == 0 else { return }
@@ -252,49 +239,14 @@ package actor AlertService {
     private func stop() async {
         for outlet in outlets.values { outlet.sender?.cancel() }
         outlets = [:]
-        if isLoaded, isDurable { await storeNow() }
+        if persistence.isLoaded, isDurable { try? await flush(limitedBy: clock) }
     }
 
     // MARK: Storing
 
-    private func reportStoreError() throws {
-        guard let storeError else { return }
-        throw JobError(
-            isLoaded
-                ? "failed to store the incidents, so a restart may repeat their notifications: \(storeError)"
-                : "failed to load the stored incidents, so their notifications may be repeated: \(storeError)")
-    }
-
-    /// Writes do not overlap, and a failed one is repeated by the next. Each has its own task: if it were interrupted, it might still
-    /// succeed, after a newer one.
-    func startStoring() {
-        storing =
-            storing
-            ?? Task {
-                var failure: (any Error)?
-                do { try await store() } catch { failure = error }
-                guard !Task.isCancelled else { return }
-                storeError = failure
-                storing = nil
-                dispatch()
-            }
-    }
-
-    /// Returns when the current state is stored, or that has failed or takes too long.
-    private func storeNow() async {
-        for _ in 0..<(storing == nil ? 1 : 2) {
-            startStoring()
-            let task = storing
-            await clock.wait(for: task, atMost: AlertService.storePatience / 2)
-            guard storing != task else { return storeError = JobError("the store does not respond") }
-        }
-    }
-
-    private func store() async throws {
-        guard await leader.isLeader else { throw JobError("another coordinator leads") }
-        if !isLoaded {
-            let found = try await storage.load()
-            try Task.checkCancellation()
+    package func readStored() async throws -> () -> Void {
+        let found = try await storage.load()
+        return { [self] in
             let now = alertTime(on: clock)
             tracker.restore(orphans.filter { $0.end != nil && $0.recipients.isEmpty }, needsStoring: true, at: now)
             tracker.restore(found.stored, at: now)
@@ -302,12 +254,18 @@ package actor AlertService {
             knownSilences.withLock { [silences = tracker.silences] in $0 = silences }
             restored = RestoredSymptoms(of: tracker.active)
             orphans = []
-            isLoaded = true
             isDamaged = found.isDamaged
-            return
         }
+    }
+
+    package func unloadStorage() async { await storage.unload() }
+
+    package func writeChanges() async throws {
         let included = unstored
-        defer { unstored.subtract(included) }
+        defer {
+            unstored.subtract(included)
+            dispatch()
+        }
         let changes = tracker.takeChanges()
         if !changes.isEmpty { knownSilences.withLock { [silences = tracker.silences] in $0 = silences } }
         try await storage.write(changes, outages: tracker.outages)

@@ -16,7 +16,7 @@ package import RecordStorage
 internal import ShardEngine
 package import Supervision
 
-package actor FabricMonitor {
+package actor FabricMonitor: PersistentService {
     private struct Evaluation: Equatable {
         let surveys: Bool
         /// nil for the time at which the evaluation begins.
@@ -39,11 +39,9 @@ package actor FabricMonitor {
     private var clock: JobClock?
     /// When the last poll began, on both scales, and when it ended.
     private var lastPoll: (now: Int64, elapsed: Duration, end: Duration)?
-    private var isLoaded = false
-    private var loadDeadline: Duration?
-    /// Loads and writes do not hold up the checks.
-    private var storing: Task<Void, Never>?
-    private var storeError: (any Error)?
+    package var persistence: Persistence
+    /// Whether the next write includes the collector's record, however recent the last one is.
+    private var isCollectorRecordDue = false
     /// The last agent whose samples were compared with its counters.
     private var lastCompared: IPAddress?
 
@@ -58,14 +56,13 @@ package actor FabricMonitor {
     private static let second: Int64 = 1_000_000_000
     /// A longer delay is a pause of the process, and a larger difference between the clocks is a step.
     private static let delayMax = Duration.seconds(5)
-    /// The longest time for which the store can hold anything up.
-    private static let storePatience = Duration.seconds(10)
 
     /// - Parameters:
     ///   - collector: the ingest nodes and their counters.
     ///   - reportedNeighbors: LLDP neighbors from outside sFlow. It is called for each survey, and must not wait for the network.
     package init(
-        queries: QueryCoordinator, records: RecordBackend, collector: @escaping @Sendable () -> CollectorStatus, logger: Logger,
+        queries: QueryCoordinator, records: RecordBackend, leader: LeaderStatus,
+        collector: @escaping @Sendable () -> CollectorStatus, logger: Logger,
         pfcReversed: [AddressPrefix] = [],
         reportedNeighbors: @escaping @Sendable () async -> [PolledDevice] = { [] }
     ) {
@@ -73,15 +70,13 @@ package actor FabricMonitor {
         self.collector = collector
         self.pfcReversed = PrefixSet(pfcReversed)
         storage = InventoryStorage(in: records, logger: logger)
+        persistence = Persistence(of: "the inventory", leader: leader)
         isDurable = records.isDurable
         self.reportedNeighbors = reportedNeighbors
     }
 
     /// The last evaluation.
     package var report: FabricReport { tracker.report }
-
-    /// Without the inventory, the links of a dead switch would look like unknown ones that have failed.
-    private var isAwaitingInventory: Bool { !isLoaded && loadDeadline.flatMap { end in clock.map { $0.elapsed() < end } } ?? true }
 
     /// One second per thousand ports.
     private var surveySeconds: Int { min(max(report.survey.portCount / 1_000, FabricMonitor.intervalSeconds), 300) }
@@ -97,44 +92,33 @@ package actor FabricMonitor {
 
     private func refresh(on clock: JobClock) async throws {
         self.clock = clock
-        let deadline = loadDeadline ?? clock.elapsed() + FabricMonitor.storePatience
-        loadDeadline = deadline
-        if isAwaitingInventory {
-            storing = storing ?? Task { await store() }
-            await clock.wait(for: storing, atMost: deadline - clock.elapsed())
-            guard isLoaded else { throw JobError("failed to load the inventory: \(storeError ?? JobError("the store does not respond"))") }
-        }
+        // Without the inventory, the links of a dead switch would look like unknown ones that have failed.
+        try await waitForLoad(on: clock)
         let instant = Instant(nanoseconds: clock.dataTime())
         secondsSinceSurvey += FabricMonitor.intervalSeconds
         let surveys = secondsSinceSurvey >= surveySeconds || isSurveyOutdated(at: instant)
         if surveys { secondsSinceSurvey = 0 }
         try await evaluate(Evaluation(surveys: surveys, instant: clock.isStepped ? instant : nil))
-        storing = storing ?? Task { await store() }
-        if clock.isStepped { await storing?.value }
-        if let storeError { throw JobError("failed to \(isLoaded ? "store" : "load") the inventory: \(storeError)") }
+        writeBehind()
+        try await reportStoreFailure(on: clock)
     }
 
-    private func reset() async {
-        guard clock != nil || isLoaded || storing != nil else { return }
-        storing?.cancel()
-        storing = nil
-        storeError = nil
-        isLoaded = false
-        loadDeadline = nil
+    private func reset() {
+        guard clock != nil || persistence.term != nil else { return }
+        endTerm()
         clock = nil
         lastPoll = nil
         tracker = FabricTracker()
         secondsSinceSurvey = .max / 2
-        await storage.unload()
     }
 
     /// The report for a request, whose completeness is recorded.
     /// - Parameter needsSurvey: whether the last survey is too old in any case.
     package func current(needsSurvey: Bool = false) async -> FabricReport {
-        if isAwaitingInventory {
-            storing = storing ?? Task { await store() }
-            await (clock ?? .machine).wait(for: storing, atMost: .seconds(1))
-            guard isLoaded else {
+        let clock = clock ?? .machine
+        if persistence.isAwaitingLoad(on: clock) {
+            await clock.wait(for: Task { _ = try? await load() }, atMost: .seconds(1))
+            guard persistence.isLoaded else {
                 Completeness.current?.note(answered: 0, of: max(1, share?.all ?? 1), warming: 0)
                 return report
             }
@@ -186,7 +170,7 @@ package actor FabricMonitor {
         var status = collector()
         status.isComplete = isComplete
         status.isWarming = share?.warming ?? 0 > 0
-        status.hasInventory = isLoaded
+        status.hasInventory = persistence.isLoaded
         if let clock, !clock.isStepped, let begin, let now { noteInterruptions(in: &status, now: now, begin: begin, end: clock.elapsed()) }
         tracker.update(devices, status, at: instant.nanoseconds)
         if let failure { throw failure }
@@ -272,42 +256,32 @@ package actor FabricMonitor {
     }
 
     private func retire(_ change: (inout FabricTracker) -> Bool) async throws -> Bool {
-        guard isLoaded else { throw JobError("the inventory is not loaded yet") }
+        guard persistence.isLoaded else { throw JobError("the inventory is not loaded yet") }
         guard change(&tracker) else { return false }
         try? await evaluate(Evaluation(surveys: true))
         try await storeNow()
         return true
     }
 
-    private func store() async {
-        var failure: (any Error)?
-        do {
-            if isLoaded { try await write(isFinal: false) } else { try await load() }
-        } catch {
-            failure = error
-        }
-        guard !Task.isCancelled else { return }
-        storeError = failure
-        storing = nil
-    }
-
-    private func load() async throws {
-        let stored = try await storage.load()
-        try Task.checkCancellation()
-        tracker.restore(stored.switches, collector: stored.collector, at: queries.now.nanoseconds)
-        isLoaded = true
-        secondsSinceSurvey = .max / 2
-    }
-
     private func storeNow() async throws {
-        guard isLoaded, isDurable else { return }
-        try await (clock ?? .machine).withStoreLimit {
-            await self.storing?.value
-            try await self.write(isFinal: true)
+        guard persistence.isLoaded, isDurable else { return }
+        isCollectorRecordDue = true
+        try await flush(limitedBy: clock ?? .machine)
+    }
+
+    package func readStored() async throws -> () -> Void {
+        let stored = try await storage.load()
+        return { [self] in
+            tracker.restore(stored.switches, collector: stored.collector, at: queries.now.nanoseconds)
+            secondsSinceSurvey = .max / 2
         }
     }
 
-    private func write(isFinal: Bool) async throws {
-        try await storage.write(tracker.takeInventoryChanges(), collector: tracker.collectorRecord, at: isFinal ? nil : clock?.elapsed())
+    package func writeChanges() async throws {
+        let elapsed = isCollectorRecordDue ? nil : clock?.elapsed()
+        isCollectorRecordDue = false
+        try await storage.write(tracker.takeInventoryChanges(), collector: tracker.collectorRecord, at: elapsed)
     }
+
+    package func unloadStorage() async { await storage.unload() }
 }

@@ -17,7 +17,7 @@ package actor PodWatcher {
     private let backend: RecordBackend
     private let copiedLabels: [String]
     /// Identifies the leader term to which the following belong.
-    private var term: WorkloadJournal?
+    private var term: Persistence.Term?
     /// From where to watch; nil if the pods have to be listed.
     private var version: String?
     /// By UID.
@@ -47,7 +47,7 @@ package actor PodWatcher {
     private func run(on clock: JobClock) async throws {
         do {
             let current = try await service.load()
-            if current !== term { try await begin(current) }
+            if current != term { try await begin(current) }
             guard let client else { return try await end(Set(open.keys)) }
             if version == nil { try await list(client, on: clock) }
             try await client.watch(after: version ?? "") { try await self.apply(events: $0, now: clock.now()) }
@@ -66,7 +66,7 @@ package actor PodWatcher {
         }
     }
 
-    private func begin(_ new: WorkloadJournal) async throws {
+    private func begin(_ new: Persistence.Term) async throws {
         let pods = service.current.table.all.filter { $0.source == .kubernetes }
         let stored = pods.isEmpty ? nil : try await backend.read(PodWatcher.contactKey)
         let times = pods.map { $0.end ?? $0.start } + [stored.flatMap { Int64(String(decoding: $0, as: UTF8.self)) }].compactMap(\.self)
@@ -131,7 +131,7 @@ package actor PodWatcher {
 
     private func insert(_ workloads: [Workload]) async throws {
         guard !workloads.isEmpty else { return }
-        guard try await service.load() === term else { throw JobError("the leader has changed") }
+        guard try await service.load() == term else { throw JobError("the leader has changed") }
         try await service.update { for workload in workloads { $0.insert(workload) } }
         for workload in workloads { open[workload.instance] = workload.end == nil ? workload : nil }
     }

@@ -28,7 +28,7 @@ actor WorkloadJournal {
     private var table = WorkloadTable()
     /// Whether the last page is from this term. The previous leader may still be writing its own.
     private var ownsLastPage = false
-    private var isClosed = false, hasMarker = false
+    private var hasMarker = false
 
     private static let prefix = "workloads-"
     /// Written after the first pages and never deleted. Without it the store has lost its data, or has never had all of it.
@@ -81,12 +81,10 @@ actor WorkloadJournal {
         table = new
         compact()
         try await writePages()
-        guard !hasMarker, !pages.isEmpty, !isClosed else { return }
+        guard !hasMarker, !pages.isEmpty, !Task.isCancelled else { return }
         try await backend.writePage(JSONObject(), key: Self.markerKey)
         hasMarker = true
     }
-
-    func close() { isClosed = true }
 
     private func append(_ id: String, _ workload: Workload?) {
         let byteCount = Self.byteCount(id, workload)
@@ -116,12 +114,12 @@ actor WorkloadJournal {
 
     private func writePages() async throws {
         for index in pages.indices where !pages[index].isWritten {
-            guard !isClosed else { throw CancellationError() }
+            try Task.checkCancellation()
             let records = pages[index].entries.reduce(into: JSONObject()) { $0.set($1.id, $1.workload?.record ?? .null) }
             try await backend.writePage(records, key: key(pages[index].number))
             pages[index].isWritten = true
         }
-        while let number = obsolete.first, !isClosed {
+        while let number = obsolete.first, !Task.isCancelled {
             try await backend.delete(key(number))
             obsolete.removeFirst()
         }

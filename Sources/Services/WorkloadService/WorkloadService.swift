@@ -10,7 +10,7 @@ package import Transport
 internal import Wire
 package import Workloads
 
-package actor WorkloadService {
+package actor WorkloadService: PersistentService {
     package struct Status: Sendable {
         package let bytesMax: Int, isDurable: Bool
         /// False if stored assignments were unreadable.
@@ -19,30 +19,24 @@ package actor WorkloadService {
         package fileprivate(set) var evicted = 0
     }
 
-    /// Identifies the leader term of a change. The next term starts from the store, without the changes that were only in memory.
-    package struct Receipt: Sendable {
-        fileprivate let journal: WorkloadJournal
-    }
-
+    package var persistence: Persistence
     package nonisolated let current: CurrentWorkloads
     package private(set) var status: Status
     private let backend: RecordBackend
-    private let leader: LeaderStatus
     private let clock: JobClock
     private let logger: Logger
-    private var session: (term: Int, journal: WorkloadJournal, loading: Task<Void, any Error>)?
+    private var journal: WorkloadJournal?
     /// Numbers of changes: applied, stored, and confirmed on each worker's stream.
     private var version = 0, storedVersion = 0, confirmed: [ObjectIdentifier: Int] = [:]
     private var isStopped = false
     /// After a failed eviction: how much it could have freed, and until when that is assumed without reading all assignments again.
     private var evictable: (byteCount: Int, until: ContinuousClock.Instant)?
-    private var writing: Task<Void, any Error>?
     private let changes = ChangeSignal(), confirmations = ChangeSignal()
 
     package init(_ current: CurrentWorkloads, records: RecordBackend, bytesMax: Int, leader: LeaderStatus, clock: JobClock, logger: Logger)
     {
         self.current = current
-        self.leader = leader
+        persistence = Persistence(of: "the workloads", leader: leader)
         self.clock = clock
         self.logger = logger
         backend = records
@@ -56,20 +50,23 @@ package actor WorkloadService {
     }
 
     /// Applies all of a change or nothing. It is stored within a second.
-    @discardableResult package func update(_ change: @Sendable (inout WorkloadTable) throws -> Void) async throws -> Receipt {
-        let journal = try await load()
+    @discardableResult package func update(
+        _ change: @Sendable (inout WorkloadTable) throws -> Void
+    ) async throws -> Persistence.Term {
+        let term = try await load()
         var table = current.table
         try change(&table)
         if table.byteCount > max(status.bytesMax, current.table.byteCount) { try makeRoom(in: &table) }
         publish(table)
-        return Receipt(journal: journal)
+        return term
     }
 
     /// Returns when all changes are stored, and in use on all workers that respond. Simultaneous callers share a write.
-    package func commit(_ receipt: Receipt) async throws {
+    /// - Parameter term: the result of `update`.
+    package func commit(_ term: Persistence.Term) async throws {
         let wanted = version
         try await flush()
-        guard session?.journal === receipt.journal else { throw JobError("the leader has changed; try again") }
+        try confirm(term)
         await confirmations.wait(atMost: .seconds(2), on: clock) { confirmed.values.allSatisfy { $0 >= wanted } }
         // A worker that has missed the deadline delays no other request until it confirms again.
         if !Task.isCancelled { confirmed = confirmed.filter { $0.value >= wanted } }
@@ -84,65 +81,43 @@ package actor WorkloadService {
     // MARK: Storage
 
     package nonisolated var job: Job {
-        var job = Job("workloads", every: .seconds(1), .leaderOnly) { _ in try await self.flush() }
-        job.onStandby = { await self.endTerm(unless: await self.leader.term()) }
-        job.onStop = { [self] in
-            try? await clock.withStoreLimit { try await self.flush() }
-            await stop()
+        var job = Job("workloads", every: .seconds(1), .leaderOnly) { _ in
+            try await self.load()
+            try await self.flush()
         }
+        job.onStandby = { await self.endOutdatedTerm() }
+        job.onStop = { await self.stop() }
         return job
     }
 
-    /// - Returns: the journal of this leader term.
-    @discardableResult func load() async throws -> WorkloadJournal {
-        guard let term = await leader.term(), !isStopped else { throw JobError("this coordinator is not the leader; try again") }
-        endTerm(unless: term)
-        let journal = session?.journal ?? WorkloadJournal(backend), loading = session?.loading ?? Task { try await restore(from: journal) }
-        session = (term, journal, loading)
-        try await loading.value
-        guard session?.journal === journal else { throw JobError("the leader has changed; try again") }
-        return journal
+    /// Also ends the workers' streams, which would delay the shutdown.
+    private func stop() async {
+        try? await flush(limitedBy: clock)
+        isStopped = true
+        endTerm()
     }
 
-    private func restore(from journal: WorkloadJournal) async throws {
-        do {
-            let stored = try await journal.load(retained: current.table, logger: logger)
-            guard session?.journal === journal else { return }
+    package func readStored() async throws -> () -> Void {
+        guard !isStopped else { throw JobError("this process is stopping; try again") }
+        let journal = WorkloadJournal(backend)
+        let stored = try await journal.load(retained: current.table, logger: logger)
+        return { [self] in
+            self.journal = journal
             status.isComplete = stored.isComplete
             publish(stored.table)
-        } catch {
-            if session?.journal === journal { session = nil }
-            throw error
         }
     }
 
-    private func endTerm(unless term: Int?) {
-        guard let journal = session?.journal, session?.term != term else { return }
-        Task { await journal.close() }
-        session = nil
-        changes.notify()
-    }
-
-    /// Ends the workers' streams, which would delay the shutdown.
-    private func stop() {
-        isStopped = true
-        endTerm(unless: nil)
-    }
-
-    private func flush() async throws {
-        let journal = try await load(), wanted = version
-        while storedVersion < wanted {
-            let task = writing ?? Task { try await write(to: journal) }
-            writing = task
-            try await task.value
-        }
-    }
-
-    private func write(to journal: WorkloadJournal) async throws {
-        defer { writing = nil }
+    package func writeChanges() async throws {
+        guard let journal, storedVersion < version else { return }
         let written = version
         try await journal.store(current.table)
         storedVersion = written
+    }
+
+    package func unloadStorage() {
+        journal = nil
+        changes.notify()
     }
 
     // MARK: Replication
@@ -150,20 +125,20 @@ package actor WorkloadService {
     /// Sends a worker the table, and then its changes until the leader term ends. A slow worker gets fewer, larger updates.
     package func replicate(on stream: MessageStream) async throws {
         stream.accept()
-        let journal = try await load(), id = ObjectIdentifier(stream)
+        let term = try await load(), id = ObjectIdentifier(stream)
         defer {
             confirmed[id] = nil
             confirmations.notify()
         }
         var sent = WorkloadTable()
         confirmed[id] = 0
-        while session?.journal === journal, !Task.isCancelled {
+        while persistence.term == term, !Task.isCancelled {
             let table = current.table, sending = version
             guard try await WorkloadService.send(table, since: sent, on: stream) else { return }
             (sent, confirmed[id]) = (table, sending)
             confirmations.notify()
             // An empty update shows whether the worker is still there.
-            await changes.wait(atMost: .seconds(10), on: clock) { version > sending || session?.journal !== journal }
+            await changes.wait(atMost: .seconds(10), on: clock) { version > sending || persistence.term != term }
         }
     }
 

@@ -8,22 +8,21 @@ package import Logging
 package import RecordStorage
 package import Supervision
 
-package actor SavedViews {
+package actor SavedViews: PersistentService {
+    package var persistence: Persistence
     nonisolated let isDurable: Bool
     private let store: RecordStore
-    private let leader: LeaderStatus
-    private var views: [String: JSONValue] = [:]
-    /// The leader term for which `views` is what the store has.
-    private var loadedTerm: Int?
-    /// Each access waits for the previous one.
-    private var lastAccess: Task<Void, any Error>?
+    /// What the store has confirmed. Clients see only these.
+    private var stored: [String: JSONValue] = [:]
+    /// With the changes that wait for the store.
+    private var wanted: [String: JSONValue] = [:]
     private var waitingCount = 0
 
     static let countMax = 200
     private static let waitingMax = 256
 
     package init(in backend: RecordBackend, leader: LeaderStatus, logger: Logger) {
-        self.leader = leader
+        persistence = Persistence(of: "the views", leader: leader)
         isDurable = backend.isDurable
         store = RecordStore("views", in: backend, logger: logger)
     }
@@ -31,50 +30,56 @@ package actor SavedViews {
     /// By name.
     func all() async throws -> [String: JSONValue] {
         try await access { _ in }
-        return views
+        return stored
     }
 
     /// - Parameter view: nil deletes it.
     func set(_ name: String, to view: JSONValue?) async throws { try await access { try await $0.write(name, view) } }
 
     private func write(_ name: String, _ view: JSONValue?) async throws {
-        if views[name] == nil {
+        if wanted[name] == nil {
             guard view != nil else { throw HTTPProblem.notFound("view not found; see /views/json") }
-            guard views.count < SavedViews.countMax else {
+            guard wanted.count < SavedViews.countMax else {
                 throw HTTPProblem(409, "the limit of \(SavedViews.countMax) views is reached; delete one")
             }
         }
-        await store.apply([(name, view)])
+        wanted[name] = view
+        try await flush()
+    }
+
+    package func readStored() async throws -> () -> Void {
+        let records = try await store.load()
+        return { [self] in
+            stored = Dictionary(records.map { ($0.id, $0.value) }) { $1 }
+            wanted = stored
+        }
+    }
+
+    package func writeChanges() async throws {
+        let views = wanted
+        let changed = Set(views.keys).union(stored.keys).filter { views[$0] != stored[$0] }
+        await store.apply(changed.map { ($0, views[$0]) })
         do {
             try await store.flush()
-            views[name] = view
+            stored = views
         } catch {
-            // The write may or may not have taken effect.
-            await store.apply([(name, views[name])])
-            loadedTerm = nil
+            // The request fails, so its change is not retried. Only another load shows whether it has taken effect.
+            await store.apply(changed.map { ($0, stored[$0]) })
+            endTerm()
             throw error
         }
     }
 
-    private func load() async throws {
-        guard let term = await leader.term() else { throw JobError("another coordinator leads") }
-        guard term != loadedTerm else { return }
-        await store.unload()
-        views = Dictionary(try await store.load().map { ($0.id, $0.value) }) { $1 }
-        loadedTerm = term
-    }
+    package func unloadStorage() async { await store.unload() }
 
-    private func access(_ body: @escaping @Sendable (SavedViews) async throws -> Void) async throws {
+    private func access(_ body: @escaping @Sendable (isolated SavedViews) async throws -> Void) async throws {
         guard waitingCount < SavedViews.waitingMax else { throw HTTPProblem(503, "too many requests wait for the store; try again") }
         waitingCount += 1
-        let previous = lastAccess
         let task = Task {
             defer { waitingCount -= 1 }
-            _ = await previous?.result
             try await load()
             try await body(self)
         }
-        lastAccess = task
         do {
             try await JobClock.machine.withStoreLimit { try await task.value }
         } catch {

@@ -73,7 +73,7 @@ package struct WorkloadRoutes: Sendable {
 
     private func apply(_ changes: [WorkloadRequest], of request: RouteRequest) async throws -> HTTPResponse {
         let before = try await service.table()
-        let receipt = try await service.update { table in
+        let term = try await service.update { table in
             let now = context.queries.now.nanoseconds
             for change in changes { try change.apply(to: &table, now: now) }
         }
@@ -83,7 +83,7 @@ package struct WorkloadRoutes: Sendable {
         if let start = changes.filter({ $0.hosts?.isEmpty == false }).compactMap(\.start).min() {
             await hosts.catchUp(to: start, hasNewHosts: !changes.flatMap { $0.hosts ?? [] }.allSatisfy(before.isAssigned))
         }
-        try await service.commit(receipt)
+        try await service.commit(term)
         return HTTPResponse(status: 204)
     }
 
@@ -95,12 +95,12 @@ package struct WorkloadRoutes: Sendable {
             answer: .nothing, problems: [404: "workload not found", 503: "the store is not available"]
         ) { request in
             let start = try time("start", of: request)
-            let receipt = try await service.update { table in
+            let term = try await service.update { table in
                 let found = table.timeline(ofName: request.parameter("name")).starting(in: start.map { $0..<$0 + 1 } ?? 0..<Int64.max)
                 guard !found.isEmpty else { throw WorkloadError(.notFound, "workload not found among those assigned through the API") }
                 for workload in found { table.remove(workload.id) }
             }
-            try await service.commit(receipt)
+            try await service.commit(term)
             return HTTPResponse(status: 204)
         }
     }

@@ -86,8 +86,9 @@ struct ControlPlane: Sendable {
         let snmp = snmpConfiguration(settings) { node.cluster?.hasReplayedAgents ?? (settings.replay != nil || settings.demo != .no) }
         poller = SNMPPoller(snmp, queries: queries, clock: clock, logger: logger, publish: node.publishDeviceNames)
         fabricMonitor = FabricMonitor(
-            queries: queries, records: node.records, collector: { node.collectorStatus }, logger: logger,
-            pfcReversed: settings.pfcReversed, reportedNeighbors: { [poller] in await poller.devices })
+            queries: queries, records: node.records, leader: leader, collector: { node.collectorStatus },
+            logger: logger, pfcReversed: settings.pfcReversed,
+            reportedNeighbors: { [poller] in await poller.devices })
         gpuJobs = GPUJobMonitor(queries: queries, fabric: fabricMonitor, workloads: node.workloads)
         fabricThresholds = FabricThresholds(queries: queries, events: node.events, leader: leader, logEvents: node.logEvents)
 
