@@ -219,8 +219,8 @@ private final class Simulation {
     @Test func evictingACoarseLayerHidesNoFinerOne() {
         var bytes = Array(repeating: 0, count: Layer.count)
         (bytes[0], bytes[9]) = (100, 10)
-        #expect(Layer.toShrink(bytes: bytes, oldest: { $0 == 9 ? 0..<95 : 90..<91 }) == 0)
-        #expect(Layer.toShrink(bytes: bytes, oldest: { $0 == 9 ? 0..<85 : 90..<91 }) == 9)
+        #expect(Layer.toShrink(bytes: bytes, oldest: { (bytes: 1, end: $0 == 9 ? 95 : 91) }) == 0)
+        #expect(Layer.toShrink(bytes: bytes, oldest: { (bytes: 1, end: $0 == 9 ? 85 : 91) }) == 9)
     }
 
     @Test func retentionDistrustsAStepForward() {

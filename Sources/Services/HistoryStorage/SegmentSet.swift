@@ -128,7 +128,7 @@ struct SegmentSet {
     /// Removes the oldest segments until the history is within its own limit, with room for a checkpoint, and that of the disk.
     mutating func shrink(diskLimit: Int) {
         let limit = bytesMax - min(BatchHeader.checkpoint(index.wireBytes).count + 64, bytesMax / 2)
-        while layerBytes.reduce(0, +) > limit, evictOldest(by: layerBytes) {}
+        while layerBytes.reduce(0, +) > limit, evictOldest(by: layerBytes, size: chargedBytes) {}
         if index.fileBytes > diskLimit, !hasReportedLowSpace {
             hasReportedLowSpace = true
             logger.warning(
@@ -137,15 +137,23 @@ struct SegmentSet {
         }
         // The newest segment of each layer stays. Without room even for those, writing fails, which is reported.
         var olderBytes: [Int] { index.segments.map { $0.dropLast().reduce(0) { $0 + $1.fileBytes } } }
-        while index.fileBytes > diskLimit, evictOldest(by: olderBytes) {}
+        while index.fileBytes > diskLimit, evictOldest(by: olderBytes, size: \.fileBytes) {}
         budget.note(bytes: index.fileBytes)
     }
 
-    private var layerBytes: [Int] { index.segments.map { $0.reduce(0) { $0 + max($1.fileBytes, bytesMax / SegmentSet.segmentsMax) } } }
+    private var layerBytes: [Int] { index.segments.map { $0.reduce(0) { $0 + chargedBytes(of: $1) } } }
 
-    /// - Parameter bytes: the size of each layer.
-    private mutating func evictOldest(by bytes: [Int]) -> Bool {
-        guard let layer = Layer.toShrink(bytes: bytes, oldest: { index.segments[$0].first?.extent.interval }),
+    /// The minimum limits the number of segments.
+    private func chargedBytes(of segment: Segment) -> Int { max(segment.fileBytes, bytesMax / SegmentSet.segmentsMax) }
+
+    /// - Parameters:
+    ///   - bytes: the size of each layer.
+    ///   - size: what a segment contributes to that.
+    private mutating func evictOldest(by bytes: [Int], size: (Segment) -> Int) -> Bool {
+        let candidates: [Layer.Oldest?] = index.segments.map { segments in
+            segments.first.map { (size($0), $0.extent.interval.upperBound) }
+        }
+        guard let layer = Layer.toShrink(bytes: bytes, oldest: { candidates[$0] }),
             let oldest = index.segments[layer].first
         else { return false }
         evicted += remove(of: layer) { $0.number == oldest.number }

@@ -72,7 +72,7 @@ extension HistoryStore {
             let until = max(state.metadata.expiredUntil, min(state.metadata.timeline.storedTime(before: time), recorded))
             state.metadata.expiredUntil = until
             for layer in 0..<Layer.count {
-                while let oldest = state.layers[layer].oldest, oldest.interval.upperBound <= until { state.evict(from: layer) }
+                while let oldest = state.layers[layer].oldest, oldest.end <= until { state.evict(from: layer) }
             }
         }
     }
@@ -89,7 +89,7 @@ extension HistoryStore.State {
     }
 
     fileprivate var layerToShrink: Int? {
-        Layer.toShrink(bytes: layers.map(\.sealedBytes), oldest: { layers[$0].oldest?.interval }, sparing: { awaitsRollup($0) })
+        Layer.toShrink(bytes: layers.map(\.sealedBytes), oldest: { layers[$0].oldest }, sparing: { awaitsRollup($0) })
     }
 
     private func awaitsRollup(_ layer: Int) -> Bool {

@@ -61,27 +61,41 @@ package enum Layer {
         (10, [(DatagramForm.original.pinned, 2), (DatagramForm.compact.pinned, 1)]),
     ]
 
+    /// The oldest block, chunk or segment of a layer, which can only be evicted as a whole.
+    package typealias Oldest = (bytes: Int, end: Int64)
+
     /// The layer that must give up its oldest data when the budget is exceeded.
-    /// - Parameters:
-    ///   - bytes: what can be deleted of each layer.
-    ///   - oldest: the times that a layer would give up.
-    package static func toShrink(bytes: [Int], oldest: (Int) -> Range<Int64>?, sparing isSpared: (Int) -> Bool = { _ in false }) -> Int? {
-        // A time is readable only down to the coarsest rank that is missing.
-        func hidesFinerRank(_ layer: Int) -> Bool {
-            guard let form = DatagramForm.allCases.first(where: { $0.layers.contains(layer) }), let end = oldest(layer)?.upperBound else {
-                return false
-            }
-            return (form.layers.lowerBound..<layer).contains { bytes[$0] > 0 && oldest($0)?.lowerBound ?? .max < end }
-        }
-        var choice: (layer: Int, pressure: Int)?
+    /// - Parameter bytes: what can be deleted of each layer.
+    package static func toShrink(
+        bytes: [Int], oldest: (Int) -> Oldest?, sparing isSpared: (Int) -> Bool = { _ in false }
+    ) -> Int? {
+        var choice: (layer: Int, end: Int64, pressure: Int)?
         for group in groups {
             let pressure = group.layers.reduce(0) { $0 + bytes[$1.layer] } * 100 / group.share
             guard pressure > choice?.pressure ?? 0 else { continue }
-            var most = 0.0
-            for (layer, size) in group.layers where Double(bytes[layer]) / size > most && !isSpared(layer) && !hidesFinerRank(layer) {
-                (choice, most) = ((layer, pressure), Double(bytes[layer]) / size)
+            var most = -Double.infinity
+            for (layer, size) in group.layers where bytes[layer] > 0 {
+                guard let evicted = oldest(layer) else { continue }
+                // Layers are compared by what they would retain: one segment of a coarse layer can exceed its share
+                // and span the entire history.
+                let retained = Double(bytes[layer] - evicted.bytes) / size
+                guard retained > most, !isSpared(layer) else { continue }
+                most = retained
+                choice = (layer, evicted.end, pressure)
             }
         }
-        return choice?.layer
+        guard let choice else { return nil }
+        // A time is readable only down to the coarsest rank that is missing, so finer data that would become useless
+        // goes first. What extends to later times stays, because the complete tier needs it.
+        for layer in finerLayers(than: choice.layer) where bytes[layer] > 0 {
+            if let finer = oldest(layer), finer.end <= choice.end { return layer }
+        }
+        return choice.layer
+    }
+
+    /// The lower ranks of the same form; none for pins and port counters.
+    private static func finerLayers(than layer: Int) -> Range<Int> {
+        let form = DatagramForm.allCases.first { $0.layers.contains(layer) }
+        return (form?.layers.lowerBound ?? layer)..<layer
     }
 }

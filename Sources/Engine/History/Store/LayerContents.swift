@@ -28,7 +28,10 @@ struct LayerContents {
     /// Entries that were evicted before they were written to disk.
     var lost = Intervals()
 
-    var oldest: Extent? { chunks.first?.extent ?? blocks.first?.extent }
+    var oldest: Layer.Oldest? {
+        if let chunk = chunks.first { return (chunk.byteCount, chunk.extent.interval.upperBound) }
+        return blocks.first.map { ($0.capacity, $0.extent?.interval.upperBound ?? 0) }
+    }
 
     mutating func append(_ block: Block) {
         blocks.append(block)
@@ -45,7 +48,8 @@ struct LayerContents {
     /// Requires `sealedBytes > 0`.
     /// - Returns: the number of bytes freed.
     mutating func evictOldest(hasDisk: Bool) -> Int {
-        let extent = oldest, bytes: Int, isPersisted: Bool
+        let extent = chunks.first?.extent ?? blocks.first?.extent
+        let bytes: Int, isPersisted: Bool
         if chunks.isEmpty {
             let block = blocks.removeFirst()
             (bytes, isPersisted) = (block.capacity, block.persistedBytes.load(ordering: .relaxed) == block.usedBytes)
