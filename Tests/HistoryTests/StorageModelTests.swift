@@ -31,9 +31,14 @@ private final class Simulation {
     private var unflushed: [Int64] = []
     private var log: [String] = []
 
-    init(seed: UInt64) throws {
+    convenience init(seed: UInt64) throws {
+        try self.init(seed: seed, writesPayload: seed % 2 == 0, diskMax: seed % 3 == 0 ? 128 << 10 : 1 << 30)
+    }
+
+    private init(seed: UInt64, writesPayload: Bool, diskMax: Int) throws {
         random = SeededGenerator(seed: seed)
-        (writesPayload, diskMax) = (seed % 2 == 0, seed % 3 == 0 ? 128 << 10 : 1 << 30)
+        self.writesPayload = writesPayload
+        self.diskMax = diskMax
         try restart()
     }
 
@@ -145,7 +150,9 @@ private final class Simulation {
             // The seconds before a step are hidden, and so is a downtime that follows.
             allowGaps(in: now - 5 * second..<now + 2000 * second)
         case 11:
-            history.store.expire(before: now - 200 * second)
+            history.store.expire(before: now - 200 * second, followedBy: 0)
+            // The service follows the clock continuously, so nothing stays hidden after a step back.
+            history.store.expire(before: 0, followedBy: 0)
             writer.flush(expiry: now - 200 * second)
             allowGaps(in: 0..<now - 200 * second)
             allowGaps(in: now + 1..<historyTimeMax)
@@ -188,6 +195,49 @@ private final class Simulation {
     }
 }
 
+extension Simulation {
+    struct Reach {
+        /// How many remain of the older half, and how many the complete tier has.
+        var oldDatagrams = 0
+        var completeDatagrams = 0
+    }
+
+    /// Overfills the memory or the disk from 100 agents. Each sends a datagram every two seconds, except a busier one.
+    static func reach(busyFactor: Int, onDisk: Bool) async throws -> Reach {
+        let simulation = try Simulation(seed: 1, writesPayload: false, diskMax: 384 << 10)
+        let process = try #require(simulation.process)
+        let history = onDisk ? process.history : RecordedHistory(bytesMax: 512 << 10)
+        let agents = Array(1...99) + Array(repeating: UInt32(100), count: busyFactor)
+        let pause = 2 * second / Int64(agents.count)
+        let count: Int64 = 10_000
+        for index in 0..<count {
+            let number = UInt32(index + 1)
+            // A random URL, which the compact form retains, fills the budget with few datagrams.
+            let url = Framed(1005) { record in
+                record.u32(1)
+                record.u32(160)
+                for _ in 0..<40 { record.u32(.random(in: 0 ... .max, using: &simulation.random)) }
+                record.u32(0)
+            }
+            let sample = Framed.flow(number, DataSource(classNumber: 0, index: 1), rate: 1, pool: number, [url])
+            let agent = IPAddress(v4: agents[Int(index) % agents.count])
+            let datagram = Datagram(agent: agent, sequence: number, uptime: number, [sample])
+            history.ingest(datagram.bytes, at: start + index * pause)
+            if onDisk, number.isMultiple(of: 100) { process.writer.flush() }
+        }
+        let end = start + (count - 1) * pause
+        let coordinator = RecordedHistory.coordinator([history], now: end)
+        let complete = try await coordinator.status().tiers[1]?.duration ?? 0
+        let olderHalf = start..<start + count / 2 * pause
+        let pages = try await coordinator.datagrams(of: .all, in: olderHalf, needsPayload: false)
+        var reach = Reach(completeDatagrams: Int(complete / pause))
+        while let page = try await pages.next() { reach.oldDatagrams += page.count }
+        #expect(await pages.gaps.isEmpty)
+        #expect(reach.completeDatagrams < count / 2, "the older half is downsampled")
+        return withExtendedLifetime(simulation) { reach }
+    }
+}
+
 @Suite struct StorageModel {
     @Test(arguments: seeds(getenv("SCENARIOS").flatMap { UInt64(String(cString: $0)) } ?? 16))
     func nothingIsSilentlyWrong(seed: UInt64) async throws {
@@ -223,10 +273,27 @@ private final class Simulation {
         #expect(Layer.toShrink(bytes: bytes, oldest: { (bytes: 1, end: $0 == 9 ? 85 : 91) }) == 9)
     }
 
-    @Test func retentionDistrustsAStepForward() {
-        var retention = Retention(period: 100 * second)
-        #expect(retention.cutoff(now: start, monotonic: 0) == start - 100 * second)
-        #expect(retention.cutoff(now: start + 86_400 * second, monotonic: 5 * second) == start - 95 * second)
-        #expect(retention.cutoff(now: start + 87_000 * second, monotonic: 605 * second) == start + 86_900 * second)
+    @Test func aSmallFineLayerDoesNotProtectALargeOne() {
+        var bytes = Array(repeating: 0, count: Layer.count)
+        bytes[2...4] = [10, 1000, 100]
+        let ends: [Int64] = [0, 0, 99, 60, 20]
+        #expect(Layer.toShrink(bytes: bytes, oldest: { (bytes: 10, end: ends[$0]) }) == 3)
+    }
+
+    @Test func theOnlySegmentOfACoarseLayerStays() {
+        var bytes = Array(repeating: 0, count: Layer.count)
+        bytes[0] = 100
+        bytes[9] = 10
+        #expect(Layer.toShrink(bytes: bytes, oldest: { (bytes: 10, end: $0 == 9 ? 85 : 91) }) == 0)
+    }
+
+    @Test(arguments: [false, true]) func aBusierAgentDoesNotShortenTheReach(onDisk: Bool) async throws {
+        let equal = try await Simulation.reach(busyFactor: 1, onDisk: onDisk)
+        #expect(equal.oldDatagrams > 100)
+        for factor in [4, 100] {
+            let reach = try await Simulation.reach(busyFactor: factor, onDisk: onDisk)
+            #expect(reach.oldDatagrams > equal.oldDatagrams / 2, "\(factor) times as busy")
+            #expect(reach.completeDatagrams > equal.completeDatagrams / 2, "\(factor) times as busy")
+        }
     }
 }

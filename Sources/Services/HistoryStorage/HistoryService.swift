@@ -95,7 +95,7 @@ package final class HistoryService: Sendable {
         maintenance.withLock { maintenance in
             maintenance.tasks.run(isLast: isLast)
             reportClockStep(&maintenance)
-            let expiry = expire(&maintenance).flatMap { maintenance.retention?.isDeletionDue(at: $0) == true ? $0 : nil }
+            let expiry = expire(&maintenance).flatMap { maintenance.retention?.isDeletionDue(at: now) == true ? $0 : nil }
             guard let writer = maintenance.writer else { return expiry == nil ? () : store.compact() }
             guard store.seen != nil || expiry != nil else { return }
             let unsaved = writer.unsaved, waited = monotonicNow - maintenance.lastFlush
@@ -107,12 +107,11 @@ package final class HistoryService: Sendable {
         }
     }
 
-    /// - Returns: the time before which everything has expired; nil without a retention period.
+    private var now: Int64 { min(max(0, clock.now), historyTimeMax - 1) }
+
+    /// - Returns: the time before which files may be deleted; nil without a retention period.
     private func expire(_ maintenance: inout Maintenance) -> Int64? {
-        let now = min(max(0, clock.now), historyTimeMax - 1)
-        guard let cutoff = maintenance.retention?.cutoff(now: now, monotonic: clock.isCapture ? now : monotonicNow) else { return nil }
-        store.expire(before: cutoff)
-        return cutoff
+        maintenance.retention?.apply(to: store, now: now, monotonic: monotonicNow)
     }
 
     private func reportClockStep(_ maintenance: inout Maintenance) {

@@ -1,31 +1,34 @@
 // Decides what `history.retention` deletes, and when. All times are in nanoseconds.
 
+internal import History
+
 struct Retention {
     private let period: Int64
-    /// The last reading of the clock that was believed, and the monotonic time of it.
-    private var trusted: (time: Int64, at: Int64)?
+    /// The stored time up to which this process has recorded, and the monotonic time at which it got there.
+    private var progress: (until: Int64?, at: Int64)?
     private var lastDeletion: Int64?
-
-    /// A clock that steps forward is believed after this time, because deleting cannot be undone.
-    private static let probation: Int64 = 600_000_000_000
-    private static let tolerance: Int64 = 60_000_000_000
 
     init(period: Int64) { self.period = period }
 
-    /// The time of the clock before which everything has expired.
+    /// Hides and evicts what has expired.
     /// - Parameter monotonic: a time that never steps.
-    mutating func cutoff(now: Int64, monotonic: Int64) -> Int64 {
-        if let (time, at) = trusted, now - time - (monotonic - at) > Retention.tolerance, monotonic - at < Retention.probation {
-            return max(0, time + (monotonic - at) - period)
+    /// - Returns: the time of the clock before which files may be deleted.
+    mutating func apply(to store: HistoryStore, now: Int64, monotonic: Int64) -> Int64 {
+        let until = store.seen?.upperBound
+        var idle: Int64 = 0
+        if let progress, progress.until == until {
+            // Data also ages while nothing is recorded, as on a worker without an ingest node.
+            idle = monotonic - progress.at
+        } else {
+            progress = (until, monotonic)
         }
-        trusted = (now, monotonic)
-        return max(0, now - period)
+        return store.expire(before: max(0, now - period), followedBy: period - idle)
     }
 
     /// Deleting copies the oldest segment of each layer, so it is done only twenty times per period, or every hour.
-    mutating func isDeletionDue(at cutoff: Int64) -> Bool {
-        guard lastDeletion.map({ abs(cutoff - $0) >= min(period / 20, 3_600_000_000_000) }) ?? true else { return false }
-        lastDeletion = cutoff
+    mutating func isDeletionDue(at now: Int64) -> Bool {
+        guard lastDeletion.map({ abs(now - $0) >= min(period / 20, 3_600_000_000_000) }) ?? true else { return false }
+        lastDeletion = now
         return true
     }
 }

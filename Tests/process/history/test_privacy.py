@@ -87,4 +87,14 @@ def test_retention(directory):
     segments = set((directory / "history").glob("*.segment"))
     with serving("--sflow-port", "0", *options, "--history-retention", "9m") as server:
         equal("data expires during a downtime too", totals(server, sources), {})
-        wait_until("and leaves the disk", lambda: segments and not any(path.exists() for path in segments))
+        server.terminate()
+    # That start cannot be told from one with a clock that is years ahead. Here the clock has been corrected.
+    corrected = capture(directory / "corrected.pcap", [(1081, AGENT, datagram(AGENT, 109, uptime=1_081_000))])
+    with replayed(corrected, *options, "--history-retention", "9m") as server:
+        recent = f"keys=ipsource&value=frames&from={START + 720_000}"
+        equal("a wrong clock deletes nothing", totals(server, recent), {"10.0.0.3": 36_000})
+        server.terminate()
+    with serving("--sflow-port", "0", *options, "--history-retention", "10"):
+        wait_until(
+            "data leaves the disk once Weir has run for the period",
+            lambda: segments and not any(path.exists() for path in segments), 30)

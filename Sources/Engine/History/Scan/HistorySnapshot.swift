@@ -35,6 +35,8 @@ final class HistorySnapshot {
     let metadata: HistoryMetadata
     let timeline: Timeline
     let disk: (any DiskSnapshot)?
+    /// The times beyond the retention period. Queries that have begun can still read them.
+    let expired: Intervals
     private var slices: [[BlockSlice]], chunks: [[Chunk]]
     /// By layer: the stored time from which it is read from memory.
     private let cuts: [Int64]
@@ -49,6 +51,10 @@ final class HistorySnapshot {
         let pending = state.pendingSlices
         slices = state.layers.indices.map { state.slices(of: $0, pending: pending) }
         chunks = state.layers.map(\.chunks)
+        var expired = timeline.clockTimes(Intervals(0..<state.metadata.expiredUntil))
+        // Maintenance uses stored times. It must not drop the pins of times that are only hidden.
+        if !inStoredTime { expired.insert(0..<state.hiddenUntil) }
+        self.expired = expired
         cuts = state.layers.map(\.horizon)
         missing = state.layers.enumerated().map { layer, contents in
             var missing = state.disk?.missing(of: layer) ?? Intervals(0..<historyTimeMax)
@@ -61,12 +67,10 @@ final class HistorySnapshot {
     init(_ other: HistorySnapshot) {
         (metadata, timeline, disk) = (other.metadata, other.timeline, other.disk)
         (slices, chunks, cuts, missing) = (other.slices, other.chunks, other.cuts, other.missing)
+        expired = other.expired
     }
 
     func missing(of layer: Int) -> Intervals { missing[layer] }
-
-    /// The times beyond the retention period. Queries that have begun can still read them.
-    var expired: Intervals { timeline.clockTimes(Intervals(0..<metadata.expiredUntil)) }
 
     /// Those that overlap an interval; their own are in stored time.
     func extents(of layer: Int, in interval: Range<Int64>) -> [Extent] {

@@ -8,7 +8,7 @@ package struct HistoryMetadata: Sendable {
     var timeline = Timeline()
     private var originalPins: [IPAddress: Intervals] = [:], compactPins: [IPAddress: Intervals] = [:]
     private var originalPinLevels: [IPAddress: PinLevels] = [:], compactPinLevels: [IPAddress: PinLevels] = [:]
-    /// Earlier times are beyond the retention period.
+    /// Earlier times are certainly beyond the retention period, and may have been deleted.
     package internal(set) var expiredUntil: Int64 = 0
     /// For each layer of port counters, the time up to which it has been computed from the one before.
     var rolledUntil = Layer.portSteps.map { $0 == 0 ? historyTimeMax : 0 }

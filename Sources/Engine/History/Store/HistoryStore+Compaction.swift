@@ -63,19 +63,6 @@ extension HistoryStore {
             state.evict(from: layer)
         }
     }
-
-    /// Hides what is older than a time of the clock, and evicts it.
-    package func expire(before time: Int64) {
-        let seen = seen
-        state.withLock { state in
-            let recorded = max(state.floor, seen?.upperBound ?? 0)
-            let until = max(state.metadata.expiredUntil, min(state.metadata.timeline.storedTime(before: time), recorded))
-            state.metadata.expiredUntil = until
-            for layer in 0..<Layer.count {
-                while let oldest = state.layers[layer].oldest, oldest.end <= until { state.evict(from: layer) }
-            }
-        }
-    }
 }
 
 extension HistoryStore.State {
@@ -96,7 +83,7 @@ extension HistoryStore.State {
         layers[layer].sealedBytes < bytesMax / 5 && unrolledBytes(of: layer) == layers[layer].sealedBytes
     }
 
-    fileprivate mutating func evict(from layer: Int) {
+    mutating func evict(from layer: Int) {
         let hasDisk = disk != nil
         bytes -= layers[layer].evictOldest(hasDisk: hasDisk)
     }

@@ -63,6 +63,8 @@ extension HistoryStore {
         state.withLock { state in
             state.disk = disk
             state.floor = until
+            let held = metadata.holdings.endedTimes.clamped(to: 0..<until)
+            for span in metadata.timeline.spans { state.recordedBeforeRestart.formUnion(held.clamped(to: span.stored)) }
             state.metadata = metadata
             state.metadata.timeline.end(at: until)
             state.profiles = profiles

@@ -34,6 +34,10 @@ package final class HistoryStore: Sendable {
         var directoryError: String?
         /// Times before this one were recorded before a restart.
         var floor: Int64 = 0
+        /// The times at which earlier processes recorded any shard.
+        var recordedBeforeRestart = Intervals()
+        /// Earlier times of the clock are beyond the retention period, if the clock is right. This is not persisted.
+        var hiddenUntil: Int64 = 0
         /// The first time of the clock that this process has seen, and its span.
         var start: (span: Timeline.Span, time: Int64)?
     }

@@ -90,6 +90,11 @@ package struct RecordedIntervals: Sendable {
         closed + open.compactMap { shard, start in seen.flatMap { holding(shard, start, $0) } }
     }
 
+    /// The times of all ended holdings, whatever their shard.
+    var endedTimes: Intervals {
+        (closed + earlier.values.joined()).reduce(into: Intervals()) { $0.insert($1.interval) }
+    }
+
     /// All holdings as ended, for the disk.
     func ended(seen: Range<Int64>?) -> RecordedIntervals {
         var result = self
