@@ -421,7 +421,7 @@ let package = Package(
             name: "ShardEngineTests",
             dependencies: [
                 "Bytes", "Capture", "DatagramBuilding", "Definitions", "FloodSampling", "FlowLanguage", "JSON", "NetworkTopology",
-                "PacketBuilding", "SeededRandom", "SFlow", "ShardEngine", "Wire",
+                "Membership", "PacketBuilding", "SeededRandom", "SFlow", "ShardEngine", "Wire",
             ],
             swiftSettings: common),
         .testTarget(
