@@ -203,7 +203,8 @@ def snapshots():
     agent = bytes([1, 0, 0x87, 0x80, 0x80, 0x50, 20, 20, 5]) + bytes([1, 99, *bytes(8), 0, 0])
     sources, sub_agents = bytes([1, 0, 0, 3]), bytes([1, 0, 0, 1, 5, 1, *bytes(128)])
     series = bytes([1, 0, 0, 0, 3, 0, *bytes(16), 100, 100, 0, 0, 1, 1, 1, 0]) + bytes(4 + 8)
-    piece = agent + sources + sub_agents + series + bytes([0, 0, 0, 0, 0, 0, 0, 0, 0, 0])
+    no_tagged_fields = b"\0"
+    piece = no_tagged_fields + agent + sources + sub_agents + series + bytes([0, 0, 0, 0, 0, 0, 0, 0, 0, 0])
     yield "agent", len(piece).to_bytes(3, "big") + piece
     yield "none", b""
 

@@ -65,7 +65,7 @@ final class Worker: ShardHost, HistoryHost, @unchecked Sendable {
     func answer<Query: GatheredQuery>(_ query: Query, at instant: Instant) async throws -> Query.Answer {
         try checkResponding()
         let answer = query.answer(of: [shard], at: instant)
-        return isRemote ? try Query.Answer(wireBytes: answer.wireBytes) : answer
+        return isRemote ? try Query.Answer(wireBytes: answer.encoded(.tagged), .tagged) : answer
     }
 
     func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response {
@@ -73,7 +73,8 @@ final class Worker: ShardHost, HistoryHost, @unchecked Sendable {
         guard let history else { throw HistoryError.disabled }
         let context = ScanContext(store: history, environment: FlowEnvironment(seed: 1), topology: topology, routes: nil) { false }
         guard isRemote else { return try request.respond(context) }
-        return try Request.Response(wireBytes: Request(wireBytes: request.wireBytes).respond(context).wireBytes)
+        let response = try Request(wireBytes: request.encoded(.tagged), .tagged).respond(context)
+        return try Request.Response(wireBytes: response.encoded(.tagged), .tagged)
     }
 
     func rows(_ query: RowQuery, at instant: Instant) -> any RowSource {

@@ -28,6 +28,10 @@ private func released(_ name: String) throws -> [[UInt8]] {
         #expect(values.map(\.wireBytes) == messages)
         let decoded = try messages.map { try Value(wireBytes: $0) }
         #expect(decoded.map(\.wireBytes) == messages)
+        // Nothing that was packed is left in the decoded values, and current nodes relay them without loss.
+        let tagged = values.map { $0.encoded(.tagged) }
+        #expect(decoded.map { $0.encoded(.tagged) } == tagged)
+        #expect(try tagged.map { try Value(wireBytes: $0, .tagged).wireBytes } == messages)
         return decoded
     }
 
@@ -37,7 +41,8 @@ private func released(_ name: String) throws -> [[UInt8]] {
 
     private var resetPoll: PortPoll {
         var poll = idlePoll
-        poll.inputRate = PortPoll.rateAfterReset
+        poll.inputRate = .nan
+        poll.wasReset = true
         return poll
     }
 
@@ -50,9 +55,9 @@ private func released(_ name: String) throws -> [[UInt8]] {
 
     private var faults: PortFaults {
         var faults = PortFaults()
-        faults.note(.receivePower, 20, of: PortFault.reference(minimum: 100), detail: 1, at: 5)
-        faults.note(.transmitPower, 20, of: 900, detail: 3, at: 5)
-        faults.note(.pauseReceived, 50, of: 0.25, detail: 1, at: 5)
+        faults.note(.receivePower, 20, of: 100, detail: .init(lane: 1, isBelowMinimum: true), at: 5)
+        faults.note(.transmitPower, 20, of: 900, detail: .init(lane: 3), at: 5)
+        faults.note(.pauseReceived, 50, of: 0.25, detail: .init(isPauseStorm: true), at: 5)
         faults.note(.inputErrors, 3, of: 1000.0.nextUp, at: 5)
         return faults
     }
@@ -70,7 +75,8 @@ private func released(_ name: String) throws -> [[UInt8]] {
 
     @Test func portFaults() throws {
         let decoded = try check("faults", faults.active)
-        #expect(decoded.prefix(2).map(\.isBelowMinimum) == [true, false])
+        #expect(decoded.map(\.detail) == faults.active.map(\.detail))
+        #expect(decoded.map(\.reference) == faults.active.map(\.reference))
     }
 
     @Test func aggregations() throws {
@@ -97,6 +103,19 @@ private func released(_ name: String) throws -> [[UInt8]] {
         #expect(decoded.map(\.otherNames) == [names.otherNames])
     }
 
+    @Test func valuesHaveNoHiddenMeaningBetweenCurrentNodes() throws {
+        func sent<Value: WireCodable>(_ value: Value) throws -> Value {
+            try Value(wireBytes: value.encoded(.tagged), .tagged)
+        }
+        #expect(try !sent(PortPoll(inputRate: -0.0, status: .up)).wasReset)
+        let fault = PortFault(kind: .receivePower, start: 1, value: 1, reference: 9.5, detail: .init())
+        #expect(try !sent(fault).detail.isBelowMinimum)
+        let system = MACAddress(0x1122_3344_5566)
+        let member = PortState.Aggregation(ifIndex: 9, actor: system, partner: system, isDistributing: true)
+        #expect(try sent(member) == member)
+        #expect(try sent(DeviceNames(systemName: nil, names: [:], aliases: [1: "\nx"])).aliases == [1: "\nx"])
+    }
+
     @Test func membership() throws {
         let join = Join(role: .worker, name: "worker-1", incarnation: 5, port: 7000, epoch: 3, version: "0.3-1")
         var heartbeat = Heartbeat()
@@ -106,14 +125,14 @@ private func released(_ name: String) throws -> [[UInt8]] {
         let outbox = Outbox(eventsLost: 1, flowsLost: 2)
         let reports: [MemberReport] = [
             .join(join), .heartbeat(heartbeat), .ingestNodes([5: "ingest-1"]), .admission(Admission(isOpen: true)),
-            .outbox(number: 9, bytes: outbox.wireBytes),
+            .outbox(number: 9, EncodedMessage(outbox, .tagged)),
         ]
         try check("reports", reports)
         let update = DeviceDirectoryUpdate(changed: [:], retained: [IPAddress(v4: 1)])
         let orders: [MemberOrder] = [
             .welcome(ClusterTerms(shardCount: 1024, replicas: 2, expiryMinimum: 1, expiryMaximum: 2)),
             .definitions(version: 3, document: [123, 125]), .taken(number: 8), .settled(epoch: 2), .released,
-            .deviceNames(update.wireBytes),
+            .deviceNames(EncodedMessage(update, .positional)),
         ]
         try check("orders", orders)
     }
@@ -131,6 +150,8 @@ private func released(_ name: String) throws -> [[UInt8]] {
         let pieces = try released("snapshot-\(form)")
         let shard = try restored(pieces, form)
         #expect(ShardSnapshot(of: shard, form).pieces == pieces)
+        let relayed = try restored(ShardSnapshot(of: shard).pieces, .fifth)
+        #expect(ShardSnapshot(of: relayed, form).pieces == pieces)
         guard form >= .third else { return }
         let agents = shard.agents.values.sorted { $0.address < $1.address }
         #expect(agents.map(\.fabric.forwarding) == [.unknown, .absent, .inferred, .reported])

@@ -34,7 +34,7 @@ import Wire
     }
 
     @Test func moveWithTheShard() throws {
-        #expect(try restore(ShardSnapshot(of: sender.shard).pieces, .fourth) == sender.shard.arrivalsOfKeys)
+        #expect(try restore(ShardSnapshot(of: sender.shard).pieces, .fifth) == sender.shard.arrivalsOfKeys)
     }
 
     @Test(arguments: [SnapshotForm.first, .second, .third]) func areNotSentToEarlierReleases(form: SnapshotForm) throws {

@@ -9,7 +9,9 @@ import SFlow
 import SeededRandom
 import ShardEngine
 import Testing
-import Worker
+import Wire
+
+@testable import Worker
 
 /// A worker's executors behind a slow link: batches wait until they are passed on.
 private final class LaggingWorker {
@@ -214,5 +216,34 @@ private final class LaggingWorker {
             #expect(await executor.run { $0[0].agents.isEmpty }, "nothing of it is left")
         }
         #expect(await refusal(state) == nil, "the whole one fits after all that")
+    }
+
+    /// Both hashes of a later release include a field that this one drops.
+    @Test(arguments: [true, false]) func unknownFieldsNeedAnotherRevision(isLaterRelease: Bool) async throws {
+        let old = LaggingWorker(shards: 1)
+        let new = LaggingWorker(shards: 1)
+        defer { for worker in [old, new] { worker.pool.stop() } }
+        var stream = StreamGenerator(seed: 5, agents: 10)
+        old.send(Array(stream.seconds(5).prefix(60)), BatchOrigin(sender: 1, number: 1, epoch: 1))
+        old.pass(1)
+        let (state, check) = await old.pool.executor(of: 0).stateWithCheck(of: 0, .fifth)
+        let unknownField: [UInt8] = [5, 1, 127, 2, 0, 1]
+        let pieces = state.pieces.map { unknownField + EncodedMessage(bytes: $0, .tagged).positionalBytes }
+        let hash = ShardSnapshot.hash(of: pieces)
+        let revision = isLaterRelease ? 0 : state.revision
+        let extended = ShardState(positions: state.positions, pieces: pieces, hash: hash, revision: revision)
+        #expect(try ShardHead(wireBytes: ShardHead(extended).encoded(.tagged), .tagged).revision == revision)
+
+        await new.pool.expect([0: 2])
+        let executor = new.pool.executor(of: 0)
+        let samples = try? await executor.restore(0, since: 2, extended).get()
+        #expect((samples != nil) == isLaterRelease)
+        if !isLaterRelease { _ = try await executor.restore(0, since: 2, state).get() }
+
+        let later = ShardCheck(
+            positions: check.positions, advanced: check.advanced, swept: check.swept, hash: hash, revision: revision)
+        let verdict = await executor.compare(0, with: try ShardCheck(wireBytes: later.encoded(.tagged), .tagged))
+        let agrees = if case .agrees = verdict { true } else { false }
+        #expect(agrees == isLaterRelease)
     }
 }

@@ -29,8 +29,8 @@ import Wire
         await withShards { running in
             #expect(await running.adopt(map(1, primary: 1, replica: 0)) == [])
             #expect(running.keepOrTake(outbox, of: 0) == nil)
-            #expect(await running.adopt(map(2, primary: 0)) == [outbox.wireBytes])
-            #expect(running.keepOrTake(outbox, of: 0) == outbox.wireBytes)
+            #expect(await running.adopt(map(2, primary: 0)) == [outbox.encoded(.tagged)])
+            #expect(running.keepOrTake(outbox, of: 0) == outbox.encoded(.tagged))
             #expect(await running.adopt(map(3, primary: 0, replica: 1)) == [])
         }
     }
@@ -42,7 +42,7 @@ import Wire
             #expect(await running.adopt(map(1, of: [1, 2, 3], primary: 1, replica: 0)) == [])
             #expect(running.keepOrTake(outbox, of: 0) == nil)
             #expect(await running.adopt(map(2, of: [1, 2, 3], primary: moved.primary, replica: moved.replica)) == [])
-            #expect(await running.adopt(map(3, of: [1, 3], primary: 1)) == [outbox.wireBytes])
+            #expect(await running.adopt(map(3, of: [1, 3], primary: 1)) == [outbox.encoded(.tagged)])
             #expect(await running.adopt(map(4, of: [1], primary: 0)) == [])
         }
     }

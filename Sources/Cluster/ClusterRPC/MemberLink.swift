@@ -94,6 +94,7 @@ package final class MemberLink: Sendable {
 
     /// Sends a report that must not be lost: it is kept until the leader has confirmed it. At most ``ReportQueue/countMax``
     /// reports wait; beyond that the oldest are dropped and counted.
+    /// - Parameter bytes: an `Outbox` in the tagged format.
     package func report(_ bytes: [UInt8]) {
         state.withLock { $0.reports.add(bytes) }
         beat()
@@ -254,7 +255,8 @@ package final class MemberLink: Sendable {
                     reportedForwarding = forwarding
                 }
                 for report in state.withLock({ $0.reports.takeUnsent() }) {
-                    try await stream.send(MemberReport.outbox(number: report.number, bytes: report.bytes), compress: true)
+                    let outbox = EncodedMessage(bytes: report.bytes, .tagged)
+                    try await stream.send(MemberReport.outbox(number: report.number, outbox), compress: true)
                 }
                 // Take the number before creating the heartbeat: changes after this moment are in the next one.
                 let number = state.withLock { state in

@@ -38,8 +38,10 @@ package enum ClusterPath {
 }
 
 extension MessageStream {
+    private var wireFormat: WireFormat { WireFormat(protocolVersion: protocolVersion) }
+
     package func send(_ value: some WireCodable, compress: Bool = false) async throws(PeerError) {
-        try await send(ByteBuffer(bytes: value.wireBytes), compress: compress)
+        try await send(ByteBuffer(bytes: value.encoded(wireFormat)), compress: compress)
     }
 
     /// The next message, decoded; nil at the end.
@@ -47,7 +49,7 @@ extension MessageStream {
     package func receive<Value: WireCodable>(_ type: Value.Type = Value.self) async throws(PeerError) -> Value? {
         guard let message = try await receive() else { return nil }
         do throws(WireError) {
-            return try Value(wireBytes: Array(buffer: message))
+            return try Value(wireBytes: Array(buffer: message), wireFormat)
         } catch {
             cancel()
             throw PeerError(.protocolError, "unexpected message from the peer: \(error)")

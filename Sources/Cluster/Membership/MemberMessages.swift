@@ -129,7 +129,7 @@ package enum MemberReport: Sendable {
     case join(Join)
     case heartbeat(Heartbeat)
     /// Encoded events and flow records, numbered since the worker joined.
-    case outbox(number: UInt64, bytes: [UInt8])
+    case outbox(number: UInt64, EncodedMessage)
     case admission(Admission)
     case forwarding([ForwardingStatistics])
     case ingestNodes(ConnectedIngestNodes)
@@ -170,9 +170,9 @@ package enum MemberOrder: Sendable {
     /// The member may not join, with the reason for its operator. Sent as the first and only message.
     case refused(String)
     /// For ingest nodes: the encoded result of a `TenantPortQuery`.
-    case tenantPorts([UInt8])
+    case tenantPorts(EncodedMessage)
     /// For workers: an encoded `DeviceDirectoryUpdate`.
-    case deviceNames([UInt8])
+    case deviceNames(EncodedMessage)
 }
 
 // MARK: On the wire
@@ -289,10 +289,10 @@ extension MemberReport: WireCodable {
         case .heartbeat(let heartbeat):
             writer.write(byte: 2)
             writer.write(heartbeat)
-        case .outbox(let number, let bytes):
+        case .outbox(let number, let message):
             writer.write(byte: 3)
             writer.write(number)
-            writer.write(bytes: bytes)
+            writer.write(message)
         case .admission(let admission):
             writer.write(byte: 4)
             writer.write(admission)
@@ -312,7 +312,7 @@ extension MemberReport: WireCodable {
         switch try reader.byte() {
         case 1: self = .join(try reader.value())
         case 2: self = .heartbeat(try reader.value())
-        case 3: self = .outbox(number: try reader.value(), bytes: try reader.byteArray())
+        case 3: self = .outbox(number: try reader.value(), try reader.value())
         case 4: self = .admission(try reader.value())
         case 10: self = .forwarding(try reader.value())
         case 11: self = .ingestNodes(try reader.value())
@@ -368,12 +368,12 @@ extension MemberOrder: WireCodable {
         case .settled(let epoch):
             writer.write(byte: 8)
             writer.write(epoch)
-        case .tenantPorts(let bytes):
+        case .tenantPorts(let message):
             writer.write(byte: 20)
-            writer.write(bytes: bytes)
-        case .deviceNames(let bytes):
+            writer.write(message)
+        case .deviceNames(let message):
             writer.write(byte: 21)
-            writer.write(bytes: bytes)
+            writer.write(message)
         }
     }
 
@@ -387,8 +387,8 @@ extension MemberOrder: WireCodable {
         case 6: self = .heard(number: try reader.value())
         case 7: self = .refused(try reader.text())
         case 8: self = .settled(epoch: try reader.value())
-        case 20: self = .tenantPorts(try reader.byteArray())
-        case 21: self = .deviceNames(try reader.byteArray())
+        case 20: self = .tenantPorts(try reader.value())
+        case 21: self = .deviceNames(try reader.value())
         default: throw reader.fault(.badValue)
         }
     }

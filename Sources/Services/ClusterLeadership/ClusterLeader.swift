@@ -163,8 +163,8 @@ package actor ClusterLeader {
             }
             checkClock(of: join.name, heartbeat)
             await review()
-        case .outbox(let number, let bytes):
-            guard let outbox = counted(number, bytes, of: join) else { return false }
+        case .outbox(let number, let message):
+            guard let outbox = counted(number, message, of: join) else { return false }
             sequencer.add(outbox) { session.send(.taken(number: number)) }
         }
         return true
@@ -191,10 +191,10 @@ package actor ClusterLeader {
     }
 
     /// The part of a report that counts; nil when the report is malformed.
-    private func counted(_ number: UInt64, _ bytes: [UInt8], of join: Join) -> Outbox? {
+    private func counted(_ number: UInt64, _ message: EncodedMessage, of join: Join) -> Outbox? {
         guard number > reportsTaken[join.incarnation] ?? 0 else { return Outbox() }
         reportsTaken[join.incarnation] = number
-        guard let outbox = try? Outbox(wireBytes: bytes) else { return nil }
+        guard let outbox = try? message.decode(Outbox.self) else { return nil }
         if membership.mayReport(join.name) { return outbox }
         // Its events are stale by now, and count as lost unless a replica has reported them too. A replica also continues its flows.
         logger.info(

@@ -99,7 +99,9 @@ package actor CoordinatorNode {
     package func log(_ events: [ThresholdEvent]) { if !events.isEmpty { leader?.sequencer.add(Outbox(events: events), taken: {}) } }
 
     /// Sends the ports of tenants to the ingest nodes, if this coordinator leads.
-    package func publish(_ ports: [TenantPort]) async { await leader?.publish(.tenantPorts(ports.wireBytes)) }
+    package func publish(_ ports: [TenantPort]) async {
+        await leader?.publish(.tenantPorts(EncodedMessage(ports, .tagged)))
+    }
 
     /// Sends names that were polled by SNMP to the workers, if this coordinator leads.
     package func publish(_ names: DeviceDirectory, isComplete: Bool) async {

@@ -10,18 +10,18 @@ struct MemberFeeds {
     enum Update: Sendable {
         /// A definition document with the forwarding definitions and tenants.
         case forwarding(version: UInt64, document: [UInt8])
-        case tenantPorts([UInt8])
+        case tenantPorts(EncodedMessage)
         /// Unless it is complete, workers retain the names that they have from earlier leaders.
         case deviceNames(DeviceDirectory, isComplete: Bool)
     }
 
     private var forwarding: (version: UInt64, document: [UInt8]) = (0, Array("{}".utf8))
-    private var tenantPorts: [UInt8]?
+    private var tenantPorts: EncodedMessage?
     private var deviceNames: DeviceDirectory = [:], areNamesComplete = false
 
     /// Sent directly after the welcome; an ingest node waits for the first of these orders before it takes datagrams.
     func greet(_ session: MemberSession) {
-        if session.takesNames { orders(changed: deviceNames, prunes: areNamesComplete).forEach(session.send) }
+        if session.takesNames { send(updates(changed: deviceNames, prunes: areNamesComplete), to: [session]) }
         guard session.forwards else { return }
         session.send(.definitions(version: forwarding.version, document: forwarding.document))
         if let tenantPorts { session.send(.tenantPorts(tenantPorts)) }
@@ -42,16 +42,16 @@ struct MemberFeeds {
             let changed = names.filter { $1 !== deviceNames[$0] }
             let prunes = isComplete && (!areNamesComplete || deviceNames.keys.contains { names[$0] == nil })
             (deviceNames, areNamesComplete) = (names, isComplete)
-            let orders = orders(changed: changed, prunes: prunes)
-            for session in sessions where session.takesNames { orders.forEach(session.send) }
-            return !orders.isEmpty
+            let updates = updates(changed: changed, prunes: prunes)
+            send(updates, to: sessions.filter(\.takesNames))
+            return !updates.isEmpty
         }
         for session in sessions where session.forwards { session.send(order) }
         return true
     }
 
     /// Split so that no message exceeds the size limit.
-    private func orders(changed: DeviceDirectory, prunes: Bool) -> [MemberOrder] {
+    private func updates(changed: DeviceDirectory, prunes: Bool) -> [DeviceDirectoryUpdate] {
         var updates: [DeviceDirectoryUpdate] = [], part: DeviceDirectory = [:], count = 0
         for (agent, names) in changed {
             part[agent] = names
@@ -63,7 +63,16 @@ struct MemberFeeds {
         if prunes || !part.isEmpty {
             updates.append(DeviceDirectoryUpdate(changed: part, retained: prunes ? Array(deviceNames.keys) : nil))
         }
-        return updates.map { .deviceNames($0.wireBytes) }
+        return updates
+    }
+
+    /// The positional values of device names differ between the formats, so they are encoded for each.
+    private func send(_ updates: [DeviceDirectoryUpdate], to sessions: [MemberSession]) {
+        let sessionsByFormat = Dictionary(grouping: sessions) { WireFormat(protocolVersion: $0.protocolVersion) }
+        for (format, sessions) in sessionsByFormat {
+            let orders = updates.map { MemberOrder.deviceNames(EncodedMessage($0, format)) }
+            for session in sessions { orders.forEach(session.send) }
+        }
     }
 }
 

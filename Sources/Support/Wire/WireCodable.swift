@@ -9,16 +9,19 @@ package protocol WireCodable {
 }
 
 extension WireCodable {
+    /// The value as it is stored: without tagged fields.
+    package var wireBytes: [UInt8] { encoded(.positional) }
+
     /// The value as a message of its own.
-    package var wireBytes: [UInt8] {
-        var writer = WireWriter()
+    package func encoded(_ format: WireFormat) -> [UInt8] {
+        var writer = WireWriter(format)
         encode(into: &writer)
         return writer.bytes
     }
 
     /// - Throws: when the bytes are no valid value, or continue after it.
-    package init(wireBytes bytes: [UInt8]) throws(WireError) {
-        var reader = WireReader(bytes)
+    package init(wireBytes bytes: [UInt8], _ format: WireFormat = .positional) throws(WireError) {
+        var reader = try WireReader(bytes, format)
         self = try reader.value()
         try reader.finish()
     }

@@ -28,8 +28,25 @@ package struct WireError: Error, Hashable, Sendable, CustomStringConvertible {
 package struct WireReader: Sendable {
     private let bytes: [UInt8]
     package private(set) var offset = 0
+    private var taggedFields: TaggedFieldReader?
 
+    /// Reads the positional format.
     package init(_ bytes: [UInt8]) { self.bytes = bytes }
+
+    package init(_ bytes: [UInt8], _ format: WireFormat) throws(WireError) {
+        self.bytes = bytes
+        guard format == .tagged else { return }
+        let fields = try TaggedFieldReader(bytes)
+        taggedFields = fields
+        offset = fields.positionalStart
+    }
+
+    init(_ bytes: [UInt8], at offset: Int) {
+        self.bytes = bytes
+        self.offset = offset
+    }
+
+    package var format: WireFormat { taggedFields == nil ? .positional : .tagged }
 
     package var remainingCount: Int { bytes.count - offset }
 
@@ -122,6 +139,18 @@ package struct WireReader: Sendable {
     package mutating func value<Value: WireCodable>(_ type: Value.Type = Value.self) throws(WireError) -> Value {
         try Value(from: &self)
     }
+
+    /// The optional field at the current position; nil if the sender has omitted it or does not know it.
+    package mutating func value<Value: WireCodable>(_ type: Value.Type, tag: WireTag) throws(WireError) -> Value? {
+        guard let range = try taggedFields?.value(tag: tag.rawValue, at: offset) else { return nil }
+        do {
+            return try Value(wireBytes: Array(bytes[range]), .tagged)
+        } catch {
+            throw WireError(error.reason, at: range.lowerBound + error.offset)
+        }
+    }
+
+    package mutating func flag(tag: WireTag) throws(WireError) -> Bool { try value(Bool.self, tag: tag) ?? false }
 
     /// Checks that nothing follows the last value.
     package func finish() throws(WireError) {

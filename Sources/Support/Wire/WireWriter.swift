@@ -1,5 +1,5 @@
 // The format of values in messages between the nodes of a cluster: the fields of a type in order, without names or tags. The
-// protocol version that two nodes have agreed on determines the fields of each message.
+// protocol version that two nodes have agreed on determines these fields. Optional ones are in TaggedFields.swift.
 //
 //     unsigned   1–10 bytes   seven bits a byte, lowest first, the high bit says that more follow (LEB128)
 //     signed     1–10 bytes   zigzag: 0, -1, 1, -2 … as unsigned 0, 1, 2, 3 …
@@ -11,19 +11,29 @@
 //     optional   0, or 1 and the value
 
 package struct WireWriter: Sendable {
-    package private(set) var bytes: [UInt8] = []
+    package let format: WireFormat
+    private var positionalBytes: [UInt8] = []
+    private var taggedFields = TaggedFieldWriter()
 
-    package init(reservingBytes count: Int = 0) { bytes.reserveCapacity(count) }
+    package init(_ format: WireFormat = .positional, reservingBytes count: Int = 0) {
+        self.format = format
+        positionalBytes.reserveCapacity(count)
+    }
 
-    package mutating func write(byte: UInt8) { bytes.append(byte) }
+    /// The complete message.
+    package var bytes: [UInt8] {
+        format == .tagged ? taggedFields.message(positionalBytes: positionalBytes) : positionalBytes
+    }
+
+    package mutating func write(byte: UInt8) { positionalBytes.append(byte) }
 
     package mutating func write(unsigned value: UInt64) {
         var rest = value
         while rest >= 0x80 {
-            bytes.append(UInt8(truncatingIfNeeded: rest) | 0x80)
+            positionalBytes.append(UInt8(truncatingIfNeeded: rest) | 0x80)
             rest >>= 7
         }
-        bytes.append(UInt8(truncatingIfNeeded: rest))
+        positionalBytes.append(UInt8(truncatingIfNeeded: rest))
     }
 
     package mutating func write(signed value: Int64) {
@@ -31,20 +41,31 @@ package struct WireWriter: Sendable {
     }
 
     package mutating func write(word: UInt64) {
-        for shift in stride(from: UInt64(0), to: 64, by: 8) { bytes.append(UInt8(truncatingIfNeeded: word >> shift)) }
+        for shift in stride(from: UInt64(0), to: 64, by: 8) { positionalBytes.append(UInt8(truncatingIfNeeded: word >> shift)) }
     }
 
     package mutating func write(number: Double) { write(word: number.bitPattern) }
 
     package mutating func write(bytes other: [UInt8]) {
         write(unsigned: UInt64(other.count))
-        bytes += other
+        positionalBytes += other
     }
 
     package mutating func write(text: String) {
         write(unsigned: UInt64(text.utf8.count))
-        bytes += text.utf8
+        positionalBytes += text.utf8
     }
 
     package mutating func write(_ value: some WireCodable) { value.encode(into: &self) }
+
+    /// Attaches an optional field to the current position. The positional format omits it.
+    package mutating func write<Value: WireCodable>(_ value: Value?, tag: WireTag) {
+        guard format == .tagged, let value else { return }
+        taggedFields.add(value.encoded(.tagged), tag: tag.rawValue, at: positionalBytes.count)
+    }
+
+    /// Attaches an optional field that takes no room while it is false.
+    package mutating func write(flag: Bool, tag: WireTag) {
+        if flag { write(true, tag: tag) }
+    }
 }

@@ -111,14 +111,14 @@ extension PortFault {
                 ["utilization": 100 * share, "bitsPerSecond": value, "speed": reference])
         case .pauseReceived, .pauseSent:
             return problem(
-                .pfcPause, isCritical: detail != 0 || reference >= 0.5,
-                "\(isInput ? "receives" : "sends") \(value.brief) PFC pause frames per second\(detail != 0 ? " and reports a pause storm" : "")",
+                .pfcPause, isCritical: detail.isPauseStorm || reference >= 0.5,
+                "\(isInput ? "receives" : "sends") \(value.brief) PFC pause frames per second\(detail.isPauseStorm ? " and reports a pause storm" : "")",
                 ["framesPerSecond": value, "pausedPercent": isInput ? 100 * reference : .nan])
         case .receivePower, .transmitPower:
             return problem(
-                .opticalPower, isCritical: isBelowMinimum || share < 0.1,
-                "\(isInput ? "receives" : "transmits") \(value.brief) µW on lane \(detail); expected \(isBelowMinimum ? "at least " : "")\(reference.brief) µW",
-                ["lane": Double(detail), "microwatts": value, "expectedMicrowatts": reference.rounded()])
+                .opticalPower, isCritical: detail.isBelowMinimum || share < 0.1,
+                "\(isInput ? "receives" : "transmits") \(value.brief) µW on lane \(detail.lane); expected \(detail.isBelowMinimum ? "at least " : "")\(reference.brief) µW",
+                ["lane": Double(detail.lane), "microwatts": value, "expectedMicrowatts": reference])
         }
     }
 }

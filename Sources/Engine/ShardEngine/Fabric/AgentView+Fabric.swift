@@ -51,9 +51,6 @@ package struct PortState: Sendable {
         package let actor: MACAddress?, partner: MACAddress?
         /// Whether LACP lets the port carry traffic. False for all members of a bond without LACP.
         package let isDistributing: Bool
-
-        /// The group bit of a MAC address, which no system ID has. The encoding uses it for `isDistributing`.
-        static let groupBit: UInt64 = 1 << 40
     }
 
     /// What most ports do not have.
@@ -162,8 +159,7 @@ extension AgentView {
         func system(_ metric: MetricName) -> MACAddress? {
             guard case .text(let text)? = reading(of: metric, source: source)?.value, let bits = UInt64(text, radix: 16)
             else { return nil }
-            let individual = bits & ~PortState.Aggregation.groupBit
-            return individual == 0 ? nil : MACAddress(individual)
+            return bits == 0 ? nil : MACAddress(bits)
         }
         // Open vSwitch reports an LACP key instead of an ifIndex.
         guard reading(of: .datapath, source: source) == nil, let lag = aggregate(ofSource: source) else { return nil }

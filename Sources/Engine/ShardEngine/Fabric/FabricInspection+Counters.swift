@@ -39,7 +39,9 @@ extension FabricInspection {
         return (table, row * agent.tables[table].numberCount)
     }
 
-    func note(_ kind: PortFault.Kind, _ value: Double, of reference: Double, detail: UInt32 = 0, source: Int) {
+    func note(
+        _ kind: PortFault.Kind, _ value: Double, of reference: Double, detail: PortFault.Detail = .init(), source: Int
+    ) {
         agent.fabric.counters.open(source, of: agent.sources.count, with: PortCounters())
         agent.fabric.counters[source].hasFaults = true
         agent.fabric.faults[source, default: PortFaults()].note(kind, value, of: reference, detail: detail, at: arrival)
@@ -116,7 +118,7 @@ extension FabricInspection {
         // pause_duration is in microseconds.
         let paused = min(1, rate(columns.duration) / 1e6), isStorm = rate(columns.storms) > 0
         if rate(columns.received) >= FabricInspection.pauseFramesPerSecond || paused >= FabricInspection.pausedShare || isStorm {
-            note(.pauseReceived, rate(columns.received), of: paused, detail: isStorm ? 1 : 0, source: source)
+            note(.pauseReceived, rate(columns.received), of: paused, detail: .init(isPauseStorm: isStorm), source: source)
         }
         if rate(columns.sent) >= FabricInspection.pauseFramesPerSecond { note(.pauseSent, rate(columns.sent), of: 0, source: source) }
     }
@@ -149,7 +151,8 @@ extension PortCounters {
         // Packets in flight are lost when a link goes down, which is not silent.
         count(new == .up ? totals : nil, at: arrival)
         (last.speed, last.previousOutputRate) = (speed > 0 ? Float(speed) : .nan, last.outputRate)
-        last.inputRate = isReset ? PortPoll.rateAfterReset : Float(input)
+        last.wasReset = isReset
+        last.inputRate = isReset ? .nan : Float(input)
         last.outputRate = isReset ? .nan : Float(output)
         last.polled = arrival
         return isTransition

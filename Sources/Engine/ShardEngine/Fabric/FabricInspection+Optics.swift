@@ -28,8 +28,9 @@ extension FabricInspection {
                 guard let weakest = lit.min(by: { $0.power < $1.power }), weakest.isBelowMinimum else { continue }
                 dimmest = weakest
             }
-            let reference = dimmest.isBelowMinimum ? PortFault.reference(minimum: dimmest.minimum) : Double(brightest)
-            note(kind, Double(dimmest.power), of: reference, detail: dimmest.number, source: source)
+            let reference = Double(dimmest.isBelowMinimum ? dimmest.minimum : brightest)
+            let detail = PortFault.Detail(lane: dimmest.number, isBelowMinimum: dimmest.isBelowMinimum)
+            note(kind, Double(dimmest.power), of: reference, detail: detail, source: source)
         }
     }
 

@@ -38,9 +38,7 @@ extension FabricObservations {
         writer.write(lacp)
         writer.write(adapters)
         writer.write(pollingInterval)
-        // Earlier releases read these as "has sampled" and "forwards".
-        writer.write(forwarding == .absent || forwarding == .reported)
-        writer.write(forwarding == .inferred || forwarding == .reported)
+        if writer.format == .positional { forwarding.writePacked(into: &writer) } else { writer.write(forwarding) }
     }
 
     init(from reader: inout WireReader, _ bounds: AgentBounds) throws(WireError) {
@@ -50,12 +48,7 @@ extension FabricObservations {
         lacp = try reader.value()
         adapters = try reader.value()
         pollingInterval = try reader.time()
-        switch (try reader.value(Bool.self), try reader.value(Bool.self)) {
-        case (false, false): forwarding = .unknown
-        case (true, false): forwarding = .absent
-        case (false, true): forwarding = .inferred
-        case (true, true): forwarding = .reported
-        }
+        forwarding = try reader.format == .positional ? Forwarding(packedIn: &reader) : reader.value()
         let sources = 0..<bounds.sourceCount
         guard max(counters.count, frames.count) <= sources.count, faults.keys.allSatisfy(counters.indices.contains),
             lldp.keys.allSatisfy(sources.contains), lacp.keys.allSatisfy(sources.contains),
@@ -79,8 +72,8 @@ extension InspectionSchedule: WireCodable {
     }
 }
 
+extension FabricObservations.Forwarding: WireCodable {}
 extension PortPoll.Status: WireCodable {}
-extension PortFault.Kind: WireCodable {}
 
 extension PortPoll: WireCodable {
     package func encode(into writer: inout WireWriter) {
@@ -88,8 +81,9 @@ extension PortPoll: WireCodable {
         guard status != .unknown else { return }
         writer.write(hasChanged)
         for time in [polled, statusSince] { writer.write(time) }
-        // Earlier releases accept only one NaN, so a reset is a negative zero, which no rate is.
-        for number in [speed, wasReset ? -0.0 : inputRate, outputRate, previousOutputRate] { writer.write(float: number) }
+        let sent = writer.format == .positional ? packed : self
+        for number in [speed, sent.inputRate, outputRate, previousOutputRate] { writer.write(float: number) }
+        writer.write(flag: wasReset, tag: .portWasReset)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -100,9 +94,10 @@ extension PortPoll: WireCodable {
         statusSince = try reader.time()
         speed = try reader.float()
         inputRate = try reader.float()
-        if inputRate == 0, inputRate.sign == .minus { inputRate = PortPoll.rateAfterReset }
         outputRate = try reader.float()
         previousOutputRate = try reader.float()
+        wasReset = try reader.flag(tag: .portWasReset)
+        if reader.format == .positional { unpack() }
     }
 }
 
@@ -156,7 +151,9 @@ extension PortFrames: WireCodable {
         for mac in [pair.remote, pair.local, previous.remote, previous.local] { writer.write(mac: mac) }
         for time in [seen, changed] { writer.write(time) }
         writer.write(isAlternating)
-        writer.write(byte: traits.rawValue)
+        let sent = writer.format == .positional ? packed : self
+        writer.write(byte: sent.traits.rawValue)
+        if initialTTLScore > 0 { writer.write(UInt32(initialTTLScore), tag: .portInitialTTLScore) }
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -168,37 +165,10 @@ extension PortFrames: WireCodable {
         changed = try reader.time()
         isAlternating = try reader.value()
         traits = Traits(rawValue: try reader.byte())
-    }
-}
-
-extension PortFault: WireCodable {
-    package func encode(into writer: inout WireWriter) {
-        writer.write(kind)
-        writer.write(start)
-        writer.write(value)
-        writer.write(reference)
-        writer.write(detail)
-        writer.write(byte: age)
-    }
-
-    package init(from reader: inout WireReader) throws(WireError) {
-        kind = try reader.value()
-        start = try reader.time()
-        value = try reader.amount()
-        reference = try reader.amount()
-        (detail, age) = (try reader.value(), UInt8(try reader.place(below: 3)))
-    }
-}
-
-extension PortFaults: WireCodable {
-    package func encode(into writer: inout WireWriter) {
-        writer.write(active)
-        writer.write(transitions)
-    }
-
-    package init(from reader: inout WireReader) throws(WireError) {
-        (active, transitions) = (try reader.value(), try reader.value())
-        guard transitions.count <= PortFaults.transitionsMax, transitions.allSatisfy({ $0 >= 0 }) else { throw reader.fault(.badValue) }
+        let score = try reader.value(UInt32.self, tag: .portInitialTTLScore) ?? 0
+        guard score <= PortFrames.initialTTLScoreMax else { throw reader.fault(.badValue) }
+        initialTTLScore = UInt8(score)
+        if reader.format == .positional { unpack() }
     }
 }
 
@@ -247,17 +217,17 @@ extension NetworkAdapter: WireCodable {
 extension PortState.Aggregation: WireCodable {
     package func encode(into writer: inout WireWriter) {
         writer.write(ifIndex)
-        // Earlier releases have no field for the state. They find no link by the system IDs of such a member.
-        writer.write(mac: isDistributing ? actor : MACAddress((actor?.bits ?? 0) | Self.groupBit))
-        writer.write(mac: partner)
+        let sent = writer.format == .positional ? packed : self
+        writer.write(mac: sent.actor)
+        writer.write(mac: sent.partner)
+        writer.write(flag: isDistributing, tag: .lagIsDistributing)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
-        ifIndex = try reader.value()
-        let marked = try reader.optionalMAC(), bits = marked?.bits ?? 0
-        isDistributing = bits & Self.groupBit == 0
-        actor = bits == Self.groupBit ? nil : marked.map { MACAddress($0.bits & ~Self.groupBit) }
-        partner = try reader.optionalMAC()
+        self.init(
+            ifIndex: try reader.value(), actor: try reader.optionalMAC(), partner: try reader.optionalMAC(),
+            isDistributing: try reader.flag(tag: .lagIsDistributing))
+        if reader.format == .positional { unpack() }
     }
 }
 

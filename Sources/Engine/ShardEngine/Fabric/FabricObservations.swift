@@ -6,7 +6,7 @@ package import Bytes
 
 struct FabricObservations {
     /// What packet samples show about transit traffic.
-    enum Forwarding {
+    enum Forwarding: UInt8 {
         /// No packet was sampled.
         case unknown
         /// All packets seem to be from or to the device itself.
@@ -72,13 +72,6 @@ package struct PortFrames: Sendable, BitwiseCopyable {
         package static let rdma = Traits(rawValue: 64)
         /// Like `decrementedTTL`, for a sent packet. A router's host ports have it too.
         package static let sentDecrementedTTL = Traits(rawValue: 128)
-
-        /// From 0 to 7: rises with each received packet that has an initial TTL, and falls with any other. It uses three spare bits, so
-        /// that the encoding stays the same.
-        fileprivate var initialTTLScore: Int {
-            get { Int(rawValue >> 3 & 7) }
-            set { self = Traits(rawValue: rawValue & ~0x38 | UInt8(min(max(newValue, 0), 7)) << 3) }
-        }
     }
 
     package internal(set) var pair = Pair.none, previous = Pair.none
@@ -89,6 +82,10 @@ package struct PortFrames: Sendable, BitwiseCopyable {
     package internal(set) var traits: Traits = []
     /// Whether the last change followed another within `memory`: a sign of several neighbors rather than of a moved cable.
     var isAlternating = false
+    /// Rises with each received packet that has an initial TTL, and falls with any other.
+    var initialTTLScore: UInt8 = 0
+
+    static let initialTTLScoreMax: UInt8 = 7
 
     /// Unit: nanoseconds.
     private static let memory: Int64 = 3_600_000_000_000, confirmation: Int64 = 60_000_000_000
@@ -101,6 +98,7 @@ package struct PortFrames: Sendable, BitwiseCopyable {
             pair = new
             samples = 0
             traits = []
+            initialTTLScore = 0
         }
         if samples < .max { samples += 1 }
         traits.formUnion(newTraits)
@@ -111,10 +109,13 @@ package struct PortFrames: Sendable, BitwiseCopyable {
     var isSettled: Bool { samples >= 4 || changed > 0 }
 
     /// Called after `note` for a received IP packet.
-    mutating func noteTTL(isInitial: Bool) { traits.initialTTLScore += isInitial ? 1 : -1 }
+    mutating func noteTTL(isInitial: Bool) {
+        if isInitial, initialTTLScore < PortFrames.initialTTLScoreMax { initialTTLScore += 1 }
+        if !isInitial, initialTTLScore > 0 { initialTTLScore -= 1 }
+    }
 
     /// Whether the packets that it receives have passed a router. A few that did long ago do not count.
-    package var receivesRoutedPackets: Bool { traits.contains(.decrementedTTL) && traits.initialTTLScore < 4 }
+    package var receivesRoutedPackets: Bool { traits.contains(.decrementedTTL) && initialTTLScore < 4 }
 
     /// Whether the port has one neighbor, as far as the samples show.
     package var isPointToPoint: Bool {

@@ -15,10 +15,7 @@ package struct PortPoll: Sendable, BitwiseCopyable {
     package static var unknown: PortPoll { PortPoll() }
 
     /// Whether the counters began again, as after a reboot: before the last poll, or before the port was first seen down.
-    package var wasReset: Bool { inputRate.bitPattern == PortPoll.rateAfterReset.bitPattern }
-
-    /// A NaN of its own, so that the layout of the encoding stays the same.
-    static var rateAfterReset: Float { Float(nan: 0x5E7, signaling: false) }
+    package internal(set) var wasReset = false
 }
 
 /// The two ends of a link are polled at different times, so their counters cannot be compared directly. Each end therefore

@@ -6,28 +6,32 @@ package struct PortFault: Sendable, BitwiseCopyable {
         case inputErrors, outputErrors, inputDiscards, outputDiscards
         /// `value`: bits per second; `reference`: the port's speed.
         case inputSaturation, outputSaturation
-        /// `value`: PFC frames per second; `reference`: the paused share of the time; `detail`: 1 during a pause storm.
+        /// `value`: PFC frames per second; `reference`: the paused share of the time.
         case pauseReceived, pauseSent
-        /// `value`: microwatts; `reference`: the module's minimum, or else the brightest lane; `detail`: the lane.
+        /// `value`: microwatts; `reference`: the module's minimum, or else the brightest lane.
         case receivePower, transmitPower
+    }
+
+    package struct Detail: Equatable, Sendable, BitwiseCopyable {
+        /// For optical power.
+        package internal(set) var lane: UInt32 = 0
+        /// For optical power: whether `reference` is the module's minimum.
+        package internal(set) var isBelowMinimum = false
+        /// For received PFC frames: whether the switch reports a pause storm.
+        package internal(set) var isPauseStorm = false
     }
 
     package let kind: Kind
     /// Unit: nanoseconds since the Unix epoch.
     package let start: Int64
-    package let value: Double, reference: Double
-    package let detail: UInt32
+    package let value: Double
+    package internal(set) var reference: Double
+    package internal(set) var detail: Detail
     /// Number of polls since it was last observed.
     var age: UInt8 = 0
 
     /// Whether the latest poll did not show it.
     package var isFading: Bool { age > 1 }
-
-    /// For optical power: whether `reference` is the module's minimum.
-    package var isBelowMinimum: Bool { reference != reference.rounded() }
-
-    /// Modules report whole microwatts, so the smallest fraction can mark a minimum, and the encoding stays the same.
-    static func reference(minimum: UInt32) -> Double { Double(minimum).nextUp }
 }
 
 package struct PortFaults: Sendable {
@@ -39,7 +43,10 @@ package struct PortFaults: Sendable {
     /// How long transitions count. Unit: nanoseconds.
     package static let transitionLifetime: Int64 = 600_000_000_000
 
-    mutating func note(_ kind: PortFault.Kind, _ value: Double, of reference: Double, detail: UInt32 = 0, at arrival: Int64) {
+    mutating func note(
+        _ kind: PortFault.Kind, _ value: Double, of reference: Double, detail: PortFault.Detail = .init(),
+        at arrival: Int64
+    ) {
         let index = active.firstIndex { $0.kind == kind }
         let fault = PortFault(
             kind: kind, start: index.map { active[$0].start } ?? arrival, value: value, reference: reference, detail: detail)

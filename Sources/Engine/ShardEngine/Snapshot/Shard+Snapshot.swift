@@ -25,7 +25,7 @@ extension Shard {
     }
 
     /// A hash of the whole state.
-    package var stateHash: UInt64 { stateHash(.fourth) }
+    package var stateHash: UInt64 { stateHash(.fifth) }
 
     /// A hash of the state as far as this form of snapshots has it.
     package func stateHash(_ form: SnapshotForm) -> UInt64 { ShardSnapshot(of: self, form).hash }
@@ -39,11 +39,26 @@ package enum SnapshotForm: Comparable, Sendable {
     case second
     /// Lacks the arrivals of the flow keys for GPU fabrics.
     case third
-    /// The complete state.
+    /// Lacks tagged fields.
     case fourth
+    /// The complete state. Further state goes into tagged fields, and needs no new form.
+    case fifth
+
+    /// Increase it in a release that derives a different state from the same datagrams without adding a tag.
+    private static let countingRevision: UInt32 = 1
+
+    /// Equal for workers that know the same tagged fields and count alike, so that their hashes are comparable.
+    /// nil in the forms of releases that do not send it.
+    package var revision: UInt64? {
+        guard self >= .fifth else { return nil }
+        let numbers = [SnapshotForm.countingRevision] + WireTag.allCases.map(\.rawValue)
+        return SnapshotDigest(numbers.wireBytes).value
+    }
+
+    var wireFormat: WireFormat { self >= .fifth ? .tagged : .positional }
 
     /// Flow keys that the workers which use this form do not know: they would reject the snapshot.
-    fileprivate var unknownKeys: Set<String> { self == .fourth ? [] : FlowKeys.addedInProtocol5.union(self == .third ? [] : ["ip6scitag"]) }
+    fileprivate var unknownKeys: Set<String> { self >= .fourth ? [] : FlowKeys.addedInProtocol5.union(self == .third ? [] : ["ip6scitag"]) }
 }
 
 /// A snapshot in progress: the shard must not receive datagrams between its pieces.
@@ -55,14 +70,14 @@ package struct ShardSnapshot {
     package let agents: [IPAddress]
     private let resting: [IPAddress]
 
-    package init(of shard: Shard, _ form: SnapshotForm = .fourth) {
+    package init(of shard: Shard, _ form: SnapshotForm = .fifth) {
         self.shard = shard
         self.form = form
         definitions = SnapshotDefinitions(shard)
         agents =
             switch form {
             case .first: shard.agents.values.filter { !$0.isSlow(asOf: shard.swept, expiry: shard.expiry) }.map(\.address).ordered()
-            case .second, .third, .fourth: shard.agents.keys.ordered()
+            case .second, .third, .fourth, .fifth: shard.agents.keys.ordered()
             }
         resting = form == .first ? [] : shard.resting.agents.keys.ordered()
     }
@@ -73,14 +88,14 @@ package struct ShardSnapshot {
     }
 
     private func piece(ofResting address: IPAddress) -> [UInt8] {
-        var writer = WireWriter()
+        var writer = WireWriter(form.wireFormat)
         writer.write(SnapshotPiece.resting)
         shard.resting.write(of: address, into: &writer)
         return writer.bytes
     }
 
     package var header: [UInt8] {
-        var writer = WireWriter()
+        var writer = WireWriter(form.wireFormat)
         writer.write(SnapshotPiece.header)
         writer.write(unsigned: UInt64(definitions.digests.count))
         for digest in definitions.digests { writer.write(word: digest) }
@@ -96,7 +111,7 @@ package struct ShardSnapshot {
     /// An agent's piece; nil if the agent is not in the shard.
     package func piece(of address: IPAddress) -> [UInt8]? {
         guard let agent = shard.agents[address] else { return nil }
-        var writer = WireWriter(reservingBytes: 1 << 14)
+        var writer = WireWriter(form.wireFormat, reservingBytes: 1 << 14)
         writer.write(SnapshotPiece.agent)
         agent.write(into: &writer, of: shard, definitions, form)
         return writer.bytes

@@ -20,7 +20,7 @@ package struct ShardRestoration {
     private let match = FlowMatch()
 
     /// - Parameter shard: an empty shard that nobody else changes before the snapshot is complete.
-    package init(into shard: Shard, _ form: SnapshotForm = .fourth) {
+    package init(into shard: Shard, _ form: SnapshotForm = .fifth) {
         precondition(shard.agents.isEmpty, "BUG: a snapshot is restored into an empty shard")
         self.shard = shard
         self.form = form
@@ -37,11 +37,17 @@ package struct ShardRestoration {
         return form >= .third ? snapshot.hash : snapshot.hash(withHeader: header)
     }
 
+    /// Whether the restored state equals a snapshot apart from tagged fields, for a sender that knows other ones.
+    package func hasPositionalValues(of pieces: [[UInt8]]) -> Bool {
+        func values(_ piece: [UInt8]) -> [UInt8] { EncodedMessage(bytes: piece, form.wireFormat).positionalBytes }
+        return ShardSnapshot(of: shard, form).pieces.elementsEqual(pieces) { values($0) == values($1) }
+    }
+
     /// Restores the next piece.
     /// - Throws: when the piece is invalid. The shard is then empty again and accepts no further pieces.
     package mutating func take(_ piece: [UInt8]) throws(WireError) {
         do {
-            var reader = WireReader(piece)
+            var reader = try WireReader(piece, form.wireFormat)
             switch try reader.value(SnapshotPiece.self) {
             case .header:
                 try takeHeader(&reader)

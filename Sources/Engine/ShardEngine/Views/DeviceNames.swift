@@ -15,10 +15,6 @@ package final class DeviceNames: Sendable, WireCodable {
     /// The ifDescr and the LLDP port ID, where they differ from the name. No text has a control character.
     package let otherNames: [UInt32: [String]]
 
-    /// Other names are encoded as aliases that begin with a line break, at an ifIndex with this bit inverted. The MIB has no such
-    /// interfaces, so nodes that do not know other names ignore them and pass them on.
-    private static let otherNamesBit: UInt32 = 1 << 31
-
     package init(systemName: String?, names: [UInt32: String], aliases: [UInt32: String], otherNames: [UInt32: [String]] = [:]) {
         self.systemName = systemName
         self.names = names
@@ -29,17 +25,15 @@ package final class DeviceNames: Sendable, WireCodable {
     package func encode(into writer: inout WireWriter) {
         writer.write(systemName)
         writer.write(names)
-        let others = otherNames.map { ($0 ^ DeviceNames.otherNamesBit, "\n" + $1.joined(separator: "\n")) }
-        writer.write(aliases.merging(others) { alias, _ in alias })
+        writer.write(writer.format == .positional ? packedAliases : aliases)
+        if !otherNames.isEmpty { writer.write(otherNames, tag: .otherInterfaceNames) }
     }
 
     package convenience init(from reader: inout WireReader) throws(WireError) {
         let systemName: String? = try reader.value(), names: [UInt32: String] = try reader.value()
-        var aliases: [UInt32: String] = try reader.value(), otherNames: [UInt32: [String]] = [:]
-        for (key, text) in aliases where text.hasPrefix("\n") {
-            aliases[key] = nil
-            otherNames[key ^ DeviceNames.otherNamesBit] = text.split(separator: "\n").map(String.init)
-        }
+        var aliases: [UInt32: String] = try reader.value()
+        var otherNames = try reader.value([UInt32: [String]].self, tag: .otherInterfaceNames) ?? [:]
+        if reader.format == .positional { otherNames = DeviceNames.unpackOtherNames(from: &aliases) }
         self.init(systemName: systemName, names: names, aliases: aliases, otherNames: otherNames)
     }
 }

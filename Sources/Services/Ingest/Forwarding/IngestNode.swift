@@ -97,7 +97,7 @@ package final class IngestNode: MemberDuties {
         case .definitions(let version, let document):
             let error = adoptForwarding(document)
             state.withLock { ($0.definitionsVersion, $0.error) = (version, error.map { "invalid forwarding definitions: \($0)" }) }
-        case .tenantPorts(let bytes): if let ports = try? [TenantPort](wireBytes: bytes) { collectors.set(ports) }
+        case .tenantPorts(let message): if let ports = try? message.decode([TenantPort].self) { collectors.set(ports) }
         case .taken, .heard, .settled, .released, .refused, .deviceNames: break
         }
     }

@@ -188,7 +188,7 @@ final class RunningShards: Sendable {
     /// Returns a shard's report for sending if this worker is the shard's primary, and stores it for a while if it is the
     /// replica. Reports of other shards are dropped: a worker that was given up and is back still counts old datagrams.
     func keepOrTake(_ outbox: Outbox, of shard: Int) -> [UInt8]? {
-        let bytes = outbox.wireBytes
+        let bytes = outbox.encoded(.tagged)
         return state.withLock { state in
             if state.ownership.primary.contains(shard) { return bytes }
             if state.ownership.feed.shards.contains(shard), let primary = state.ownership.map?.primary(of: shard) {

@@ -18,6 +18,8 @@ package struct ShardState: Sendable {
     let positions: BatchPositions
     package var pieces: [[UInt8]]
     let hash: UInt64
+    /// The old owner's `SnapshotForm.revision`.
+    let revision: UInt64?
 }
 
 /// The expected state of a shard at a later point, for comparison.
@@ -28,6 +30,8 @@ package struct ShardCheck: Sendable {
     /// epoch.
     let advanced: Int64, swept: Int64
     let hash: UInt64
+    /// The old owner's `SnapshotForm.revision`.
+    let revision: UInt64?
 }
 
 package enum ShardVerdict: Sendable {
@@ -60,14 +64,15 @@ extension ShardExecutor.Owned {
 
     fileprivate func state(_ place: Int, _ form: SnapshotForm) -> ShardState {
         let pieces = ShardSnapshot(of: shards[place], form).pieces
-        return ShardState(positions: positions, pieces: pieces, hash: ShardSnapshot.hash(of: pieces))
+        return ShardState(
+            positions: positions, pieces: pieces, hash: ShardSnapshot.hash(of: pieces), revision: form.revision)
     }
 
     fileprivate func check(_ place: Int, _ form: SnapshotForm) -> ShardCheck {
         shards[place].settle(advanced: lastAdvance, swept: swept)
         return ShardCheck(
             positions: leaving[place]?.positions ?? BatchPositions(), advanced: lastAdvance, swept: swept,
-            hash: shards[place].stateHash(form))
+            hash: shards[place].stateHash(form), revision: form.revision)
     }
 
     fileprivate func count(_ datagrams: [ComingShard.Datagram], of place: Int) {
@@ -167,13 +172,13 @@ extension ShardExecutor {
     // MARK: The old owner
 
     /// A snapshot of a shard.
-    package func state(of shard: Int, _ form: SnapshotForm = .fourth) async -> ShardState {
+    package func state(of shard: Int, _ form: SnapshotForm = .fifth) async -> ShardState {
         let place = shard / executorCount
         return await work { $0.state(place, form) }
     }
 
     /// The current state of a shard that is being copied, for comparison.
-    package func check(of shard: Int, _ form: SnapshotForm = .fourth) async -> ShardCheck {
+    package func check(of shard: Int, _ form: SnapshotForm = .fifth) async -> ShardCheck {
         let place = shard / executorCount
         return await work { [self] owned in
             defer { report(owned) }
@@ -198,7 +203,7 @@ extension ShardExecutor {
     /// - Returns: the number of samples that the snapshot adds to the shard's statistics. If it cannot be used, the shard is
     ///   empty.
     package func restore(
-        _ shard: Int, since: UInt64, _ state: ShardState, _ form: SnapshotForm = .fourth
+        _ shard: Int, since: UInt64, _ state: ShardState, _ form: SnapshotForm = .fifth
     ) async -> Result<UInt64, ShardRefusal> {
         let place = shard / executorCount
         return await work { owned in
@@ -211,7 +216,11 @@ extension ShardExecutor {
             do throws(WireError) {
                 var restoration = ShardRestoration(into: owned.shards[place], form)
                 for piece in state.pieces { try restoration.take(piece) }
-                guard restoration.isComplete, restoration.hash == state.hash else {
+                let isRestored =
+                    state.revision == form.revision
+                    ? restoration.hash == state.hash
+                    : ShardSnapshot.hash(of: state.pieces) == state.hash && restoration.hasPositionalValues(of: state.pieces)
+                guard restoration.isComplete, isRestored else {
                     owned.fail(place)
                     return .failure(ShardRefusal("snapshot hash mismatch after restore"))
                 }
@@ -235,8 +244,7 @@ extension ShardExecutor {
     /// Counts the stored datagrams up to the old owner's position, and compares both states. If they are equal, counts the rest
     /// as well; the shard is then complete.
     /// - Parameter wasLost: whether the shard has ever lost its state.
-    package func compare(_ shard: Int, with check: ShardCheck, _ form: SnapshotForm = .fourth, wasLost: Bool = false) async -> ShardVerdict
-    {
+    package func compare(_ shard: Int, with check: ShardCheck, _ form: SnapshotForm = .fifth, wasLost: Bool = false) async -> ShardVerdict {
         let place = shard / executorCount
         return await work { [self] owned in
             guard owned.coming[place]?.restored != nil else { return .differs("the shard is no longer expected") }
@@ -244,8 +252,9 @@ extension ShardExecutor {
             owned.count(owned.coming[place]?.take(upTo: check.positions) ?? [], of: place)
             owned.shards[place].settle(advanced: check.advanced, swept: check.swept)
             defer { report(owned) }
-            // Earlier releases count some samples differently, so their later checks would never match.
-            guard form != .fourth || owned.shards[place].stateHash(form) == check.hash else {
+            // Other releases count some samples differently, so their later checks would never match.
+            let isComparable = check.revision == SnapshotForm.fifth.revision
+            guard !isComparable || owned.shards[place].stateHash(form) == check.hash else {
                 owned.fail(place)
                 return .differs("state hash mismatch after applying the same datagrams")
             }

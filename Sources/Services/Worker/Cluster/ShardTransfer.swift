@@ -36,6 +36,7 @@ enum ShardRequest: WireCodable, Sendable {
 struct ShardHead: WireCodable, Sendable {
     let positions: BatchPositions
     let hash: UInt64
+    let revision: UInt64?
     /// Unit: bytes.
     let pieceLengths: [Int]
 
@@ -45,18 +46,21 @@ struct ShardHead: WireCodable, Sendable {
     init(_ state: ShardState) {
         positions = state.positions
         hash = state.hash
+        revision = state.revision
         pieceLengths = state.pieces.map(\.count)
     }
 
     func encode(into writer: inout WireWriter) {
         writer.write(positions)
         writer.write(hash)
+        writer.write(revision, tag: .snapshotRevision)
         writer.write(pieceLengths)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
         positions = try reader.value()
         hash = try reader.value()
+        revision = try reader.value(UInt64.self, tag: .snapshotRevision)
         pieceLengths = try reader.value()
         var left = ShardHead.bytesMax
         for length in pieceLengths {
@@ -72,17 +76,27 @@ extension ShardCheck: WireCodable {
         writer.write(advanced)
         writer.write(swept)
         writer.write(hash)
+        writer.write(revision, tag: .snapshotRevision)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
         self.init(
-            positions: try reader.value(), advanced: try reader.value(), swept: try reader.value(), hash: try reader.value())
+            positions: try reader.value(), advanced: try reader.value(), swept: try reader.value(), hash: try reader.value(),
+            revision: try reader.value(UInt64.self, tag: .snapshotRevision))
     }
 }
 
 extension MessageStream {
     /// The form of snapshots on this stream.
-    var snapshotForm: SnapshotForm { protocolVersion < 3 ? .first : protocolVersion < 4 ? .second : protocolVersion < 5 ? .third : .fourth }
+    var snapshotForm: SnapshotForm {
+        switch protocolVersion {
+        case ...2: .first
+        case 3: .second
+        case 4: .third
+        case 5: .fourth
+        default: .fifth
+        }
+    }
 }
 
 /// The old owner's side.
@@ -104,7 +118,7 @@ struct ShardGiver {
             }
             let executor = running.pool.executor(of: shard)
             switch request {
-            case .state where form != .fourth:
+            case .state where form != .fifth:
                 let (state, check) = await executor.stateWithCheck(of: shard, form)
                 prepared = (shard, check)
                 try await send(state)
@@ -146,7 +160,8 @@ struct ShardTaker {
             bytes.writeBuffer(&chunk)
         }
         return ShardState(
-            positions: head.positions, pieces: head.pieceLengths.map { bytes.readBytes(length: $0) ?? [] }, hash: head.hash)
+            positions: head.positions, pieces: head.pieceLengths.map { bytes.readBytes(length: $0) ?? [] }, hash: head.hash,
+            revision: head.revision)
     }
 
     func check(of shard: Int) async throws -> ShardCheck { try await ask(.check(shard: shard)) }

@@ -123,8 +123,8 @@ extension WorkerNode: MemberDuties {
         case .settled(let epoch):
             running?.settle(epoch)
             state.withLock { $0.fetch }?.wakeUp()
-        case .deviceNames(let bytes):
-            guard let update = try? DeviceDirectoryUpdate(wireBytes: bytes) else { return }
+        case .deviceNames(let message):
+            guard let update = try? message.decode(DeviceDirectoryUpdate.self) else { return }
             let names = state.withLock { state in
                 update.apply(to: &state.deviceNames)
                 return state.deviceNames

@@ -1,0 +1,13 @@
+// The tags of all optional fields. Sources/Cluster/Membership/README.md describes how to add one.
+
+/// All types share one list, because a value and its last member end at the same position of a message.
+/// The number and the type of a released field never change, and its number is never reused.
+package enum WireTag: UInt32, CaseIterable, Sendable {
+    case snapshotRevision = 1
+    case portWasReset = 2
+    case portInitialTTLScore = 3
+    case faultIsPauseStorm = 4
+    case faultIsBelowMinimum = 5
+    case lagIsDistributing = 6
+    case otherInterfaceNames = 7
+}
