@@ -3,6 +3,7 @@
 import ActiveDefinitions
 import Alerts
 import Definitions
+import Notifications
 import QueryDistribution
 import Testing
 
@@ -56,6 +57,31 @@ import Testing
         #expect(environment.received == ["firing busy", "resolved busy"])
     }
 
+    @Test func aLostDestinationHasABacklogUntilItIsGivenUp() async throws {
+        try await fire()
+        environment.with { $0.utilization = 10 }
+        environment.with { $0.lostKinds = [.notification] }
+        try await SimulatedServer.run(in: environment) { server in
+            try await server.pass(seconds: 200, step: 5)
+            #expect(server.alerts.notifier.statistics["noc"]?.queued == 1)
+            await server.alerts.giveUpUndelivered(at: .max)
+            #expect(server.alerts.notifier.statistics["noc"]?.queued == 0)
+            #expect(server.alerts.notifier.statistics["noc"]?.failed == 1)
+        }
+    }
+
+    @Test func retiringTheAgentResolvesWithoutTheDefinition() async throws {
+        try await fire()
+        environment.with { $0.lostKinds = [.threshold] }
+        try await SimulatedServer.run(in: environment) { server in
+            try await server.pass(seconds: 200, step: 5, isAgentUp: false)
+            #expect(!environment.received.contains("resolved busy"))
+            #expect(try await server.retireAgent())
+            try await server.pass(seconds: 100, step: 5, isAgentUp: false)
+        }
+        #expect(environment.received.contains("resolved busy"))
+    }
+
     @Test func lostProtectionSettingsEndNoAttack() async throws {
         let attack = AlertCondition(id: "flood", scope: "192.0.2.1", severity: .critical, labels: ["group": "web"])
         environment.with { $0.attacks = ([attack], true) }
@@ -76,6 +102,11 @@ import Testing
             (#"{"value":"bytes","filter":"group:ipsource:sites=a"}"#, "group sites"),
             (#"{"value":"bytes","keys":"map:vlan:names"}"#, "map names"),
             (#"{"value":"bytes","aggMode":"edge"}"#, "topology"),
+            (#"{"value":"bytes","keys":"group:ipsource:known:sites"}"#, nil),
+            (#"{"value":"bytes","keys":"group:ipsource:known,group:ipdestination:sites"}"#, "group sites"),
+            (#"{"value":"bytes","keys":"node:agent"}"#, "topology"),
+            (#"{"value":"bytes","keys":"link:inputifindex"}"#, "topology"),
+            (#"{"value":"bytes","keys":"ifname:inputifindex"}"#, nil),
             (#"{"value":"bytes"}"#, nil),
         ] as [(String?, String?)])
     func aThresholdDependsOnItsFlow(flow: String?, missing: String?) async throws {
@@ -83,6 +114,7 @@ import Testing
         try await SimulatedServer.run(in: environment) { server in
             try await server.pass(seconds: 60, step: 5)
             let symptom = try #require(await server.alerts.open.first?.symptoms.first)
+            try await server.define(.group, "known", #"{"a":["10.0.0.0/8"]}"#)
             if let flow { try await server.define(.flow, "f", flow) }
             try await server.define(.threshold, "busy", #"{"metric":"f","value":50}"#)
             let queries = server.queries

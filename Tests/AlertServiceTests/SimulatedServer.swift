@@ -91,6 +91,7 @@ struct SimulatedServer {
     let alerts: AlertService
     let definitions: DefinitionService
     let queries: QueryCoordinator
+    let monitor: FabricMonitor
     let dataClock = StateClock(.capture)
     private let environment: Environment
     private let pool: ExecutorPool
@@ -132,6 +133,7 @@ struct SimulatedServer {
         let monitor = FabricMonitor(
             queries: queries, records: environment.records, leader: leader, collector: { CollectorStatus() },
             logger: logger)
+        self.monitor = monitor
         let sources = AlertSources(
             queries: queries, events: events, fabricThresholds: FabricThresholds(queries: queries, events: events, leader: leader) { _ in },
             fabricMonitor: monitor
@@ -147,6 +149,8 @@ struct SimulatedServer {
         let json = try RelaxedJSON.parse(Array(text.utf8), sizeMax: 1 << 10)
         try await definitions.apply(.put(name: name, Definition(kind, json: json)))
     }
+
+    func retireAgent() async throws -> Bool { try await monitor.retire(switch: SimulatedServer.agent) }
 
     var alertJob: JobStatus { supervisor.statuses[1] }
 

@@ -40,6 +40,7 @@ extension AlertService {
     }
 
     func dispatch() {
+        reportMissingDestinations()
         for name in outlets.keys.ordered() {
             reportBacklog(of: name)
             outlets[name]?.discardPlan()
@@ -60,8 +61,19 @@ extension AlertService {
     }
 
     private func reportBacklog(of name: String, givenUp: Int = 0) {
-        guard let outlet = outlets[name] else { return }
-        notifier.report(backlog: tracker.active.count { outlet.due($0) != nil }, givenUp: givenUp, of: name)
+        let outlet = outlets[name]
+        let backlog = tracker.active.count { incident in
+            if let outlet { return outlet.due(incident) != nil }
+            return incident.due(to: name, acceptsAcknowledgement: false) != nil
+        }
+        notifier.report(backlog: backlog, givenUp: givenUp, of: name)
+    }
+
+    /// Also resets the backlog of those that nothing waits for any more.
+    func reportMissingDestinations() {
+        let previous = missingDestinations
+        missingDestinations = Set(tracker.active.flatMap { $0.recipients.keys }).subtracting(outlets.keys)
+        for name in missingDestinations.union(previous) { reportBacklog(of: name) }
     }
 
     /// Ends when the destination is up to date or has failed. A later evaluation then starts the retry.

@@ -29,6 +29,8 @@ package actor AlertService: PersistentService {
     private(set) var console = ""
     var tracker = IncidentTracker()
     var outlets: [String: DestinationState] = [:]
+    /// Recipients of incidents that have no definition, and thus no outlet.
+    var missingDestinations: Set<String> = []
     var hasWarnedOfLoss = false
     /// New incidents wait for their details and for the store.
     private(set) var incomplete: Set<String> = [], unstored: Set<String> = []
@@ -157,7 +159,10 @@ package actor AlertService: PersistentService {
         let unknown = tracker.unknownSymptoms
         restored.retain(unknown: unknown)
         let observable = unknown.filter { !restored.contains($0) }
-        let recoveries = await sources.recoveries(of: observable, after: observation, number: evaluationCount, at: now)
+        var recoveries = await sources.recoveries(of: observable, after: observation, number: evaluationCount, at: now)
+        for symptom in unknown where restored.contains(symptom) {
+            recoveries[symptom.key] = observation.retirement(of: symptom, at: now)
+        }
         tracker.conclude(recoveries, at: now)
         giveUpUndelivered(at: now)
         knownOutages.withLock { [outages = tracker.outages] in $0 = outages }
@@ -224,6 +229,7 @@ package actor AlertService: PersistentService {
             endTerm()
             outlets = [:]
             tracker = IncidentTracker()
+            reportMissingDestinations()
             nextEvent = nil
         }
         defer { standbyCount += 1 }

@@ -20,6 +20,12 @@ package struct AlertSources: Sendable {
         /// The `firstEvent` of the next observation.
         let nextEvent: Int64
 
+        /// Retiring an agent ends its symptoms, whether or not their checks are running.
+        func retirement(of symptom: Symptom, at now: Int64) -> Recovery? {
+            let agent = symptom.condition.location.agent.flatMap { IPAddress($0) }
+            return agent.flatMap(report.liveness.retirement).map { Recovery(at: now, because: $0) }
+        }
+
         var pastOutages: [(condition: AlertCondition, end: Int64)] {
             report.pastOutages.map { outage in
                 var condition = outage.problem.condition
@@ -89,8 +95,8 @@ package struct AlertSources: Sendable {
             case .problem: for symptom in symptoms { found[symptom.key] = report.recovery(of: symptom) }
             case .attack, .test:
                 for symptom in symptoms where rule.isComplete {
-                    let retirement = symptom.condition.location.agent.flatMap { IPAddress($0) }.flatMap(report.liveness.retirement)
-                    found[symptom.key] = retirement.map { Recovery(at: now, because: $0) } ?? report.recovery(ofTraffic: symptom, at: now)
+                    let retirement = observation.retirement(of: symptom, at: now)
+                    found[symptom.key] = retirement ?? report.recovery(ofTraffic: symptom, at: now)
                 }
             case .threshold:
                 guard let threshold = observation.set.thresholds[rule.key.name] else { continue }

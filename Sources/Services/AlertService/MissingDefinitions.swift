@@ -51,10 +51,13 @@ struct MissingDefinitions: Sendable {
     }
 
     private func find(for flow: FlowDefinition) -> String? {
+        guard let compiled = try? CompiledFlow(flow, environment: FlowEnvironment(seed: 0)) else { return nil }
         if flow.isFabricWide, set.topology.links.isEmpty { return "topology" }
-        guard let tables = try? CompiledFlow(flow, environment: FlowEnvironment(seed: 0)).tables else { return nil }
-        if let group = tables.groups.first(where: { set.groups[$0] == nil }) { return "group \(group)" }
-        if let map = tables.maps.first(where: { set.maps[$0] == nil }) { return "map \(map)" }
+        if compiled.needsTopology, set.topology.nodes.isEmpty { return "topology" }
+        // A lookup skips undefined groups, so it works as long as it has one.
+        let emptyLookup = compiled.groupLookups.first { names in names.allSatisfy { set.groups[$0] == nil } }
+        if let group = emptyLookup?.first { return "group \(group)" }
+        if let map = compiled.tables.maps.first(where: { set.maps[$0] == nil }) { return "map \(map)" }
         return nil
     }
 }

@@ -22,7 +22,7 @@ struct RestoredSymptoms {
         }
     }
 
-    /// Whether nothing counts as evidence of its recovery.
+    /// Whether only the retirement of its agent can resolve it.
     func contains(_ symptom: Symptom) -> Bool { states[symptom.key] != nil }
 
     func symptoms(among incidents: [Incident]) -> [Symptom] {
