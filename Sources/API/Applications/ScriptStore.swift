@@ -92,9 +92,14 @@ package final class FileScriptStore: ScriptStore {
 /// Keeps the values of each script as one document in the store of a cluster, where the next leading coordinator finds them.
 package struct SharedScriptStore: ScriptStore {
     private let store: any ClusterStore
+    private let deletionStore: any ClusterStore
     private static let attemptsMax = 5
 
-    package init(_ store: any ClusterStore) { self.store = store }
+    /// - Parameter deletionStore: the same store, accepting writes when it is nearly full.
+    package init(_ store: any ClusterStore, forDeletions deletionStore: (any ClusterStore)? = nil) {
+        self.store = store
+        self.deletionStore = deletionStore ?? store
+    }
 
     package func read(_ key: String, of script: String) async throws -> [UInt8]? {
         guard case .string(let text)? = try await document(of: script).values[key] else { return nil }
@@ -102,11 +107,13 @@ package struct SharedScriptStore: ScriptStore {
     }
 
     package func write(_ key: String, _ value: [UInt8]?, of script: String) async throws {
+        let store = value == nil ? deletionStore : self.store
         for attempt in 1... {
             var (values, revision) = try await document(of: script)
             if let value {
                 values.set(key, .string(String(decoding: value, as: UTF8.self)))
             } else {
+                guard values[key] != nil else { return }
                 values = values.without(key)
             }
             do throws(StoreFault) {

@@ -7,17 +7,26 @@ package struct ReservingStore: ClusterStore {
     /// The same store without the check, for what a cluster needs in order to mitigate an attack.
     package let usingReserve: any ClusterStore
     let maintenance: StoreMaintenance
+    /// How much of the reserve a write must leave free.
+    private var reserveShare = 1.0
 
     package init(_ store: any ClusterStore, logger: Logger) {
         usingReserve = store
         maintenance = StoreMaintenance(store: store, logger: logger)
     }
 
+    /// The same store for writes that make room, and for the state of alerts, which bulk data must not crowd out.
+    package var usingHalfOfReserve: ReservingStore {
+        var store = self
+        store.reserveShare = 0.5
+        return store
+    }
+
     /// Throws `.tooLarge` if the value does not fit beside the reserve.
     package func write(
         _ key: String, _ value: [UInt8], expecting expected: Revision?
     ) async throws(StoreFault) -> Revision {
-        try await maintenance.admit(value.count, reserveShare: 1)
+        try await maintenance.admit(value.count, reserveShare: reserveShare)
         return try await usingReserve.write(key, value, expecting: expected)
     }
 

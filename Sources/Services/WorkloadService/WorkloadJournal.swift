@@ -20,6 +20,10 @@ actor WorkloadJournal {
     }
 
     private let backend: RecordBackend
+    /// A log has to write before it can delete, so this one may use a part of the store's reserve.
+    private let shrinkingBackend: RecordBackend
+    /// Size of the last table that was loaded or completely stored.
+    private var storedByteCount = 0
     private var pages: [Page] = []
     private var nextNumber = 0
     /// Compacted pages that have yet to be deleted, oldest first.
@@ -36,7 +40,10 @@ actor WorkloadJournal {
     /// By `Workload.byteCount`, which is more than half the size of the JSON. Only a small page is rewritten to add entries.
     private static let pageBytesMax = 450_000, rewrittenBytesMax = 64_000
 
-    init(_ backend: RecordBackend) { self.backend = backend }
+    init(_ backend: RecordBackend, forShrinking shrinkingBackend: RecordBackend) {
+        self.backend = backend
+        self.shrinkingBackend = shrinkingBackend
+    }
 
     /// - Parameter retained: the table in memory, which supplies what the store has lost.
     func load(retained: WorkloadTable, logger: Logger) async throws -> (table: WorkloadTable, isComplete: Bool) {
@@ -64,6 +71,7 @@ actor WorkloadJournal {
                 isComplete = false
             }
         }
+        storedByteCount = table.byteCount
         guard !numbers.isEmpty else { return (retained, true) }
         guard !hasMarker else { return (table, isComplete) }
         logger.error("The store may have lost workloads; storing those in memory again", metadata: ["count": "\(retained.count)"])
@@ -75,15 +83,30 @@ actor WorkloadJournal {
     /// Calls must not overlap. After an error, the next one repeats the rest.
     func store(_ new: WorkloadTable) async throws {
         guard backend.isDurable else { return }
+        let target = new.byteCount < storedByteCount ? shrinkingBackend : backend
+        dropUnwritten(absentFrom: new)
         // While the store is unavailable, this keeps the log from growing.
-        try await writePages()
+        try await writePages(to: target)
         for id in new.changedIDs(since: table) { append(id, new[id]) }
         table = new
         compact()
-        try await writePages()
+        try await writePages(to: target)
+        storedByteCount = new.byteCount
         guard !hasMarker, !pages.isEmpty, !Task.isCancelled else { return }
-        try await backend.writePage(JSONObject(), key: Self.markerKey)
+        try await target.writePage(JSONObject(), key: Self.markerKey)
         hasMarker = true
+    }
+
+    /// A rejected workload that was removed since needs no room. Its removal does, because a failed write may have
+    /// taken effect.
+    private func dropUnwritten(absentFrom new: WorkloadTable) {
+        for index in pages.indices where !pages[index].isWritten {
+            for (position, entry) in pages[index].entries.enumerated() where new[entry.id] == nil {
+                pages[index].entries[position].workload = nil
+                pages[index].byteCount += Self.byteCount(entry.id, nil) - Self.byteCount(entry.id, entry.workload)
+                table.remove(entry.id)
+            }
+        }
     }
 
     private func append(_ id: String, _ workload: Workload?) {
@@ -99,20 +122,22 @@ actor WorkloadJournal {
         pages[pages.count - 1].isWritten = false
     }
 
-    /// Takes as many bytes as were just added, and a page more: enough to keep up, and little delay for a request.
+    /// Copies as many bytes as were just added, and a page more: enough to keep up, and little delay for a request.
     private func compact() {
         let isWasteful = pages.reduce(0) { $0 + $1.byteCount } > table.byteCount * 3 / 2 + 2 * Self.pageBytesMax
         guard isWasteful || pages.count > 16 + 4 * table.byteCount / Self.pageBytesMax else { return }
         var budget = pages.reduce(Self.pageBytesMax) { $0 + ($1.isWritten ? 0 : $1.byteCount) }
         while budget > 0, pages.count > 1, pages[0].isWritten {
             let page = pages.removeFirst()
-            for case (let id, let workload?) in page.entries where table[id] == workload { append(id, table[id]) }
+            for case (let id, let workload?) in page.entries where table[id] == workload {
+                append(id, table[id])
+                budget -= workload.byteCount
+            }
             obsolete.append(page.number)
-            budget -= page.byteCount
         }
     }
 
-    private func writePages() async throws {
+    private func writePages(to backend: RecordBackend) async throws {
         for index in pages.indices where !pages[index].isWritten {
             try Task.checkCancellation()
             let records = pages[index].entries.reduce(into: JSONObject()) { $0.set($1.id, $1.workload?.record ?? .null) }

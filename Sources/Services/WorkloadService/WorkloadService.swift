@@ -23,6 +23,7 @@ package actor WorkloadService: PersistentService {
     package nonisolated let current: CurrentWorkloads
     package private(set) var status: Status
     private let backend: RecordBackend
+    private let shrinkingBackend: RecordBackend
     private let clock: JobClock
     private let logger: Logger
     private var journal: WorkloadJournal?
@@ -33,13 +34,17 @@ package actor WorkloadService: PersistentService {
     private var evictable: (byteCount: Int, until: ContinuousClock.Instant)?
     private let changes = ChangeSignal(), confirmations = ChangeSignal()
 
-    package init(_ current: CurrentWorkloads, records: RecordBackend, bytesMax: Int, leader: LeaderStatus, clock: JobClock, logger: Logger)
-    {
+    /// - Parameter forShrinking: the same records, accepting writes when the store is nearly full.
+    package init(
+        _ current: CurrentWorkloads, records: RecordBackend, forShrinking: RecordBackend? = nil, bytesMax: Int,
+        leader: LeaderStatus, clock: JobClock, logger: Logger
+    ) {
         self.current = current
         persistence = Persistence(of: "the workloads", leader: leader)
         self.clock = clock
         self.logger = logger
         backend = records
+        shrinkingBackend = forShrinking ?? records
         status = Status(bytesMax: bytesMax, isDurable: records.isDurable)
     }
 
@@ -99,7 +104,7 @@ package actor WorkloadService: PersistentService {
 
     package func readStored() async throws -> () -> Void {
         guard !isStopped else { throw JobError("this process is stopping; try again") }
-        let journal = WorkloadJournal(backend)
+        let journal = WorkloadJournal(backend, forShrinking: shrinkingBackend)
         let stored = try await journal.load(retained: current.table, logger: logger)
         return { [self] in
             self.journal = journal

@@ -3,8 +3,10 @@
 import contextlib
 import json
 import random
+import time
 
 import pytest
+from alerts.support import Switch, hooks, pages, threshold
 from weirtest import check, equal, wait_equal, wait_until
 from weirtest.clusters import Etcd, clustered
 
@@ -13,6 +15,11 @@ from .test_store import RULE, TOKEN, define, encoded, leader, needs_etcd, put
 QUOTA = 8 << 20
 RESERVE = QUOTA // 5
 ROUTE = {"prefix": "192.0.2.1/32", "nexthop": "192.0.2.254"}
+SCRIPT = """setHttpHandler(request => {
+  if (request.path[0] == 'set') storeSet('key', 1);
+  if (request.path[0] == 'delete') storeDelete('key');
+  return storeKeys();
+});"""
 
 
 def workload(number):
@@ -91,6 +98,45 @@ def test_records_leave_the_reserve_and_catch_up(directory):
 
 
 @needs_etcd
+def test_deletions_and_incidents_use_the_reserve(directory):
+    scripts = directory / "app/notes/scripts"
+    scripts.mkdir(parents=True)
+    (scripts / "notes.js").write_text(SCRIPT)
+    script = "/app/notes/scripts/notes.js"
+    with contextlib.ExitStack() as stack:
+        hook = stack.enter_context(hooks())
+        etcd = stack.enter_context(Etcd(directory, "--quota-backend-bytes", str(QUOTA)))
+        write_as_another_user(etcd, 5 << 20)
+        store = etcd.store + "?compact=off"
+        options = ["--apps-dir", directory / "app"]
+        cluster = stack.enter_context(clustered(workers=1, coordinators=2, store=store, options=options))
+        node = leader(cluster)
+        define(node, "notification/noc", {"url": hook.url("noc")})
+        threshold(node, "noc")
+        wait_equal("the script stores a value", lambda: node.ask(f"{script}/set/json").status, 200, 30)
+        count = fill(node, etcd)
+        write_as_another_user(etcd, RESERVE // 10)
+
+        node.ask(f"/workload/w{count}/json", "DELETE")
+        equal("a workload is deleted", node.ask("/workload/w0/json", "DELETE").status, 204)
+        equal("but none is added", assign(node, count + 1).status, 503)
+        equal("the script deletes its value", node.json(f"{script}/delete/json"), [])
+        check("but cannot store one", node.ask(f"{script}/set/json").status != 200)
+
+        ingest = cluster.add_ingest("ingest", "--sflow-address", "127.0.0.1", "--sflow-port", "0")
+        switch = stack.enter_context(Switch(int(ingest.ready["sflow"])))
+        switch.fast = {1}
+        wait_until("a page is sent", lambda: ("firing", "fast") in pages(hook), 60)
+        incident = hook.wait("noc", 1)[0]["id"]
+        equal("incidents and the inventory are stored", failing_jobs(node) - {"workloads", "audit-log"}, set())
+        node.terminate()
+        node = leader(cluster)
+        wait_until("the next leader has the incident", lambda: incident in node.ask("/incidents/json").text, 30)
+        statuses = [node.ask(f"/workload/w{number}/json").status for number in (0, 1, count)]
+        equal("and the deletions", statuses, [404, 200, 404])
+
+
+@needs_etcd
 @pytest.mark.parametrize("compact", ["off", "on"])
 def test_large_pages_do_not_grow_the_file_to_the_quota(directory, compact):
     """etcd copies neighboring values at each commit, so large ones make its file grow faster than its contents."""
@@ -110,3 +156,25 @@ def test_large_pages_do_not_grow_the_file_to_the_quota(directory, compact):
         check(f"the file is below the quota: {size} bytes", size < QUOTA, response.text)
         leader(cluster)
         equal("etcd has raised no alarm", alarms(etcd), None)
+
+
+@needs_etcd
+def test_deleting_workloads_makes_room(directory):
+    start = int(time.time() - 600) * 1000
+    with (
+        Etcd(directory, "--quota-backend-bytes", str(QUOTA)) as etcd,
+        clustered(workers=0, store=f"{etcd.store}?compact=on") as cluster,
+    ):
+        for number in range(130):
+            etcd.call("/v3/kv/put", {"key": encoded(f"/other{number}"), "value": encoded("x" * 32_000)})
+        node = leader(cluster)
+
+        def assign_batch(first):
+            batch = [{"name": "w", "start": start + number, **workload(number)} for number in range(first, first + 50)]
+            return node.ask("/workloads/json", "POST", body=json.dumps(batch), timeout=60)
+
+        rejection = next(response for response in map(assign_batch, range(0, 20_000, 50)) if response.status != 204)
+        check("the store fills up", "reserved" in rejection.text, rejection.text)
+        equal("the workload is deleted", node.ask("/workload/w/json", "DELETE", timeout=60).status, 204)
+        for first in range(0, 500, 50):
+            wait_equal("there is room again", lambda first=first: assign_batch(first).status, 204, 30)

@@ -36,6 +36,8 @@ struct ControlPlane: Sendable {
         var ingest: @Sendable () -> IngestCounters.Snapshot
         var forwarding: @Sendable () -> [ForwardingStatistics]
         var records: RecordBackend
+        /// The same records, with access to half of the cluster store's reserve. nil in a single server.
+        var priorityRecords: RecordBackend?
         /// nil in a single server.
         var cluster: ClusterView?
         /// nil when BGP is disabled.
@@ -78,15 +80,17 @@ struct ControlPlane: Sendable {
 
         scrapedFlows = TemporaryFlows(definitions, namePrefix: "prometheus_", countMax: DefinitionLimits.scrapedFlows, clock: clock)
         consoleFlows = TemporaryFlows(definitions, namePrefix: "web-", countMax: DefinitionLimits.consoleFlows, clock: clock)
+        let priorityRecords = node.priorityRecords ?? node.records
         workloads = WorkloadService(
-            node.workloads, records: node.records, bytesMax: settings.workloadsMemory, leader: leader, clock: clock, logger: logger)
+            node.workloads, records: node.records, forShrinking: priorityRecords, bytesMax: settings.workloadsMemory,
+            leader: leader, clock: clock, logger: logger)
         workloadHosts = HostResolver(workloads, queries: queries)
         pods = PodWatcher(
             try podClient(settings), service: workloads, records: node.records, copiedLabels: settings.workloadsKubernetesLabels)
         let snmp = snmpConfiguration(settings) { node.cluster?.hasReplayedAgents ?? (settings.replay != nil || settings.demo != .no) }
         poller = SNMPPoller(snmp, queries: queries, clock: clock, logger: logger, publish: node.publishDeviceNames)
         fabricMonitor = FabricMonitor(
-            queries: queries, records: node.records, leader: leader, collector: { node.collectorStatus },
+            queries: queries, records: priorityRecords, leader: leader, collector: { node.collectorStatus },
             logger: logger, pfcReversed: settings.pfcReversed,
             reportedNeighbors: { [poller] in await poller.devices })
         gpuJobs = GPUJobMonitor(queries: queries, fabric: fabricMonitor, workloads: node.workloads)
@@ -104,7 +108,8 @@ struct ControlPlane: Sendable {
         let sources = AlertSources(
             queries: queries, events: node.events, fabricThresholds: fabricThresholds, fabricMonitor: fabricMonitor
         ) { attacks.conditions }
-        alerts = AlertService(sources, records: node.records, notifier: notifier, leader: leader, clock: clock, logger: logger)
+        alerts = AlertService(
+            sources, records: priorityRecords, notifier: notifier, leader: leader, clock: clock, logger: logger)
         queries.history.outages = { [weak alerts] in alerts?.outages ?? [] }
 
         let adoption = settings.topologyAdopt ? TopologyAdoption(fabricMonitor, definitions, logger: logger) : nil

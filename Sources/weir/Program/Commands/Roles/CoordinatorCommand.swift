@@ -71,14 +71,16 @@ struct CoordinatorCommand {
                 hosts: { view.hosts }, historyHosts: { view.historyHosts }, clock: view.clock, events: events, definitions: definitions,
                 ingest: { view.snapshot?.received ?? IngestCounters(allowLists: AllowLists(isListening: false)).snapshot },
                 forwarding: { view.snapshot?.members.flatMap(\.forwarding) ?? [] },
-                records: .cluster(store) { await supervisor.leader.isLeader }, cluster: view,
+                records: .cluster(store) { await supervisor.leader.isLeader },
+                priorityRecords: .cluster(store.usingHalfOfReserve) { await supervisor.leader.isLeader }, cluster: view,
                 speaker: speaker, logEvents: { await late.node?.log($0) }, publishTenantPorts: { await late.node?.publish($0) },
                 publishDeviceNames: { await late.node?.publish($0, isComplete: $1) },
                 followerLosses: { await late.node?.followerLosses ?? 0 }),
             supervisor: supervisor, logger: logger)
         let http = try PublicServer(
             settings, control, access: access, logger: logger,
-            forwarding: LeaderForwarding(node: { late.node }) { HTTPProblem($0, $1).response }, scriptStore: SharedScriptStore(store)
+            forwarding: LeaderForwarding(node: { late.node }) { HTTPProblem($0, $1).response },
+            scriptStore: SharedScriptStore(store, forDeletions: store.usingHalfOfReserve)
         ) { _ in [ClusterRoutes.federated(view, indent: settings.httpJsonIndent), ClusterRoute.route(view)] }
         var leaderStreams = ClusterStreams(node: { late.node }, respond: http.respondToForwarded)
         leaderStreams.replicateWorkloads = { try await control.workloads.replicate(on: $0) }
