@@ -34,6 +34,8 @@ struct Network {
 
     private(set) var agents: [String: IPAddress] = [:]
     private var samples: [Sample] = []
+    /// Unit: seconds.
+    var uptime: (_ device: String, _ time: Double) -> Double = { _, time in 1000 + time }
 
     private mutating func add(_ time: Double, _ device: String, series: String, _ build: @escaping (UInt32) -> Framed) {
         if agents[device] == nil { agents[device] = IPAddress(v4: 0x0A09_0001 + UInt32(agents.count)) }
@@ -113,8 +115,9 @@ struct Network {
                 if restart == (evaluated - epoch) / second { monitor = monitor.restarted(at: evaluated) }
                 monitor.evaluate(at: evaluated)
             }
+            let milliseconds = UInt32(1000 * uptime(sample.device, sample.time))
             let datagram = Datagram(
-                agent: agent, sequence: next(sample.device), uptime: UInt32(1e6 + 1000 * sample.time), [sample.build(next(sample.series))])
+                agent: agent, sequence: next(sample.device), uptime: milliseconds, [sample.build(next(sample.series))])
             let bytes = datagram.bytes
             monitor.shard.ingest(bytes.span.bytes, udpSource: agent, arrival: now)
         }

@@ -29,6 +29,12 @@ class Network:
 
     def __init__(self):
         self.agents, self.samples, self.sequences = {}, [], {}
+        self.boots = {}
+
+    def uptime(self, switch, seconds):
+        """In milliseconds. `boots` has the times at which a switch starts again."""
+        booted = max((boot for boot in self.boots.get(switch, []) if boot <= seconds), default=-1000)
+        return int(1000 * (seconds - booted))
 
     def agent(self, switch):
         return self.agents.setdefault(switch, f"10.9.{len(self.agents) // 250}.{len(self.agents) % 250 + 1}")
@@ -70,7 +76,7 @@ class Network:
 
     def write(self, path):
         return capture(path, [
-            (seconds, self.agent(switch), datagram(self.agent(switch), self.number(switch, "datagram"), build(), uptime=int(1e6 + 1000 * seconds)))
+            (seconds, self.agent(switch), datagram(self.agent(switch), self.number(switch, "datagram"), build(), uptime=self.uptime(switch, seconds)))
             for seconds, switch, build in sorted(self.samples, key=lambda sample: sample[0])])
 
 

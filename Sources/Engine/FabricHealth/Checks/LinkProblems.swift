@@ -25,6 +25,8 @@ struct LinkProblems {
     private static let edgeIncidentLifetime = 24 * hour
     /// A switch with at most so many links lacks so much capacity without one of them that this also explains later congestion.
     private static let fewLinks = 8
+    /// The mean utilization from which bursts of rerouted traffic are a likely reason for a full queue.
+    private static let busyUtilization: Float = 0.5
 
     init(_ report: FabricReport) {
         self.report = report
@@ -131,7 +133,11 @@ struct LinkProblems {
             let measured = port.counters.polled - report.liveness.pollingInterval(agent) / 2
             causes.removeAll { $0.recovery ?? .max < measured }
         }
-        if problem.kind.isCongestion, let end = ends.first, report.survey.linkAt[end] != nil {
+        if problem.kind.isCongestion, let end = ends.first, report.survey.linkAt[end] != nil,
+            !isLossWithoutLoad(problem, at: end)
+        {
+            // Missing capacity explains a high load at any time, but the start of traffic loss is news.
+            let mayBeginLater = !problem.losesTraffic || !isStartKnown(of: problem, at: end)
             for agent in locations.compactMap(\.agent) {
                 let links = report.survey.linksOfSwitch[agent] ?? [], hasFewLinks = links.count <= LinkProblems.fewLinks
                 if hasFewLinks, links.contains(where: { mayHaveFailedUnseen(report.survey.links[$0], at: agent, before: problem) }) {
@@ -139,7 +145,7 @@ struct LinkProblems {
                 }
                 causes += (failuresAtSwitch[agent] ?? []).filter { failure in
                     guard let effects = failure.effects, problem.start >= effects.lowerBound else { return false }
-                    return problem.start <= effects.upperBound || failure.recovery == nil && hasFewLinks
+                    return problem.start <= effects.upperBound || failure.recovery == nil && hasFewLinks && mayBeginLater
                 }
             }
         }
@@ -148,6 +154,29 @@ struct LinkProblems {
         symptom.subjects = causes.prefix(8).flatMap(\.subjects)
         symptom.isSymptom = true
         return symptom
+    }
+
+    /// Whether a link keeps losing traffic although it has capacity to spare, which rerouted traffic cannot explain.
+    private func isLossWithoutLoad(_ problem: FabricProblem, at end: Endpoint) -> Bool {
+        guard problem.losesTraffic, let port = report.port(end) else { return false }
+        let interval = report.liveness.pollingInterval(report.survey.inventory.devices[end.device].agent)
+        let isCurrent = (port.faults?.active ?? []).contains { fault in
+            fault.kind.problemKind == problem.kind && fault.start == problem.start && !fault.isFading
+        }
+        // The loss while routes converge can span two polls.
+        let outlastsConvergence = port.counters.polled - problem.start > interval / 2 * 3
+        let peers = report.survey.link(at: end)?.peer.map(report.survey.inventory.physicalPorts) ?? []
+        let isBusy = ([port] + peers.compactMap(report.port)).map(\.counters).contains { poll in
+            let rates = [poll.inputRate, poll.outputRate, poll.previousOutputRate]
+            return rates.contains { $0 >= LinkProblems.busyUtilization * poll.speed }
+        }
+        return isCurrent && outlastsConvergence && !isBusy
+    }
+
+    /// A problem that shows in the first rates that a shard has of an agent may be much older.
+    private func isStartKnown(of problem: FabricProblem, at end: Endpoint) -> Bool {
+        let device = report.survey.inventory.devices[end.device]
+        return problem.start - device.firstArrival > silenceLimit(report.liveness.pollingInterval(device.agent))
     }
 
     /// Whether the poll that would have shown a link down before some congestion was lost. That delays a page by at most one poll.
@@ -162,4 +191,9 @@ struct LinkProblems {
             $0.time < ($0.agent == agent ? survey.time - interval - second : congestion.start - interval / 2)
         }
     }
+}
+
+extension FabricProblem {
+    /// Whether it is congestion that drops or blocks traffic, as opposed to a high load.
+    fileprivate var losesTraffic: Bool { kind == .discards || kind == .pfcPause && severity == .critical }
 }

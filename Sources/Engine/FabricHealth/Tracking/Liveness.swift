@@ -83,10 +83,12 @@ package struct Liveness: Sendable {
             contact.interval = (device.pollingInterval, arrival)
         }
         contact.interval.length = max(contact.interval.length, device.pollingInterval)
-        // Counters that begin again: the switch has rebooted. It takes a polling interval until all ports have shown that.
+        // The switch has rebooted, perhaps too quickly to be silent. That excuses its links only once in the period in
+        // which flaps are counted, or repeated resets would hide their faults forever.
+        let rebootSpacing = max(PortFaults.transitionLifetime, silenceLimit(usual))
         for index in device.ports.indices where device.ports[index].counters.wasReset {
             let poll = device.ports[index].counters, time = poll.status == .up ? poll.polled : poll.statusSince
-            if time > contact.returned + silenceLimit(usual), time <= now { contact.returned = time }
+            if time > contact.returned + rebootSpacing, time <= now { contact.returned = time }
         }
         defer { contacts[device.agent] = contact }
         guard let record else { return }

@@ -64,9 +64,10 @@ extension FabricInspection {
         func number(_ column: Int) -> Double { agent.tables[table].numbers[offset + column] }
         let speed = number(columns.speed), input = 8 * number(columns.input.octets), output = 8 * number(columns.output.octets)
         let bits = try body.uint32(at: 20), status: PortPoll.Status = bits & 2 != 0 ? .up : bits & 1 != 0 ? .down : .disabled
-        let isAgentNew = (1..<60_000).contains(agent.uptimeMilliseconds), totals = try totals(body)
+        let uptime = Int64(agent.uptimeMilliseconds) * 1_000_000
+        let totals = try totals(body)
         if agent.fabric.counters[source].update(
-            status, totals, speed: speed, input: input, output: output, isAgentNew: isAgentNew, at: arrival)
+            status, totals, speed: speed, input: input, output: output, uptime: uptime, at: arrival)
         {
             agent.fabric.faults[source, default: PortFaults()].noteTransition(at: arrival)
         }
@@ -137,23 +138,32 @@ extension FabricInspection {
 }
 
 extension PortCounters {
-    /// - Parameter isAgentNew: whether its uptime is so short that the switch may be booting.
+    /// With a shorter uptime, a switch may still be booting. Unit: nanoseconds.
+    private static let bootTime: Int64 = 60_000_000_000
+
+    /// - Parameter uptime: of the agent; 0 if it reports none. Unit: nanoseconds.
     /// - Returns: whether the port went up or down.
     fileprivate mutating func update(
-        _ new: PortPoll.Status, _ totals: Totals?, speed: Double, input: Double, output: Double, isAgentNew: Bool, at arrival: Int64
+        _ new: PortPoll.Status, _ totals: Totals?, speed: Double, input: Double, output: Double, uptime: Int64, at arrival: Int64
     ) -> Bool {
         let isTransition = last.status != .unknown && (last.status == .up) != (new == .up)
         if new != last.status { (last.status, last.statusSince) = (new, arrival) }
         if isTransition { (last.hasChanged, hasFaults) = (true, true) }
         // The metric tables retain their last rates when counters begin again, as after a reboot.
         let hasFallen = totals?.sentOctets ?? 0 < self.totals.sentOctets && totals?.receivedOctets ?? 0 < self.totals.receivedOctets
-        let isReset = series.start > 0 && hasFallen || new == .down && (last.wasReset && !isTransition || last.polled == 0 && isAgentNew)
+        let countersRestarted = series.start > 0 && hasFallen
+        // Operators, drivers and line cards also clear counters, but the uptime then continues.
+        let mayHaveBooted = uptime - PortCounters.bootTime < arrival - last.polled
+        let isStillDownAfterBoot = new == .down && last.wasReset && !isTransition
+        let isDownAtBoot = new == .down && last.polled == 0 && (1..<PortCounters.bootTime).contains(uptime)
+        let isReset = countersRestarted && mayHaveBooted || isStillDownAfterBoot || isDownAtBoot
+        let hasRates = !countersRestarted && !isReset
         // Packets in flight are lost when a link goes down, which is not silent.
         count(new == .up ? totals : nil, at: arrival)
         (last.speed, last.previousOutputRate) = (speed > 0 ? Float(speed) : .nan, last.outputRate)
         last.wasReset = isReset
-        last.inputRate = isReset ? .nan : Float(input)
-        last.outputRate = isReset ? .nan : Float(output)
+        last.inputRate = hasRates ? Float(input) : .nan
+        last.outputRate = hasRates ? Float(output) : .nan
         last.polled = arrival
         return isTransition
     }
