@@ -41,7 +41,8 @@ def fabric(duration, down=never, cleared=never, discarding=never, silent=never):
             if cleared(end, seconds):
                 packets = discards = 0
             if not silent(end, seconds):
-                network.poll(seconds, *end, received=packets, sent=packets, discards=discards, status=1 if is_down else 3)
+                status = 1 if is_down else 3
+                network.poll(seconds, *end, received=packets, sent=packets, discards=discards, status=status)
     return network
 
 

@@ -93,7 +93,8 @@ extension FabricReport {
         // A link that flaps is up at some polls.
         let peer = survey.link(at: ends[0])?.peer.map { survey.inventory.devices[$0.device].agent }
         let interval = max(liveness.pollingInterval(agents[0]), peer.map(liveness.pollingInterval) ?? 0)
-        let hold = wasFlapping ? FabricReport.stableTime : interval / 2 * 3
+        // Four more polls, so that a slow flap continues the incident of its first outage.
+        let hold = wasFlapping ? FabricReport.stableTime : interval / 2 * 7
         let isUp = polls.allSatisfy { agent, poll in
             if poll.status == .unknown { return wouldHavePolled(agent, since: lastFailing) }
             // It may have been down while its agent was not heard.
