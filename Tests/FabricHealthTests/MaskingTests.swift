@@ -123,6 +123,12 @@ private func firstFlaps(port: UInt32, time: Int) -> Bool { port == 1 && time % 1
         #expect(try Cables(isDown: firstIsCut, discards: 200..<240).causes(at: time) == ["link_down 1"])
     }
 
+    @Test func aFlappingLinkDoesNotExplainLossThatContinuesWhileItIsUp() throws {
+        let cables = Cables(isDown: firstFlaps, utilization: { _ in 0.7 }, discards: 440..<900)
+        #expect(try cables.causes(at: 480) == ["link_flapping 1"])
+        for time in [600, 680] { #expect(try cables.causes(at: time) == ["discards 2", "link_flapping 1"]) }
+    }
+
     @Test func aFlappingLinkDoesNotHideDiscards() throws {
         #expect(try Cables(isDown: firstFlaps, discards: 400..<900).causes(at: 440) == ["discards 2", "link_flapping 1"])
     }

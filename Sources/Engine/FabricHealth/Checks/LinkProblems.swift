@@ -11,6 +11,13 @@ struct LinkProblems {
         let effects: ClosedRange<Int64>?
         /// When it was first polled up again; nil while it is down or flapping.
         var recovery: Int64?
+        /// Its latest changes between up and not up.
+        let transitions: [Int64]
+
+        /// Whether a problem went on through a whole period in which the cable was up.
+        func hasFlapped(during problem: FabricProblem) -> Bool {
+            transitions.count { $0 > problem.start } >= LinkStatus.flapsMin
+        }
     }
 
     private let report: FabricReport
@@ -47,13 +54,17 @@ struct LinkProblems {
 
     private func subjects(_ ports: [Endpoint]) -> [String] { ports.map { Subject.status(report.survey.inventory.location($0)) } }
 
+    private func transitions(at end: Endpoint) -> [Int64] { report.port(end)?.faults?.transitions ?? [] }
+
     /// The problems of a port outlast their cause by two polls.
     private mutating func noteRecovery(of end: Endpoint) {
         let agent = report.survey.inventory.devices[end.device].agent, interval = report.liveness.pollingInterval(agent)
         guard let poll = report.port(end)?.counters, poll.status == .up, poll.hasChanged else { return }
         let peer = report.survey.link(at: end)?.peer.map { report.survey.inventory.devices[$0.device].agent }
         guard report.time - poll.statusSince < 4 * max(interval, peer.map(report.liveness.pollingInterval) ?? 0) else { return }
-        let failure = Failure(subjects: subjects([end]), effects: .min...poll.statusSince + 2 * interval, recovery: poll.statusSince)
+        let failure = Failure(
+            subjects: subjects([end]), effects: .min...poll.statusSince + 2 * interval, recovery: poll.statusSince,
+            transitions: transitions(at: end))
         failureAtPort[end] = failureAtPort[end] ?? failure
         if report.survey.linkAt[end] != nil { failuresAtSwitch[agent, default: []].append(failure) }
     }
@@ -110,7 +121,8 @@ struct LinkProblems {
         // A shard that has lost its state does not know since when a port is down.
         let isStartKnown = cable.down.allSatisfy(\.poll.hasChanged)
         let effects = earliest.map { (isStartKnown ? $0 - 2 * margin : .min)...max($0, latest) + 4 * margin }
-        let failure = Failure(subjects: subjects, effects: effects)
+        let changes = ends.map(transitions).max { $0.count < $1.count } ?? []
+        let failure = Failure(subjects: subjects, effects: effects, transitions: changes)
         for end in ends { failureAtPort[end] = failure }
         if !isEdge { for agent in cable.agents { failuresAtSwitch[agent, default: []].append(failure) } }
     }
@@ -145,6 +157,7 @@ struct LinkProblems {
                 }
                 causes += (failuresAtSwitch[agent] ?? []).filter { failure in
                     guard let effects = failure.effects, problem.start >= effects.lowerBound else { return false }
+                    if problem.losesTraffic, failure.hasFlapped(during: problem) { return false }
                     return problem.start <= effects.upperBound || failure.recovery == nil && hasFewLinks && mayBeginLater
                 }
             }
