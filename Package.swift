@@ -7,6 +7,9 @@ let isFuzzing = Context.environment["FUZZ"] != nil
 let instrumentation = ["-sanitize=fuzzer,address", "-assert-config", "Debug"]
 let fuzzed: [SwiftSetting] = isFuzzing ? [.unsafeFlags(instrumentation)] : []
 
+/// One compiler job per module reads its files and expands their macros only once, which makes a first debug build much faster.
+let wholeModules = ["-whole-module-optimization", "-disable-batch-mode", "-no-emit-module-separately-wmo", "-num-threads", "2"]
+
 /// Settings of every target: existentials are marked with `any`, the members of a module are visible only where it is imported,
 /// imports are not passed on, and warnings are errors. Only the tests check at run time for overlapping accesses to properties
 /// of objects, because the check takes a tenth of the time that a sample costs.
@@ -15,7 +18,10 @@ let common: [SwiftSetting] = [
     .enableUpcomingFeature("MemberImportVisibility"),
     .enableUpcomingFeature("InternalImportsByDefault"),
     .treatAllWarnings(as: .error),
+    .unsafeFlags(wholeModules, .when(configuration: .debug)),
     .unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release)),
+    // This check of the compiler itself takes 3 % of a build.
+    .unsafeFlags(["-Xfrontend", "-disable-llvm-verify"], .when(configuration: .release)),
 ]
 
 /// Settings of the modules that read untrusted bytes and keep state: the source marks every use of unsafe memory.
@@ -25,8 +31,15 @@ let pure: [SwiftSetting] = common + [.strictMemorySafety()] + fuzzed
 /// property tests run four times as fast; for other modules, compiling would take longer than the tests save.
 let busy: [SwiftSetting] = [.unsafeFlags(["-O", "-assert-config", "Debug"], .when(configuration: .debug))]
 
-/// In addition, for modules that deal with requests, not with samples: optimised for size, which compiles up to a quarter faster.
-let requests: [SwiftSetting] = [.unsafeFlags(["-Osize"], .when(configuration: .release))]
+/// In addition, for modules that deal with requests, not with samples: optimized for size, and without inlining into large
+/// functions, on which the optimizer spends most of its time. Generic code is still specialized.
+let requests: [SwiftSetting] = [
+    .unsafeFlags(["-Osize", "-Xllvm", "-sil-inline-overall-caller-block-limit=20"], .when(configuration: .release))
+]
+
+/// In addition, for modules that run at start-up or only connect others: not optimized, which compiles five times as fast.
+/// A loop over samples, ports or bytes does not belong in them.
+let cold: [SwiftSetting] = [.unsafeFlags(["-Onone", "-assert-config", "Release"], .when(configuration: .release))]
 
 /// Linker settings of the program. Nothing looks up its functions by name. Its relocations are not packed (DT_RELR), because
 /// that requires glibc 2.36 and Ubuntu 22.04 has 2.35.
@@ -60,7 +73,7 @@ func library(_ path: String, pkgConfig: String, apt: String) -> Target {
 
 func program(_ path: String, _ dependencies: [Target.Dependency]) -> Target {
     .executableTarget(
-        name: "weir", dependencies: dependencies, path: "Sources/" + path, swiftSettings: common,
+        name: "weir", dependencies: dependencies, path: "Sources/" + path, swiftSettings: common + cold,
         linkerSettings: [.unsafeFlags(compactly, .when(configuration: .release))])
 }
 
@@ -137,8 +150,8 @@ let package = Package(
             ],
             pure),
 
-        module("Engine/FabricHealth", ["Bytes", "JSON", "NetworkTopology", "ShardEngine"], pure),
-        module("Engine/GPUJobs", ["Bytes", "FabricHealth", "History", "JSON", "Packets", "Workloads"], pure),
+        module("Engine/FabricHealth", ["Bytes", "JSON", "NetworkTopology", "ShardEngine"], pure + requests),
+        module("Engine/GPUJobs", ["Bytes", "FabricHealth", "History", "JSON", "Packets", "Workloads"], pure + requests),
 
         module("Cluster/Membership", ["Bytes", "Wire"], pure + requests, exclude: ["README.md"]),
         module(
@@ -277,19 +290,21 @@ let package = Package(
             ], common + requests),
         module("API/CPages"),
         module(
-            "API/WebUI", ["CPages", "DataFiles", "HTTPRouter", "Transport", nioCore], common + requests,
+            "API/WebUI", ["CPages", "DataFiles", "HTTPRouter", "Transport", nioCore], common + cold,
             exclude: ["Pages", "README.md", "Widgets", "libraries.txt"]),
 
-        module("weir/Diagnosis", ["JSON"], pure + requests),
-        module("weir/Settings", ["Bytes", "DataFiles"], pure + requests),
+        module("weir/Benchmarks", ["Bytes", "Capture", "NetworkTopology", "Packets", "SFlow", "ShardEngine"], common),
+        module("weir/Diagnosis", ["JSON"], pure + cold),
+        module("weir/Settings", ["Bytes", "DataFiles"], pure + cold),
         program(
             "weir/Program",
             [
-                "Access", "ActiveDefinitions", "AlertService", "Applications", "BGP", "BGPSpeaker", "Bytes", "Capture", "Clocks",
+                "Access", "ActiveDefinitions", "AlertService", "Applications", "Benchmarks", "BGP", "BGPSpeaker", "Bytes", "Capture",
+                "Clocks",
                 "ClusterLeadership", "ClusterRPC", "ClusterStore", "CSocket", "DataFiles", "DatagramForwarding", "Datagrams", "Definitions",
                 "Diagnosis", "EventLogs", "FabricHealth", "FlowExport", "FlowLanguage", "History", "HistoryStorage",
                 "HTTPRouter", "Ingest",
-                "JSON", "Membership", "Monitors", "NetworkTopology", "Notifications", "OutboundHTTP", "Packets", "Prometheus",
+                "JSON", "Membership", "Monitors", "NetworkTopology", "Notifications", "OutboundHTTP", "Prometheus",
                 "ProtectionService", "Queries", "QueryDistribution", "RecordStorage", "Resolver", "RestAPI", "ScriptRuntime", "Secrets",
                 "Settings", "SFlow", "ShardEngine", "Simulator", "SNMP", "SNMPPolling", "Supervision", "Timestamps", "Transport", "WebUI",
                 "Worker", "Workloads", "WorkloadService", nioCore, nioPosix, logging,

@@ -6,8 +6,14 @@ set -euo pipefail
 top=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 source "$top/deploy/packages.sh"
 
-# The compiler follows pointers through hundreds of megabytes: with its heap in large pages it takes a twentieth less time.
-export GLIBC_TUNABLES=${GLIBC_TUNABLES-glibc.malloc.hugetlb=1:glibc.malloc.top_pad=$((64 << 20))}
+# The compiler allocates, and follows pointers through, hundreds of megabytes. With mimalloc and large pages it takes a tenth less time.
+allocator=/usr/lib/$(uname -m)-linux-gnu/libmimalloc.so.2
+if [ -e "$allocator" ]; then
+    export LD_PRELOAD=${LD_PRELOAD-$allocator} MIMALLOC_LARGE_OS_PAGES=1
+fi
+
+# A backtrace needs files and lines; types and variables are only for debuggers.
+flags=(-Xswiftc -gline-tables-only)
 
 # The package manager takes a file with another path or time for a changed one, and would compile every module of a new clone.
 # So it builds a copy, in which only those files are replaced whose content differs. Its messages name the originals.
@@ -17,5 +23,5 @@ copy=$folder/sources
 exec {lock}>"$copy.lock"
 flock "$lock"
 rsync --recursive --copy-links --checksum --delete --exclude __pycache__ "$top"/{Package.swift,Sources,Tests} "$copy"
-swift build --package-path "$copy" --scratch-path "$folder" "${@:2}" </dev/null 2>&1 |
+swift build --package-path "$copy" --scratch-path "$folder" "${flags[@]}" "${@:2}" </dev/null 2>&1 |
     while IFS= read -r line; do printf '%s\n' "${line//"$copy"/"$top"}"; done

@@ -7,9 +7,13 @@
 set -euo pipefail
 top=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 source "$top/deploy/packages.sh"
-install_missing "${packages_build[@]}" "${packages_pages[@]}" "${packages_apps[@]}" ||
-    echo "Weir runs without ${packages_pages[*]} ${packages_apps[*]}; only applications need them." >&2
+install_missing "${packages_build[@]}"
+# The build does not need these, so they are downloaded while it runs.
+install_missing "${packages_pages[@]}" "${packages_apps[@]}" ||
+    echo "Weir runs without ${packages_pages[*]} ${packages_apps[*]}; only applications need them." >&2 &
+trap wait EXIT
 weir=$(bash "$top/deploy/build.sh")
+wait
 [ $# -gt 0 ] || set -- --demo
 [ "$1" != serve ] || shift
 

@@ -1,5 +1,6 @@
 // Everything of a server but its sockets, with the tables of a capture.
 
+internal import Benchmarks
 internal import Clocks
 internal import EventLogs
 internal import Glibc

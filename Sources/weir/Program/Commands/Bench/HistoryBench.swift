@@ -1,6 +1,7 @@
 // `weir bench history`: measures the size of a capture in the history, the queries of it, what recording adds to a datagram, and how
 // far back the default budget reaches.
 
+internal import Benchmarks
 internal import Bytes
 internal import History
 internal import HistoryStorage
@@ -101,9 +102,4 @@ struct HistoryBench {
             "reach=ports" + usage.portReach.map { " step_\($0.step / 1_000_000_000)_s=\($0.reach / 1_000_000_000)" }.joined() + "\n",
         ]
     }
-}
-
-extension BenchLoad {
-    /// Time from the start of the capture to that of its repetition. Unit: nanoseconds.
-    var span: Int64 { (datagrams.last?.arrival ?? 0) - min(datagrams.first?.arrival ?? 0, datagrams.last?.arrival ?? 0) + 1_000_000_000 }
 }

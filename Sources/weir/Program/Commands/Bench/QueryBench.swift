@@ -1,5 +1,6 @@
 // `weir bench query`: measures REST requests, answered from the tables of a capture by everything except the socket.
 
+internal import Benchmarks
 internal import HTTPRouter
 internal import NIOCore
 internal import Transport

@@ -2,6 +2,7 @@
 
 internal import ActiveDefinitions
 internal import Applications
+internal import Benchmarks
 internal import DataFiles
 internal import Glibc
 internal import HTTPRouter

@@ -1,22 +1,28 @@
 // `weir bench aggregate`: measures reading datagrams into the tables of one shard, on one thread.
 
 internal import Bytes
-internal import ShardEngine
+package import NetworkTopology
+package import ShardEngine
 
-struct AggregateBench {
+package struct AggregateBench {
     private let load: BenchLoad
-    private let definitions: BenchDefinitions
+    private let topology: Topology
+    private let flows: [ActiveFlow]
 
     /// Longer than any delay of a datagram, so that agents seem to have restarted instead of sending duplicates. Unit: nanoseconds.
     private static let pauseBetweenRounds: Int64 = 6_000_000_000
 
-    init(_ load: BenchLoad, _ definitions: BenchDefinitions) { (self.load, self.definitions) = (load, definitions) }
+    package init(_ load: BenchLoad, _ topology: Topology, _ flows: [ActiveFlow]) {
+        self.load = load
+        self.topology = topology
+        self.flows = flows
+    }
 
     /// Feeds the datagrams into the shard again and again, as an executor does at full load. The first round allocates the tables and is not measured.
-    func run(seconds: Double) -> BenchResult {
+    package func run(seconds: Double) -> BenchResult {
         let shard = Shard(), queue = DatagramQueue(shard.memory)
-        shard.setTopology(definitions.topology)
-        shard.setFlows(definitions.flows)
+        shard.setTopology(topology)
+        shard.setFlows(flows)
         let times = load.datagrams.map(\.arrival)
         let period = (times.max() ?? 0) - (times.min() ?? 0) + AggregateBench.pauseBetweenRounds
         var shift: Int64 = 0

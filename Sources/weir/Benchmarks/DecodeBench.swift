@@ -4,12 +4,12 @@ internal import Bytes
 internal import Packets
 internal import SFlow
 
-struct DecodeBench {
+package struct DecodeBench {
     private let load: BenchLoad
 
-    init(_ load: BenchLoad) { self.load = load }
+    package init(_ load: BenchLoad) { self.load = load }
 
-    func run(seconds: Double) -> BenchResult {
+    package func run(seconds: Double) -> BenchResult {
         var visitor = DecodeVisitor()
         let result = BenchResult.measure(seconds: seconds, datagramsPerRound: load.datagrams.count) {
             visitor.samples = 0
@@ -17,7 +17,7 @@ struct DecodeBench {
             return visitor.samples
         }
         // Uses the sum, because otherwise the compiler would remove the reading.
-        if visitor.sum == 1 { complain("the sum of everything is 1") }
+        if visitor.sum == 1 { print("the sum of everything is 1") }
         return result
     }
 }
