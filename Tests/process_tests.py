@@ -26,6 +26,12 @@ class ProcessTest:
     log: str
 
 
+def core_tests() -> list[str]:
+    """The arguments for pytest, which fails if one of them no longer exists."""
+    lines = (FOLDER / "core-tests.txt").read_text().splitlines()
+    return [f"{FOLDER}/{line}" for line in lines if line and not line.startswith("#")]
+
+
 def pytest_command(report: pathlib.Path) -> list[str]:
     """Prefers Debian's interpreter: the first python3 on the path may be another build, which does not see Debian's packages."""
     candidates = [path for path in ("/usr/bin/python3", "python3") if shutil.which(path)]

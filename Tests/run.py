@@ -1,9 +1,11 @@
 #!/usr/bin/env python3
 """Schedules and runs the tests. Tests/run.sh calls it after installing their dependencies.
 
-The run is CPU-bound, so all parts start at once. The release build has priority, because the process tests need it and mostly
-wait; the other builds and the compute-bound tests use the remaining CPU time. Deadlines are in fair time (weirtest/fairtime.py),
-so that load from other tests does not make them expire.
+The core run needs one debug build. The extended run builds the release program, the incident bench and the fuzzer.
+
+Both are CPU-bound, so their parts start at once. The process tests and their build have priority, because they mostly
+wait; the other builds and the compute-bound tests use the remaining CPU time. Deadlines are in fair time
+(weirtest/fairtime.py), so that load from other tests does not make them expire.
 """
 
 import argparse
@@ -22,7 +24,7 @@ from collections.abc import Callable, Iterable
 from functools import partial
 
 from changes import affected_tests, changed_modules
-from process_tests import ProcessTest, pytest_command, read_report
+from process_tests import ProcessTest, core_tests, pytest_command, read_report
 from skips import ALLOWED_SKIPS, AllowedSkip, Skip, read_allowed_skips
 from steps import SKIPPED, Outcome, Results, Sessions, SwiftTests
 from weirtest import SEED, sessions
@@ -36,6 +38,7 @@ TYPED = [
     "Tests/Load", "Tests/Releases", "Tests/process/weirtest/compatibility", "Tests/process/weirtest/inputs.py",
     "Tests/process/weirtest/release_catalog.py"]
 PROGRAM = SCRATCH / "release/release/weir"
+DEBUG_PROGRAM = SCRATCH / "test/debug/weir"
 # Not `swift test`, which locks the build's folder.
 SWIFT_TESTS = [str(SCRATCH / "test/debug/weirPackageTests.xctest"), "--testing-library", "swift-testing"]
 INCIDENT_BENCH = SCRATCH / "release/release/incident-bench"
@@ -49,15 +52,16 @@ WAITING_TESTS_AT_ONCE = 8
 RETRIES_MAX = 5
 PYTEST_SECONDS = 3600.0
 PARTS = ["lint", "swift", "process", "fuzz"]
+EXTENDED_PARTS = ["process", "fuzz"]
 BUILD_SECONDS = 1800.0
+# Without the shared folder, each release is built once.
+RELEASES_SECONDS = 4 * BUILD_SECONDS
 FUZZ_SECONDS = int(os.environ.get("FUZZ_SECONDS", "30"))
 
-# A backtrace needs files and lines; types and variables are only for debuggers.
-LINES_ONLY = ["-gline-tables-only"]
-# One job for each module reads its files and expands their macros once, and specialises generic code across files. The package
-# manager needs an index, but only of our own code.
-WHOLE_MODULES = [
-    "-whole-module-optimization", "-disable-batch-mode", "-no-emit-module-separately-wmo", "-num-threads", "2", "-index-ignore-system-modules"]
+# Whole modules for the dependencies too (see Package.swift). The package manager needs an index, but only of our code.
+TEST_BUILD_FLAGS = [
+    "-whole-module-optimization", "-disable-batch-mode", "-no-emit-module-separately-wmo", "-num-threads", "2",
+    "-index-ignore-system-modules", "-use-ld=lld"]
 
 # Tests with sockets wait and have deadlines: they run in parallel, but those with deadlines of seconds in another process than
 # those that query a whole server. The pattern is matched with MODULE.SUITE/TEST; RestAPITests has a suite FlowExportTests, too.
@@ -137,7 +141,7 @@ class Run:
         return self.report(f"swift build ({name})", self.sessions.run(command, BUILD_SECONDS, environment, low_priority=True))
 
     def build_tests(self) -> bool:
-        return self.build("tests", "test", ["--build-tests"], LINES_ONLY + WHOLE_MODULES)
+        return self.build("tests", "test", ["--build-tests"], TEST_BUILD_FLAGS)
 
     def retry_later(self, name: str, outcome: Outcome, log: str, test: Callable[[], None]) -> None:
         """Queues a test that timed out. Its log is always printed: a value that never becomes right also ends as a timeout."""
@@ -239,6 +243,8 @@ class Run:
         self.check_skips(Skip(test.id, message) for message in test.skip_messages)
 
     def process(self, keyword: str = "", program: pathlib.Path | None = None) -> None:
+        if not keyword and not program:
+            self.step("released programs", "python3", "Tests/Releases/prepare.py", limit=RELEASES_SECONDS)
         if program or self.build_program():
             tests = partial(self.process_tests, program or PROGRAM, [str(self.process_folder), "-k", keyword])
             in_parallel([tests] if keyword or program else [tests, self.incident_bench], 2)
@@ -262,7 +268,7 @@ class Run:
                 test()
 
     def build_fuzzer(self) -> None:
-        self.has_fuzzer = self.build("fuzzer", "fuzz", ["-c", "release", "--product", "weir-fuzz"], LINES_ONLY, FUZZ="1")
+        self.has_fuzzer = self.build("fuzzer", "fuzz", ["-c", "release", "--product", "weir-fuzz"], [], FUZZ="1")
 
     def fuzz(self) -> None:
         parsers = subprocess.run([FUZZER], capture_output=True, text=True, check=True).stdout.split()
@@ -289,7 +295,17 @@ class Run:
             note=f"{rate[1]} inputs/s" if rate else "", details=outcome.log if outcome.status else "")
 
 
-def everything(run: Run, parts: list[str]) -> None:
+def core(run: Run) -> None:
+    def tests() -> None:
+        if run.build_tests():
+            process = partial(run.process_tests, DEBUG_PROGRAM, core_tests())
+            in_parallel([run.swift_modules, process], 2)
+
+    in_parallel([run.lint, tests], 2)
+    run.retry_timeouts()
+
+
+def run_parts(run: Run, parts: list[str]) -> None:
     jobs = {"lint": run.lint, "swift": run.swift, "process": run.process, "fuzz": run.build_fuzzer}
     in_parallel((jobs[part] for part in parts), len(parts))
     # Fuzzing is limited by wall-clock time, so it runs alone.
@@ -306,7 +322,7 @@ def quick(run: Run) -> None:
     def tests() -> None:
         modules = affected_tests(changed_modules(TOP), TOP)
         if run.build_tests():
-            whole = partial(run.process, "test_serve_replay", SCRATCH / "test/debug/weir")
+            whole = partial(run.process, "test_serve_replay", DEBUG_PROGRAM)
             in_parallel([partial(run.swift_modules, modules), whole], 2)
 
     in_parallel([run.lint, tests], 2)
@@ -314,8 +330,9 @@ def quick(run: Run) -> None:
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(prog="bash Tests/run.sh", description="Runs all tests, or a selection.")
+    parser = argparse.ArgumentParser(prog="bash Tests/run.sh", description="Runs the core tests, or others.", allow_abbrev=False)
     choice = parser.add_mutually_exclusive_group()
+    choice.add_argument("--extended", action="store_true", help="run all process tests, the benches and the fuzzer")
     choice.add_argument("--only", type=lambda part: "lint" if part == "house" else part, choices=PARTS, help="run one part")
     choice.add_argument("-k", metavar="EXPRESSION", dest="keyword", help="run the process tests that match, as `pytest -k` does")
     choice.add_argument("--filter", metavar="NAME", help="run the Swift tests whose name matches, as `swift test --filter` does")
@@ -340,8 +357,12 @@ def main() -> int:
     elif arguments.filter:
         if run.build_tests():
             run.swift_tests("swift test", "--filter", arguments.filter)
+    elif arguments.only:
+        run_parts(run, [arguments.only])
+    elif arguments.extended:
+        run_parts(run, EXTENDED_PARTS)
     else:
-        everything(run, [arguments.only] if arguments.only else PARTS)
+        core(run)
     return run.results.close()
 
 

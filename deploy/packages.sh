@@ -9,14 +9,17 @@ packages_build=(libc-ares-dev libcrypt-dev libcurl4-openssl-dev libmaxminddb-dev
 # What scripts of applications require when they run; the server itself does not.
 packages_apps=(libjavascriptcoregtk-4.1-0)
 
-# What the tests require in addition. nghttp2-client has nghttp and h2load; the package nghttp2 would also start a proxy. tshark
-# decodes IPFIX, chromium shows the pages, and apache2-utils has htpasswd; the libraries are those of nfacctd, bgpd, rsyslogd and
-# Open vSwitch, which are only unpacked.
+# What the core tests require in addition. nghttp2-client has nghttp and h2load; the package nghttp2 would also start a proxy.
 packages_test=(
-    python3 python3-venv python3-pytest python3-pytest-timeout python3-pytest-xdist apache2-utils zsh fish groff-base
-    curl jq procps nghttp2-client openssl tshark chromium shellcheck libjansson4 libmariadb3 libnetfilter-log1 libpcap0.8 libpq5
+    python3 python3-venv python3-pytest python3-pytest-timeout python3-pytest-xdist curl procps nghttp2-client openssl shellcheck
+    "${packages_apps[@]}")
+
+# What the extended tests require beyond that. tshark decodes IPFIX, chromium shows the pages, and apache2-utils has htpasswd; the
+# libraries are those of nfacctd, bgpd, rsyslogd and Open vSwitch, which are only unpacked.
+packages_extended=(
+    apache2-utils zsh fish groff-base jq tshark chromium libjansson4 libmariadb3 libnetfilter-log1 libpcap0.8 libpq5
     librabbitmq4 librdkafka1 libsqlite3-0 libzmq5 libyang2 python3-exabgp iproute2 libbpf1 libcap-ng0 libnuma1 libunbound8 libxdp1
-    libestr0 libfastjson4 liblognorm5 python3-pysnmp4 python3-yaml iputils-ping netcat-openbsd patchelf "${packages_apps[@]}")
+    libestr0 libfastjson4 liblognorm5 python3-pysnmp4 python3-yaml iputils-ping netcat-openbsd patchelf)
 
 # What pages of applications load from the server. Weir itself runs without them.
 mapfile -t packages_pages < <(
