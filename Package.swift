@@ -390,7 +390,7 @@ let package = Package(
             name: "IngestTests",
             dependencies: [
                 "Bytes", "Capture", "Clocks", "ClusterRPC", "DatagramBuilding", "Datagrams", "FairWaiting", "Ingest", "Membership",
-                "SeededRandom", "SFlow", nioCore, nioPosix, logging,
+                "DatagramForwarding", "SeededRandom", "SFlow", nioCore, nioPosix, logging,
             ],
             swiftSettings: common),
         .testTarget(

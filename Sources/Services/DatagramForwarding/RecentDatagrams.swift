@@ -1,22 +1,40 @@
-// Detects forwarding loops. Datagrams are forwarded unchanged, so they cannot carry a hop count; one that returns is recognised by its
-// hash. If a newer datagram has taken its slot, it makes one more round and is recognised then.
+// Detects forwarding loops. Datagrams are forwarded unchanged, so they cannot carry a hop count; one that returns is
+// recognised by its hash. The table is set-associative: with one slot per hash, two datagrams that share a slot would
+// evict each other in every round of a loop, and circulate forever.
 
 struct RecentDatagrams {
-    /// The upper 48 bits of a hash, and the second in which it was stored. Allocated on first use.
+    /// The upper 48 bits of a hash, and the second in which it was stored; 0 if empty. Allocated on first use.
     private var slots: [UInt64] = []
     private let seed = UInt64.random(in: .min ... .max)
 
     private static let windowSeconds: UInt16 = 2
+    private static let bucketCount = 1 << 15
+    private static let slotsPerBucket = 8
 
     /// - Returns: false if the same datagram was inserted within the window.
     mutating func insert(_ datagram: RawSpan, at nanoseconds: Int64) -> Bool {
-        if slots.isEmpty { slots = Array(repeating: 0, count: 1 << 18) }
-        let second = nanoseconds / 1_000_000_000
-        let hash = hash(datagram), slot = Int(truncatingIfNeeded: hash) & (slots.count - 1), now = UInt16(truncatingIfNeeded: second)
-        let age = now &- UInt16(truncatingIfNeeded: slots[slot])
-        if slots[slot] >> 16 == hash >> 16, age <= RecentDatagrams.windowSeconds { return false }
-        slots[slot] = hash & ~0xFFFF | UInt64(now)
+        if slots.isEmpty { slots = Array(repeating: 0, count: Self.bucketCount * Self.slotsPerBucket) }
+        let now = UInt16(truncatingIfNeeded: nanoseconds / 1_000_000_000)
+        let hash = hash(datagram)
+        let bucket = Int(truncatingIfNeeded: hash) & (Self.bucketCount - 1)
+        // Among equally old entries the victim is random, so that a loop also ends if it overflows a bucket.
+        let rotation = Int(truncatingIfNeeded: mix(hash ^ UInt64(truncatingIfNeeded: nanoseconds), seed))
+        var victim = (slot: 0, age: UInt16.min)
+        for step in 0..<Self.slotsPerBucket {
+            let slot = bucket * Self.slotsPerBucket + ((rotation &+ step) & (Self.slotsPerBucket - 1))
+            let entry = slots[slot]
+            let age = Self.age(of: entry, at: now)
+            if entry >> 16 == hash >> 16, age <= Self.windowSeconds { return false }
+            if age >= victim.age { victim = (slot, age) }
+        }
+        slots[victim.slot] = hash & ~0xFFFF | UInt64(now)
         return true
+    }
+
+    /// In seconds. Threads read the clock before they insert, so an entry can also be slightly ahead of `now`.
+    private static func age(of entry: UInt64, at now: UInt16) -> UInt16 {
+        guard entry != 0 else { return .max }
+        return Int16(bitPattern: now &- UInt16(truncatingIfNeeded: entry)).magnitude
     }
 
     /// Covers all bytes, because some agents repeat sequence numbers and uptimes.
