@@ -2,7 +2,8 @@
 
 enum Message {
     enum Kind: UInt8 {
-        case open = 1, update, notification, keepalive
+        case open = 1
+        case update, notification, keepalive
         /// RFC 2918
         case routeRefresh
     }

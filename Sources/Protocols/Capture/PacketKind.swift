@@ -17,7 +17,9 @@ package enum PacketKind: Hashable, Sendable, CustomStringConvertible {
     case cutShort(port: UInt16)
 
     package enum FlowProtocol: Hashable, Sendable {
-        case netFlow(version: UInt16), ipfix, sFlow(version: UInt32)
+        case netFlow(version: UInt16)
+        case ipfix
+        case sFlow(version: UInt32)
     }
 
     init(_ frame: CapturedFrame, _ bytes: RawSpan) {

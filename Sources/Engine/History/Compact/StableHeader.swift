@@ -129,7 +129,8 @@ struct StableHeader: ~Copyable {
             if prologue.isNACK { zero(3, 1) } else { zero(2, 2) }  // vendor code, or sequence number offset
             if prologue.hasSequenceNumber, length >= 8, offset & 1 == 0 { extractSequenceNumber(4) }
             let stable = prologue.hasDestinationContext ? 12 : 10
-            if prologue.deliveryLength > stable { zero(stable, prologue.deliveryLength - stable) }  // selective ACK, congestion state
+            // The rest is the selective ACK and the congestion state.
+            if prologue.deliveryLength > stable { zero(stable, prologue.deliveryLength - stable) }
             guard let semantic = prologue.semanticOffset else { break }
             if prologue.isSemanticRequest { zero(semantic + 1, 1) }  // flags
             zero(semantic + 2, 3)  // message ID, generation

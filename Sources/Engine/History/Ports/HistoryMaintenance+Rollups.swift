@@ -59,7 +59,10 @@ extension HistoryMaintenance {
             PortPoint.forEach(in: payload, arrival: entry.arrival, isRollup: part.layer > Layer.ports.lowerBound) { point in
                 let port = PortID(agent: entry.agent, ifIndex: point.ifIndex)
                 if let index = indices[port] { return rollups[index].add(point) }
-                guard rollups.count < countMax else { return hasFailed = mayFail }
+                guard rollups.count < countMax else {
+                    hasFailed = mayFail
+                    return
+                }
                 indices[port] = rollups.count
                 rollups.append(Rollup(port: port, interval: point.interval))
                 rollups[rollups.count - 1].add(point)

@@ -8,7 +8,7 @@
 // | --- | --- | --- | --- |
 // | 1 | the datagram, its shard | | `GradualPrefetch`, while the eight before are taken in |
 // | 2 | its agent | datagram, shard | `SampleLookahead.read` |
-// | 3 | where its samples' series are, its sub-agents, the directory of its flows | agent | `SampleLookahead.prefetch` |
+// | 3 | where its samples' series are, its sub-agents, its flow directory | agent | `SampleLookahead.prefetch` |
 // | 4 | the series, where the values and flows of their data sources are | round 3 | the same |
 // | 5 | counters, flow tables | round 4 | the same |
 //
@@ -21,7 +21,7 @@
 // | 1 | a shard, two shards later its list of agents | shard | `[Shard].forEachView` |
 // | 2 | the agent | list | the same |
 // | 3 | what the query reads: counter tables, then their rows | agent, tables | `AgentParts` |
-// | 4 | or references to flow tables, the tables with the first rows of the directory, headers and tags | each the one before | `AgentParts` |
+// | 4 | or flow table references, tables and first directory rows, headers and tags | each the one before | the same |
 //
 // From there on a query prefetches a few steps ahead where it iterates: rows of counters in `AgentView`, data sources in
 // `FlowTableReader`, and chunks when it filters.
