@@ -365,7 +365,8 @@ let package = Package(
         .testTarget(
             name: "DefinitionsTests",
             dependencies: [
-                "BGP", "Bytes", "Definitions", "FlowLanguage", "JSON", "NetworkTopology", "Protection", "SeededRandom", "Timestamps",
+                "BGP", "Bytes", "DatagramBuilding", "Definitions", "FlowLanguage", "JSON", "NetworkTopology", "Protection", "SeededRandom",
+                "Timestamps",
             ],
             swiftSettings: common),
         .testTarget(

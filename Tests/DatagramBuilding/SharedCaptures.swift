@@ -12,11 +12,17 @@ package enum Shared {
         return "/" + parts.dropLast().joined(separator: "/") + "/shared"
     }()
 
-    /// For tests that hold for any capture: the name of a simulated one, and these if the shared ones are there.
-    package static func simulated(and names: [String]) -> [String] { [SimulatedCapture.name] + (exists(capture("ecmp.pcap")) ? names : []) }
+    /// For tests that hold for any capture: the name of a simulated one, and those of these that are available.
+    package static func simulated(and names: [String]) -> [String] { [SimulatedCapture.name] + available(names) }
+
+    /// All of these if the shared captures are there, and otherwise those in the repository.
+    private static func available(_ names: [String]) -> [String] {
+        exists(capture("ecmp.pcap")) ? names : names.filter { Inputs.capture("\($0).pcap") != nil }
+    }
 
     package static func capture(_ name: String) -> String {
-        name == "\(SimulatedCapture.name).pcap" ? SimulatedCapture.path : "\(root)/data/captures/\(name)"
+        if name == "\(SimulatedCapture.name).pcap" { return SimulatedCapture.path }
+        return Inputs.capture(name) ?? "\(root)/data/captures/\(name)"
     }
 
     package static func reference(_ name: String) -> String { "\(root)/reference/\(name)" }

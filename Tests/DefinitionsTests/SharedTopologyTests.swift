@@ -1,7 +1,9 @@
 // The topologies of the shared captures, and which of their ports are links.
 
 import Bytes
+import DatagramBuilding
 import Definitions
+import Foundation
 import JSON
 import NetworkTopology
 import Testing
@@ -29,9 +31,12 @@ struct SharedTopologyTests {
         let given = try RelaxedJSON.parse(SharedCaptures.bytes("ecmp.groups.json"), sizeMax: 1 << 20)
         #expect(try AddressGroupDefinition(json: given).json == given)
     }
+}
 
+struct GeneratedTopologyTests {
     @Test func syntheticFabricIsClassifiedByIndexes() throws {
-        let truth = try RelaxedJSON.parse(SharedCaptures.bytes("fabric.truth.json"), sizeMax: 10 << 20)
+        let data = try Data(contentsOf: URL(filePath: Shared.capture("fabric.truth.json")))
+        let truth = try RelaxedJSON.parse(Array(data), sizeMax: 10 << 20)
         let topology = try Topology(json: #require(truth.object?["topology"]))
         guard case .array(let ports)? = truth.object?["ports"], case .array(let agents)? = truth.object?["agents"]
         else {

@@ -23,7 +23,7 @@ private func replay(_ name: String, into shard: Shard, _ body: (_ arrival: Int64
     }
 }
 
-@Suite(.enabled(if: Shared.exists(Shared.capture("fabric.truth.json")), Comment(rawValue: Shared.skipped)))
+@Suite
 struct FabricFlows {
     struct Truth: Decodable {
         struct Flow: Decodable {

@@ -23,7 +23,7 @@ import Testing
 @Suite(.timeLimit(.minutes(15)))
 struct SharedCaptureTests {
     /// Compares the bytes per second and the utilisation of every port with the generator's values for its last interval.
-    @Test(.enabled(if: Shared.exists(Shared.capture("fabric.pcap")), Comment(rawValue: Shared.skipped)))
+    @Test
     func fabricTruth() async throws {
         let data = try Data(contentsOf: URL(fileURLWithPath: Shared.capture("fabric.truth.json")))
         let truth = try #require(try JSONSerialization.jsonObject(with: data) as? [String: Any])

@@ -9,7 +9,7 @@ import SFlow
 import ShardEngine
 import Testing
 
-@Suite(.enabled(if: Shared.exists(Shared.capture("fabric.truth.json")), Comment(rawValue: Shared.skipped)))
+@Suite
 struct FabricGolden {
     struct Truth: Decodable {
         struct Port: Decodable {
