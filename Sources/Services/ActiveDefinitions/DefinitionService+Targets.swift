@@ -1,0 +1,42 @@
+// Where definitions are activated.
+
+package import BGP
+package import Bytes
+package import Definitions
+package import FlowLanguage
+package import NetworkTopology
+package import ShardEngine
+
+extension DefinitionService {
+    /// The users of definitions. Each call returns when the new definitions are active there.
+    package struct Targets: Sendable {
+        package var setTopology: @Sendable (Topology) async -> Void
+        package var setFlows: @Sendable ([ActiveFlow]) async -> Void
+        /// nil where there are no thresholds to test.
+        package var setThresholds: (@Sendable (PersistentDictionary<String, ThresholdDefinition>) async -> Void)?
+        /// Called before the shards get the flows, so that no record reaches an exporter that does not know its definition. nil
+        /// where nothing is exported.
+        package var setExports: (@Sendable ([String: FlowDefinition]) -> Void)?
+        /// Announces routes and rules to BGP neighbours. nil: there is no BGP speaker.
+        package var setRouting: (@Sendable (RoutingPlan) async -> Void)?
+        /// nil where no datagrams are received.
+        package var setForwarding: (@Sendable (DefinitionSet) -> Void)?
+        /// Sends the complete set to other nodes, which compile it themselves. nil where there are none.
+        package var spread: (@Sendable (DefinitionSet) async -> Void)?
+
+        package init(
+            setTopology: @escaping @Sendable (Topology) async -> Void = { _ in },
+            setFlows: @escaping @Sendable ([ActiveFlow]) async -> Void = { _ in },
+            setThresholds: (@Sendable (PersistentDictionary<String, ThresholdDefinition>) async -> Void)? = nil,
+            setExports: (@Sendable ([String: FlowDefinition]) -> Void)? = nil,
+            setRouting: (@Sendable (RoutingPlan) async -> Void)? = nil, spread: (@Sendable (DefinitionSet) async -> Void)? = nil
+        ) {
+            self.setRouting = setRouting
+            self.spread = spread
+            self.setTopology = setTopology
+            self.setFlows = setFlows
+            self.setThresholds = setThresholds
+            self.setExports = setExports
+        }
+    }
+}
