@@ -1,5 +1,6 @@
 // Who changed what, when and from where. The server's log has every entry; the latest are also held in memory for the API.
 
+internal import Bytes
 internal import Clocks
 internal import HTTPRouter
 package import JSON
@@ -53,7 +54,7 @@ package final class AuditLog: Sendable {
         }
 
         func entries(fromID id: Int) -> [Entry] {
-            rings.values.flatMap { $0.entries.reversed().prefix { $0.id >= id } }.sorted { $0.id < $1.id }
+            rings.values.flatMap { $0.entries.reversed().prefix { $0.id >= id } }.ordered { $0.id < $1.id }
         }
     }
 

@@ -1,5 +1,6 @@
 // Stores the latest entries of the audit log, so that they survive restarts and failovers.
 
+internal import Bytes
 internal import Clocks
 internal import JSON
 package import Logging
@@ -64,7 +65,7 @@ package actor AuditStorage: PersistentService {
 
     package func readStored() async throws -> () -> Void {
         let records = try await store.load()
-        let stored = records.compactMap { AuditLog.Entry(id: $0.id, stored: $0.value) }.sorted { $0.id < $1.id }
+        let stored = records.compactMap { AuditLog.Entry(id: $0.id, stored: $0.value) }.ordered { $0.id < $1.id }
         return { [self] in
             unappliedID = log.restore(stored, keepingFromID: unwrittenID)
             unwrittenID = unappliedID

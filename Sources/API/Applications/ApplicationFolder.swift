@@ -28,7 +28,7 @@ package struct ApplicationFolder: Hashable, Sendable {
 
     /// The applications in a folder, sorted by name; those that are neither pages nor scripts are left out.
     package static func all(in directory: String) -> [ApplicationFolder] {
-        fileNames(in: directory).filter(isName).sorted().compactMap { ApplicationFolder(directory: directory, name: $0) }
+        fileNames(in: directory).filter(isName).ordered().compactMap { ApplicationFolder(directory: directory, name: $0) }
     }
 
     package init?(directory: String, name: String) {
@@ -37,7 +37,7 @@ package struct ApplicationFolder: Hashable, Sendable {
         path = String(cString: resolved)
         self.name = name
         scriptPrefix = "scripts/"
-        scripts = fileNames(in: path + "/scripts").filter { $0.hasSuffix(".js") && ApplicationFolder.isName($0) }.sorted()
+        scripts = fileNames(in: path + "/scripts").filter { $0.hasSuffix(".js") && ApplicationFolder.isName($0) }.ordered()
         hasPages = access(path + "/html", R_OK) == 0
         hasDescription = access(path + "/api.yml", R_OK) == 0
         guard hasPages || !scripts.isEmpty else { return nil }
@@ -81,7 +81,7 @@ package struct ApplicationFolder: Hashable, Sendable {
     /// A number made of the sizes and times of all files below a folder.
     private static func stamp(of directory: String, depth: Int) -> Int {
         var hasher = Hasher()
-        for name in fileNames(in: directory).sorted() {
+        for name in fileNames(in: directory).ordered() {
             var status = stat()
             guard stat(directory + "/" + name, &status) == 0 else { continue }
             hasher.combine(name)

@@ -1,6 +1,7 @@
 // The applications of a folder: their scripts run as long as their files are there, and run anew when those change.
 
 package import ActiveDefinitions
+internal import Bytes
 internal import Clocks
 internal import Glibc
 package import HTTPRouter
@@ -73,7 +74,7 @@ package final class ApplicationService: Sendable {
         self.logger = logger
         scriptAPI = ScriptAPI(store: store, properties: configuration.properties)
         if !configuration.applicationProperties.isEmpty, folders.isEmpty {
-            let names = configuration.applicationProperties.sorted().joined(separator: " ")
+            let names = configuration.applicationProperties.ordered().joined(separator: " ")
             logger.warning(
                 "Unknown properties are ignored: they match no setting and no application is installed", metadata: ["names": "\(names)"])
         }
@@ -159,7 +160,7 @@ package final class ApplicationService: Sendable {
     func hosts(of application: String? = nil) -> [ScriptHost] {
         running.withLock { running in
             running.values.filter { application == nil || $0.folder.name == application }.flatMap(\.hosts)
-        }.sorted { $0.name < $1.name }
+        }.ordered { $0.name < $1.name }
     }
 
     /// - Parameter name: `APPLICATION~FILE.js`

@@ -1,5 +1,6 @@
 // Serves the paths that exist for scripts only: properties and stored values.
 
+internal import Bytes
 internal import HTTPRouter
 internal import JSON
 internal import NIOCore
@@ -35,7 +36,7 @@ final class ScriptAPI: Sendable {
                     return HTTPResponse(status: 404)
                 }
                 return .text(text)
-            case ("property", nil): return list(properties.keys.sorted())
+            case ("property", nil): return list(properties.keys.ordered())
             case ("store", let key?): return try await value(key, of: script, in: store, request)
             case ("store", nil): return list(try await store.keys(of: script))
             case ("shared", let key?): return try await value(key, of: application, in: shared, request)

@@ -1,5 +1,6 @@
 // What scripts keep with `storeSet`, over restarts, and what those of one application share with `sharedSet`.
 
+internal import Bytes
 package import ClusterStore
 internal import DataFiles
 internal import JSON
@@ -21,7 +22,7 @@ package final class MemoryScriptStore: ScriptStore {
 
     package func read(_ key: String, of script: String) -> [UInt8]? { values.withLock { $0[script]?[key] } }
     package func write(_ key: String, _ value: [UInt8]?, of script: String) { values.withLock { $0[script, default: [:]][key] = value } }
-    package func keys(of script: String) -> [String] { values.withLock { ($0[script] ?? [:]).keys.sorted() } }
+    package func keys(of script: String) -> [String] { values.withLock { ($0[script] ?? [:]).keys.ordered() } }
 }
 
 /// Keeps each value in a file, `store/APPLICATION~SCRIPT.js/KEY`. sFlow-RT has the same layout, but does not escape keys.
@@ -51,7 +52,7 @@ package final class FileScriptStore: ScriptStore {
     }
 
     package func keys(of script: String) async throws -> [String] {
-        fileNames(in: directory + "/" + script).filter { !$0.hasSuffix(".new") }.map(FileScriptStore.key).sorted()
+        fileNames(in: directory + "/" + script).filter { !$0.hasSuffix(".new") }.map(FileScriptStore.key).ordered()
     }
 
     private func folder(of script: String) throws -> DataDirectory {
@@ -126,7 +127,7 @@ package struct SharedScriptStore: ScriptStore {
         }
     }
 
-    package func keys(of script: String) async throws -> [String] { try await document(of: script).values.members.map(\.name).sorted() }
+    package func keys(of script: String) async throws -> [String] { try await document(of: script).values.members.map(\.name).ordered() }
 
     private func document(of script: String) async throws -> (values: JSONObject, revision: Revision?) {
         guard let stored = try await store.read(SharedScriptStore.storeKey(of: script)) else { return (JSONObject(), nil) }

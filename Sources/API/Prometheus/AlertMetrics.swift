@@ -2,13 +2,14 @@
 
 internal import AlertService
 internal import Alerts
+internal import Bytes
 internal import Notifications
 internal import Queries
 
 extension AlertService {
     /// - Parameter destinations: those that are defined. They start at 0, so that a first failure is an increase.
     func prometheusText(destinations: [String]) -> String {
-        let statistics = notifier.statistics, names = Set(destinations).union(statistics.keys).sorted()
+        let statistics = notifier.statistics, names = Set(destinations).union(statistics.keys).ordered()
         guard !names.isEmpty else { return "" }
         var text = ""
         func add(_ name: String, _ type: String, _ help: String, by label: String, _ values: [(String, Int)]) {

@@ -2,6 +2,7 @@
 
 internal import BGP
 package import BGPSpeaker
+internal import Bytes
 package import HTTPRouter
 internal import Packets
 internal import Protection
@@ -51,7 +52,7 @@ package enum ProtectionRoute {
             }
         }
         // Those that have not occurred are 0, so that the first one is an increase.
-        let kinds = Set(FloodKind.names).union(report.begunCounts.keys).sorted()
+        let kinds = Set(FloodKind.names).union(report.begunCounts.keys).ordered()
         func ofKinds(_ value: (Load) -> Double) -> [(labels: [(String, String)], value: Double)] {
             kinds.map { kind in
                 ([("kind", kind)], report.attacks.reduce(0) { $0 + ($1.attack.key.kind.name == kind ? value($1.attack.load) : 0) })

@@ -129,7 +129,7 @@ package actor Speaker {
 
     /// The status of all neighbors, in the order of their names.
     package var statuses: [(name: String, status: NeighborStatus)] {
-        neighbors.map { ($0.key, $0.value.status(now: now)) }.sorted { $0.name < $1.name }
+        neighbors.map { ($0.key, $0.value.status(now: now)) }.ordered { $0.name < $1.name }
     }
 
     /// Names of the neighbors with a session.

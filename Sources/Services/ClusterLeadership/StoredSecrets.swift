@@ -6,6 +6,7 @@
 // Secrets thus change atomically with the other definitions, and a lost key costs only the secrets. Earlier releases reject the unknown
 // member, and then neither lead nor overwrite the document.
 
+internal import Bytes
 internal import ClusterStore
 internal import Definitions
 internal import JSON
@@ -47,7 +48,7 @@ struct StoredSecrets: Sendable {
 
     /// The first few definitions with unreadable secrets, for messages; nil if there are none.
     var unreadableSummary: String? {
-        let names = Set(unreadable.keys.map { "\($0.kind.name) \($0.name)" }).sorted(), shownMax = 3
+        let names = Set(unreadable.keys.map { "\($0.kind.name) \($0.name)" }).ordered(), shownMax = 3
         guard !names.isEmpty else { return nil }
         return names.prefix(shownMax).joined(separator: ", ") + (names.count > shownMax ? " and \(names.count - shownMax) more" : "")
     }

@@ -86,7 +86,7 @@ extension Protector {
             var report = ProtectionReport()
             let database = await dependencies.definitions.addressDatabase
             guard let detector else { return report }
-            for attack in detector.attacks.sorted(by: { ($0.began, $0.key.name) > ($1.began, $1.key.name) }) {
+            for attack in detector.attacks.ordered(by: { ($0.began, $0.key.name) > ($1.began, $1.key.name) }) {
                 let profile = detector.profile(of: attack.key)
                 let sources = (profile?.sources ?? []).prefix(Protector.listedMax).map { address, share in
                     ProtectionReport.Source(

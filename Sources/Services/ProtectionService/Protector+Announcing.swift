@@ -99,7 +99,7 @@ extension Protector {
         let worst = states.reduce(into: [String: AdjRIBOut.State]()) { $0.merge($1) { $0 == .advertised ? $1 : $0 } }
         guard !worst.isEmpty else { return status.with(.failed, "no BGP neighbor is defined for it") }
         status.routers = Set(worst.keys.filter { worst[$0] == .advertised })
-        let problems = worst.filter { $0.value != .advertised && $0.value != .waiting }.map { "\($0.key): \($0.value.text)" }.sorted()
+        let problems = worst.filter { $0.value != .advertised && $0.value != .waiting }.map { "\($0.key): \($0.value.text)" }.ordered()
         let reason = problems.isEmpty ? nil : problems.joined(separator: "; ")
         return status.with(!status.routers.isEmpty ? .active : worst.values.contains(.waiting) ? .waiting : .failed, reason)
     }

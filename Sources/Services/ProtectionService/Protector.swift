@@ -169,11 +169,11 @@ package actor Protector {
         let detector = Detector(policy)
         detector.restore(set.baseline)
         let open = ThresholdEvent.openAttacks(in: dependencies.events.events.kept.map(\.record))
-        for (key, event) in open.sorted(by: { $0.value.time < $1.value.time }) {
+        for (key, event) in open.ordered(by: { $0.value.time < $1.value.time }) {
             detector.resume(reported: key, load: event.load, began: Double(event.time) / 1e9, at: now)
         }
         detector.resume(mitigations: set.mitigationMatches, at: now)
-        for key in set.protectionState.ignoredAttacks.sorted().compactMap(AttackKey.init) { detector.resume(.ignore, about: key, at: now) }
+        for key in set.protectionState.ignoredAttacks.ordered().compactMap(AttackKey.init) { detector.resume(.ignore, about: key, at: now) }
         return detector
     }
 

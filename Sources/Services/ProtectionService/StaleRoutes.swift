@@ -55,7 +55,7 @@ struct StaleRoutes {
         var found: [StaleRoute] = []
         func add(_ name: String, _ deadlines: [String: Double], _ reason: String) {
             guard isWithdrawn(name), let until = deadlines.values.max() else { return }
-            found.append(StaleRoute(name: name, neighbors: deadlines.keys.sorted(), until: until, reason: reason))
+            found.append(StaleRoute(name: name, neighbors: deadlines.keys.ordered(), until: until, reason: reason))
         }
         for (name, neighbors) in advertised {
             var deadlines: [String: Double] = [:], remaining: [String: Double?] = [:]
@@ -74,7 +74,7 @@ struct StaleRoutes {
         for (name, deadlines) in inherited {
             add(name, deadlines, "a coordinator that advertised it has stopped responding, and no other session can withdraw it")
         }
-        defer { current = found.sorted { ($0.name, $0.reason) < ($1.name, $1.reason) } }
+        defer { current = found.ordered { ($0.name, $0.reason) < ($1.name, $1.reason) } }
         return found.filter { new in !current.contains { $0.name == new.name } }
     }
 }

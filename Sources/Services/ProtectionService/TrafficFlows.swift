@@ -34,7 +34,7 @@ package enum TrafficFlows {
 
     private static func filter(_ prefixes: [AddressPrefix]) -> String {
         [("ipdestination", false), ("ip6destination", true)].compactMap { key, isIPv6 in
-            let texts = Set(prefixes.filter { $0.address.isIPv6 == isIPv6 }.map(\.description)).sorted()
+            let texts = Set(prefixes.filter { $0.address.isIPv6 == isIPv6 }.map(\.description)).ordered()
             return texts.isEmpty ? nil : "\(key)=\(texts.joined(separator: ","))"
         }.joined(separator: "|")
     }

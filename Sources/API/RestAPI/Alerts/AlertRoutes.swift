@@ -24,7 +24,7 @@ package enum AlertRoutes {
             answer: .json(schema: #"{"type":"object","properties":{"alerts":{"type":"array"},"destinations":{"type":"object"}}}"#)
         ) { _ in
             let statistics = service.notifier.statistics
-            let destinations = statistics.sorted { $0.key < $1.key }.reduce(into: JSONObject()) { $0.set($1.key, $1.value.json) }
+            let destinations = statistics.ordered { $0.key < $1.key }.reduce(into: JSONObject()) { $0.set($1.key, $1.value.json) }
             let body = JSONObject([
                 "alerts": .array(await service.firing.map { $0.alertJSON(.firing) }),
                 "suppressed": .number(Double(await service.suppressedCount)),

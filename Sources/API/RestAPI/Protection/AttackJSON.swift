@@ -55,7 +55,7 @@ extension JSONWriter {
             json.object { json in
                 json.member("time", Int64(step.time * 1000))
                 json.member("action", step.action?.rawValue ?? "none")
-                if step.action != nil { json.list("routers", step.routers.sorted()) { $0.string($1) } }
+                if step.action != nil { json.list("routers", step.routers.ordered()) { $0.string($1) } }
             }
         }
         list("moments", attack.moments) { json, moment in
@@ -74,7 +74,7 @@ extension JSONWriter {
                 json.texts("then", then.map { ($0.name, $0.text) })
             case .route(let members): json.texts("route", members.map { ($0.name, $0.text) })
             }
-            if let states = delivery.states { json.texts("state", states.map { ($0.key, $0.value.text) }.sorted { $0.0 < $1.0 }) }
+            if let states = delivery.states { json.texts("state", states.map { ($0.key, $0.value.text) }.ordered { $0.0 < $1.0 }) }
         }
     }
 
@@ -83,7 +83,7 @@ extension JSONWriter {
         if let reason = entry.status.reason { member("reason", reason) }
         member("needsApproval", entry.status.needsApproval)
         member("ignored", entry.attack.decision == .ignore)
-        list("routers", entry.status.routers.sorted()) { $0.string($1) }
+        list("routers", entry.status.routers.ordered()) { $0.string($1) }
         for alias in ["mitigations", "measures"] { list(alias, entry.status.mitigations) { $0.mitigation($1) } }
         list("senders", entry.sources) { json, source in
             json.object { json in

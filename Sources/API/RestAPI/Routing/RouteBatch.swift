@@ -38,7 +38,7 @@ struct RouteBatch {
         }
         var response = JSONObject()
         response.set("room", .number(Double(max(0, room))))
-        response.set("reserved", .array(Set(regions).sorted().map(JSONValue.string)))
+        response.set("reserved", .array(Set(regions).ordered().map(JSONValue.string)))
         return .object(response)
     }
 }

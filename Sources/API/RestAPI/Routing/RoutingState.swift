@@ -16,13 +16,13 @@ struct RoutingState: Sendable {
         guard var shown = definition.object else { return definition }
         if let offer = set.offer(of: kind, name: name) {
             var states = JSONObject()
-            for (neighbor, state) in await speaker?.states(of: offer).sorted(by: { $0.key < $1.key }) ?? [] {
+            for (neighbor, state) in await speaker?.states(of: offer).ordered(by: { $0.key < $1.key }) ?? [] {
                 states.set(neighbor, .string(state.text))
             }
             shown.set("state", .object(states))
         } else if let source = set.sources[name], kind == .source {
             var state = JSONObject()
-            for neighbor in Set([source.neighbor, source.neighbor6].map(set.neighborName)).sorted() {
+            for neighbor in Set([source.neighbor, source.neighbor6].map(set.neighborName)).ordered() {
                 state.set(neighbor, .number(Double(await speaker?.status(of: neighbor)?.table?.count ?? 0)))
             }
             shown.set("state", .object(state))

@@ -18,7 +18,7 @@ extension APIContext {
         guard !absent.isEmpty else { return }
         let flows = definitions().flows
         for name in absent.prefix(APIContext.namesMax) where flows[name] == nil {
-            guard let meant = slip(of: name, among: names.names + flows.keys.sorted()) else { continue }
+            guard let meant = slip(of: name, among: names.names + flows.keys.ordered()) else { continue }
             request.warnings.add("unknown metric '\(name)'\(didYouMean([meant]))")
         }
     }
@@ -47,7 +47,7 @@ extension APIContext {
         guard !absent.isEmpty else { return }
         let seen = await seenNames(forThresholds: true)
         for name in absent.prefix(APIContext.namesMax)
-        where !seen.contains(name) && slip(of: name, among: names.names + flows.keys.sorted()) == nil {
+        where !seen.contains(name) && slip(of: name, among: names.names + flows.keys.ordered()) == nil {
             request.warnings.add(
                 "query parameters are filters on this endpoint: no data source has the metric '\(name)', so nothing matches")
         }

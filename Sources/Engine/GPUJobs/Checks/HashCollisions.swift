@@ -61,7 +61,7 @@ struct HashCollisions {
             let input = SwitchPort(port.agent, ifIndex), share = sender.bytes / (inputBytes[input] ?? .infinity)
             if share >= 0.4, let speed = survey.load(of: input)?.speed { demands[ifIndex] = share * speed }
         }
-        let demand = demands.values.sorted().reduce(0, +)
+        let demand = demands.values.ordered().reduce(0, +)
         guard demands.count > 1, let speed = survey.load(of: port)?.speed, demand >= 1.4 * speed else { return nil }
         let large = output.samples.filter { demands[set.window.points[set.window.samples[$0].point].input] != nil }
         let hasTimestamps = large.allSatisfy { set.window.samples[$0].hasTimestamp }, width = hasTimestamps ? 4 : binsPerSecond

@@ -1,5 +1,7 @@
 // A job's step over time, its current value and its baseline.
 
+internal import Bytes
+
 struct StepTimes: Sendable {
     struct Measurement: Sendable {
         let bins: Range<Int>
@@ -44,7 +46,7 @@ struct StepTimes: Sendable {
 
     /// The shortest step that the job has sustained, for at least a seventh of the measurements.
     var baseline: Double? {
-        let all = measurements.map(\.seconds).sorted()
+        let all = measurements.map(\.seconds).ordered()
         return all.lazy.map { low in all.filter { $0 >= low && $0 < 1.07 * low } }.first { $0.count >= max(2, all.count / 7) }?.median
     }
 
