@@ -84,7 +84,7 @@ def in_parallel(jobs: Iterable[Callable[[], object]], at_once: int) -> None:
 class Run:
     """The parts of a test run. Each step reports its end to `results`."""
 
-    def __init__(self, reports: pathlib.Path = SCRATCH / "reports", process_folder: pathlib.Path = TOP / "Tests/process") -> None:
+    def __init__(self, reports: pathlib.Path, process_folder: pathlib.Path = TOP / "Tests/process") -> None:
         self.results = Results()
         self.sessions = Sessions()
         self.reports, self.process_folder = reports, process_folder
@@ -344,7 +344,7 @@ def main() -> int:
     if arguments.program and not arguments.keyword:
         parser.error("--program requires -k")
 
-    run = Run()
+    run = Run(SCRATCH / "reports" / ("extended" if arguments.extended else "core"))
     if arguments.strict or arguments.allow_skips:
         run.allowed_skips = read_allowed_skips([ALLOWED_SKIPS, *arguments.allow_skips])
     for number in (signal.SIGINT, signal.SIGTERM):

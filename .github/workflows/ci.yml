@@ -15,7 +15,7 @@ concurrency:
 jobs:
   test:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 90
     # The tests install Debian 12 packages. --init reaps the processes that fault injection orphans.
     container:
       image: swift:6.3-bookworm
@@ -38,4 +38,4 @@ jobs:
         uses: actions/upload-artifact@v4
         with:
           name: junit-reports
-          path: /tmp/weir-build/reports/*.xml
+          path: /tmp/weir-build/reports/*/*.xml
