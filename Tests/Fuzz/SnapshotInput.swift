@@ -37,8 +37,8 @@ func fuzzSnapshot(_ input: [UInt8]) {
         offset = end
     }
     var header = ShardSnapshot(of: shard).header
-    // The last field is the number of agents, which is below 128.
-    header[header.count - 1] = UInt8(pieces.count)
+    // The last two fields are the numbers of agents and of resting agents, which are below 128.
+    header[header.count - 2] = UInt8(pieces.count)
     guard restore([header] + pieces, into: shard) else { return check(shard.agents.isEmpty, "a refused snapshot leaves nothing") }
     let written = ShardSnapshot(of: shard).pieces
     check(restore(written, into: twin), "what was taken in can be written and taken in")
