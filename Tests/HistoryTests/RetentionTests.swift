@@ -7,6 +7,7 @@ import Glibc
 import Logging
 import SFlow
 import Testing
+import Wire
 
 @testable import History
 @testable import HistoryStorage
@@ -80,6 +81,13 @@ private final class Server {
         return extents.contains { $0.interval.lowerBound <= start + 500 * second }
     }
 
+    /// As a coordinator receives it.
+    func hiddenSince() throws -> Int64? {
+        let store = try #require(process).history.store
+        let message = HistoryStatus(HistorySnapshot(store), of: store).encoded(.tagged)
+        return try HistoryStatus(wireBytes: message, .tagged).hiddenSince
+    }
+
     func addRenamedSegment() throws {
         let name = "0.segment.damaged-1"
         try DataDirectory(path: path, shared: true).replace(name, with: [1])
@@ -135,6 +143,17 @@ private final class Server {
         try server.run(for: 1100, isRecording: isRecording)
         #expect(!server.hasEarlySegments)
         #expect(!server.hasRenamedSegment)
+    }
+
+    /// Workloads are retained from that time on.
+    @Test(arguments: errors.filter { $0 > 0 }) func hiddenTimesAreReportedUntilTheyAreDeleted(error: Int64) throws {
+        let server = try Server()
+        try server.run(for: 500)
+        server.clockError = error
+        try server.run(for: 100)
+        #expect(try server.hiddenSince() ?? .max <= start + 10 * second)
+        try server.run(for: 1100)
+        #expect(try server.hiddenSince() ?? .max >= start + 500 * second)
     }
 
     @Test func shortRunsAddUp() throws {

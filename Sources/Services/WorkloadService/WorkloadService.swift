@@ -158,7 +158,7 @@ package actor WorkloadService: PersistentService {
     /// - Parameter historyStart: the oldest time of the history, whose assignments are retained too.
     package nonisolated func retentionJob(_ retention: Duration, historyStart: @escaping @Sendable () async throws -> Int64?) -> Job {
         Job("workload-retention", every: min(retention, .seconds(600)), .leaderOnly) { clock in
-            // A machine may boot with a clock that is ahead, by which the history would seem to have expired too.
+            // A machine may boot with a clock that is ahead.
             let clockGrace = min(retention, .seconds(3600))
             guard clock.elapsed() >= clockGrace else { return }
             let limit = clock.dataTime() - retention.nanoseconds

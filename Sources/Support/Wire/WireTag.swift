@@ -10,4 +10,5 @@ package enum WireTag: UInt32, CaseIterable, Sendable {
     case faultIsBelowMinimum = 5
     case lagIsDistributing = 6
     case otherInterfaceNames = 7
+    case historyHiddenSince = 8
 }

@@ -17,6 +17,8 @@ package struct HistoryStatus: Sendable {
     package private(set) var portTiers: [Int: Intervals] = [:]
     package private(set) var pins: [IPAddress: Intervals] = [:]
     package private(set) var gaps: [HistoryGap] = []
+    /// The oldest time that the retention period hides but has not deleted. It returns if the clock was wrong.
+    package private(set) var hiddenSince: Int64?
 
     init(_ snapshot: HistorySnapshot, of store: HistoryStore) {
         (bytes, bytesMax) = (store.bytes, store.bytesMax)
@@ -26,6 +28,9 @@ package struct HistoryStatus: Sendable {
         }
         diskErrors = [snapshot.disk?.error, store.state.withLock { $0.directoryError }].compactMap(\.self)
         tiers = snapshot.tiers(for: .frames)
+        let undeleted = snapshot.timeline.clockTimes(Intervals(snapshot.metadata.expiredUntil..<historyTimeMax))
+        let hidden = undeleted.intersection(snapshot.expired)
+        hiddenSince = tiers.values.compactMap { $0.intersection(hidden).bounds?.lowerBound }.min()
         for part in snapshot.portParts(in: 0..<historyTimeMax, tier: 0) {
             portTiers[Int(Layer.portSteps[part.level]), default: Intervals()].insert(part.interval)
         }
@@ -40,6 +45,7 @@ package struct HistoryStatus: Sendable {
             diskErrors += host.diskErrors
             for (agent, times) in host.pins { pins[agent, default: Intervals()].formUnion(times) }
         }
+        hiddenSince = hosts.compactMap(\.hiddenSince).min()
         guard let interval = plan.held.bounds else { return }
         self.interval = interval
         gaps = plan.gaps(in: interval)
@@ -91,6 +97,7 @@ extension HistoryStatus: WireCodable {
         writer.write(tiers)
         writer.write(portTiers)
         writer.write(pins)
+        writer.write(hiddenSince, tag: .historyHiddenSince)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -102,5 +109,6 @@ extension HistoryStatus: WireCodable {
         tiers = try reader.value()
         portTiers = try reader.value()
         pins = try reader.value()
+        hiddenSince = try reader.value(Int64.self, tag: .historyHiddenSince)
     }
 }

@@ -23,7 +23,13 @@ func podClient(_ settings: Settings) throws -> PodClient? {
 
 func workloadRetentionJob(_ settings: Settings, _ service: WorkloadService, history: HistoryCoordinator) -> Job {
     service.retentionJob(.seconds(settings.workloadsRetention)) {
-        // A history that reports no times may be on workers that have yet to join.
-        do { return try await history.status().interval?.lowerBound ?? 0 } catch HistoryError.disabled { return nil }
+        do {
+            let status = try await history.status()
+            // A history that reports no times may be on workers that have yet to join.
+            let visibleSince = status.interval?.lowerBound ?? 0
+            return min(visibleSince, status.hiddenSince ?? visibleSince)
+        } catch HistoryError.disabled {
+            return nil
+        }
     }
 }
