@@ -1,5 +1,6 @@
-"""Measures an optimized executable, prints the tables of deploy/docs/performance.md, and replaces them there. Run it as root on an
-idle machine. The load generator and the definitions are in Tests/Load; FastNetMon is measured if it is on the PATH."""
+"""Measures an optimized executable, prints the tables of deploy/docs/performance.md, and replaces them there. Run it as
+root on an idle machine. The load generator and the definitions are in Tests/Load; FastNetMon is measured if it is on
+the PATH."""
 
 import argparse
 import contextlib
@@ -36,7 +37,7 @@ QUERIES = {
     "Top 100 flows by `max`": "/activeflows/ALL/pair/json?maxFlows=100",
     "Top 100 flows by `sum`": "/activeflows/ALL/pair/json?maxFlows=100&aggMode=sum",
     "Prometheus scrape of nine metrics": "/prometheus/metrics/ALL/ifinoctets,ifoutoctets,ifinutilization,ifoututilization,ifindiscards,"
-                                         "ifoutdiscards,ifinerrors,ifouterrors,ifoperstatus/txt",
+    "ifoutdiscards,ifinerrors,ifouterrors,ifoperstatus/txt",
 }
 Table = Iterator[list[str]]
 
@@ -44,7 +45,8 @@ Table = Iterator[list[str]]
 class Load(NamedTuple):
     sender: list[object]
     seconds: float
-    # FastNetMon counts by host only the traffic that enters or leaves its networks, so these have about half of the hosts.
+    # FastNetMon counts by host only the traffic that enters or leaves its networks, so these have about half of the
+    # hosts.
     networks: str
     # The first part of the seconds, which is not measured.
     warm_up: float = 0
@@ -72,7 +74,9 @@ class Features(NamedTuple):
 
 def predicted_cores(rate: float, agents: int, ports: int, features: Features) -> float:
     """The formula of deploy/docs/sizing.md."""
-    per_datagram = 3.4 + 0.42 * features.definitions + 0.2 * features.thresholds + 2 * features.history + (features.ddos_pairs > 0)
+    per_datagram = (
+        3.4 + 0.42 * features.definitions + 0.2 * features.thresholds + 2 * features.history + (features.ddos_pairs > 0)
+    )
     per_second = 6 * agents + ports * (0.45 + 0.07 * features.definitions) + 1.6 * features.ddos_pairs
     return (rate * per_datagram + per_second) / 1e6
 
@@ -87,7 +91,10 @@ def spread(values: list[float], decimals: int) -> str:
 
 def run(*command: object) -> list[dict[str, str]]:
     """The name=value pairs of each line of output."""
-    return [dict(re.findall(r"(\w+)=(\S+)", line)) for line in subprocess.check_output(list(map(str, command)), text=True).splitlines()]
+    return [
+        dict(re.findall(r"(\w+)=(\S+)", line))
+        for line in subprocess.check_output(list(map(str, command)), text=True).splitlines()
+    ]
 
 
 def proc(path: str) -> str:
@@ -95,7 +102,9 @@ def proc(path: str) -> str:
 
 
 def cpu_seconds(pids: list[int]) -> float:
-    return sum(int(ticks) for pid in pids for ticks in proc(f"{pid}/stat").rpartition(")")[2].split()[11:13]) / os.sysconf("SC_CLK_TCK")
+    return sum(
+        int(ticks) for pid in pids for ticks in proc(f"{pid}/stat").rpartition(")")[2].split()[11:13]
+    ) / os.sysconf("SC_CLK_TCK")
 
 
 def udp_counter(name: str) -> int:
@@ -125,7 +134,16 @@ class Benchmark:
         if not path.exists():
             print(f"Generating {path}", file=sys.stderr)
             self.captures.mkdir(parents=True, exist_ok=True)
-            run(sys.executable, TOOLS / "make_load.py", "--out", path.with_suffix(".partial"), "--datagrams", datagrams, "--rate", rate)
+            run(
+                sys.executable,
+                TOOLS / "make_load.py",
+                "--out",
+                path.with_suffix(".partial"),
+                "--datagrams",
+                datagrams,
+                "--rate",
+                rate,
+            )
             path.with_suffix(".partial").rename(path)
         return path
 
@@ -136,7 +154,12 @@ class Benchmark:
             # A smoke test is too short for a warm-up: its sender may finish before the counters are read.
             if load.warm_up and self.scale == 1:
                 time.sleep(load.warm_up)
-                count, cpu, sent, warm_up = processed(), cpu_seconds(pids), udp_counter("OutDatagrams"), time.monotonic() - start
+                count, cpu, sent, warm_up = (
+                    processed(),
+                    cpu_seconds(pids),
+                    udp_counter("OutDatagrams"),
+                    time.monotonic() - start,
+                )
         if sender.returncode:
             sys.exit(f"{load.sender[0]} failed")
         sent, seconds = udp_counter("OutDatagrams") - sent, time.monotonic() - start
@@ -151,7 +174,9 @@ class Benchmark:
 
     def server(self, load: Load, *options: object) -> Cost:
         with serving("--sflow-port", PORT, *options) as server:
-            return self.send(load, [server.process.pid], lambda: server.json("/analyzer/json")["stages"]["shards"]["accepted"])
+            return self.send(
+                load, [server.process.pid], lambda: server.json("/analyzer/json")["stages"]["shards"]["accepted"]
+            )
 
     @contextlib.contextmanager
     def cluster(self, *ingest_options: object) -> Iterator[tuple[Rest, list[int]]]:
@@ -170,9 +195,18 @@ class Benchmark:
             return None
         files = ["networks_list_path", "white_list_path", "pid_path", "cli_stats_file_path", "cli_stats_ipv6_file_path"]
         settings = {name: self.work / name for name in files} | {
-            "sflow": "on", "sflow_host": "127.0.0.1", "sflow_port": PORT, "disable_usage_report": "on", "enable_ban": "off",
-            "monitor_local_ip_addresses": "off", "enable_connection_tracking": "on", "average_calculation_time": 5,
-            "process_incoming_traffic": "on", "process_outgoing_traffic": "on", "process_ipv6_traffic": "on"}
+            "sflow": "on",
+            "sflow_host": "127.0.0.1",
+            "sflow_port": PORT,
+            "disable_usage_report": "on",
+            "enable_ban": "off",
+            "monitor_local_ip_addresses": "off",
+            "enable_connection_tracking": "on",
+            "average_calculation_time": 5,
+            "process_incoming_traffic": "on",
+            "process_outgoing_traffic": "on",
+            "process_ipv6_traffic": "on",
+        }
         (self.work / "networks_list_path").write_text(load.networks.replace(" ", "\n") + "\n")
         (self.work / "peer.conf").write_text("".join(f"{name} = {value}\n" for name, value in settings.items()))
         command = ["fastnetmon", "--disable_pid_logic", "--configuration_file", "peer.conf", "--log_file", "peer.log"]
@@ -218,10 +252,18 @@ class Benchmark:
             yield "FastNetMon", peer, peer
         yield "One definition, no history", self.server(load, "--define", self.one, "--history-memory", 0), peer
         with self.cluster("--sflow-port", PORT) as (front, pids):
-            yield "One definition, cluster", self.send(load, pids, lambda: front.json("/analyzer/json")["stages"]["shards"]["accepted"]), peer
+            yield (
+                "One definition, cluster",
+                self.send(load, pids, lambda: front.json("/analyzer/json")["stages"]["shards"]["accepted"]),
+                peer,
+            )
         with tempfile.TemporaryDirectory(dir=self.work) as data:
             yield "One definition, history on disk", self.server(load, "--define", self.one, "--data-dir", data), peer
-        yield "Ten definitions, no history", self.server(load, "--define", TOOLS / "definitions.json", "--history-memory", 0), peer
+        yield (
+            "Ten definitions, no history",
+            self.server(load, "--define", TOOLS / "definitions.json", "--history-memory", 0),
+            peer,
+        )
         yield "Floor in C: production", self.floor(load, 10, 256), peer
         yield "Floor in C: one definition", self.floor(load, 1, 0), peer
 
@@ -234,22 +276,53 @@ class Benchmark:
         yield ["Set-up", "µs per datagram", "Cores", "× FastNetMon", "Loss, %", "Memory, MB"]
         for rounds in zip(*(list(self.live_round()) for _ in range(ROUNDS if self.scale == 1 else 1)), strict=True):
             names, costs, peers = zip(*rounds, strict=True)
-            yield [names[0], spread([cost.microseconds for cost in costs], 1), spread([cost.cores for cost in costs], 3),
-                   spread([cost.microseconds / peer.microseconds for cost, peer in zip(costs, peers, strict=True) if peer], 2),
-                   spread([100 * cost.loss for cost in costs], 1), spread([cost.megabytes for cost in costs], 0)]
+            yield [
+                names[0],
+                spread([cost.microseconds for cost in costs], 1),
+                spread([cost.cores for cost in costs], 3),
+                spread(
+                    [cost.microseconds / peer.microseconds for cost, peer in zip(costs, peers, strict=True) if peer], 2
+                ),
+                spread([100 * cost.loss for cost in costs], 1),
+                spread([cost.megabytes for cost in costs], 0),
+            ]
 
     def sizing(self) -> Table:
         def row(name: str, cost: Cost, agents: int, ports: int, features: Features) -> list[str]:
             measured, predicted = cost.cores, predicted_cores(cost.rate, agents, ports, features)
-            return [name, f"{round(cost.rate, -2):,.0f}", f"{measured:.3f}", f"{predicted:.3f}", f"{100 * (predicted / measured - 1):+.0f} %"]
+            return [
+                name,
+                f"{round(cost.rate, -2):,.0f}",
+                f"{measured:.3f}",
+                f"{predicted:.3f}",
+                f"{100 * (predicted / measured - 1):+.0f} %",
+            ]
 
         yield ["Set-up", "Datagrams/s", "Cores", "Formula", "Error"]
         production, ten = Features(10, 4, history=True, ddos_pairs=50_000), TOOLS / "definitions.json"
         for load in self.replay(2_000, 40, 20), self.replay(20_000, 24, 12), self.replay(100_000, 10, 3):
-            yield row("One definition, no history", self.server(load, "--define", self.one, "--history-memory", 0), 1_000, 48_000, Features(1))
-            yield row("Ten definitions, history", self.server(load, "--define", ten), 1_000, 48_000, Features(10, history=True))
+            yield row(
+                "One definition, no history",
+                self.server(load, "--define", self.one, "--history-memory", 0),
+                1_000,
+                48_000,
+                Features(1),
+            )
+            yield row(
+                "Ten definitions, history",
+                self.server(load, "--define", ten),
+                1_000,
+                48_000,
+                Features(10, history=True),
+            )
             yield row("Production", self.production(load, "10.128.0.0/16"), 1_000, 48_000, production)
-        yield row("Ordinary site", self.production(self.site(160, 40), "10.0.0.0/8"), 5_016, 16_000, production._replace(ddos_pairs=8_000))
+        yield row(
+            "Ordinary site",
+            self.production(self.site(160, 40), "10.0.0.0/8"),
+            5_016,
+            16_000,
+            production._replace(ddos_pairs=8_000),
+        )
 
     def history(self) -> Table:
         capture = self.capture(int(200_000 * self.scale), 10_000)
@@ -263,10 +336,23 @@ class Benchmark:
 
     def queries(self) -> Table:
         capture = self.work / "fabric.pcap"
-        run(weir(), "simulate", "--write", capture, "--leaves", int(750 * self.scale), "--mice", int(20_000 * self.scale), *FABRIC.split())
+        run(
+            weir(),
+            "simulate",
+            "--write",
+            capture,
+            "--leaves",
+            int(750 * self.scale),
+            "--mice",
+            int(20_000 * self.scale),
+            *FABRIC.split(),
+        )
         replay = ["--replay", capture, "--replay-pace", "fast", "--replay-end", "hold"]
         yield ["Query", "Single server", "Cluster"]
-        with serving(*replay, "--define", self.one, "--history-memory", 0) as server, self.cluster(*replay) as (front, _):
+        with (
+            serving(*replay, "--define", self.one, "--history-memory", 0) as server,
+            self.cluster(*replay) as (front, _),
+        ):
             server.wait_line("replayed ", 120)
             for name, path in QUERIES.items():
                 yield [name, median_latency(server, path), median_latency(front, path)]
@@ -283,7 +369,7 @@ def replace_table(page: str, name: str, table: Table) -> str:
     processor = next(iter(re.findall(r"model name\s*: (.*)", proc("cpuinfo"))), os.uname().machine)
     lines += ["", f"Weir {version} on {os.cpu_count()} cores of {processor}."]
     start = page.index(f"<!-- {name} -->")
-    return page[:start] + "\n".join([f"<!-- {name} -->", *lines, ""]) + page[page.index("<!-- end -->", start):]
+    return page[:start] + "\n".join([f"<!-- {name} -->", *lines, ""]) + page[page.index("<!-- end -->", start) :]
 
 
 def main() -> None:
@@ -291,14 +377,24 @@ def main() -> None:
     parser.add_argument("executable")
     parser.add_argument("--only", choices=["live", "sizing", "history", "queries"], help="measure one table")
     parser.add_argument("--smoke", action="store_true", help="use a fiftieth of the load, and leave the page unchanged")
-    parser.add_argument("--captures", type=pathlib.Path, default=CACHE / "benchmark", help="where 1.5 GB of generated captures are cached")
+    parser.add_argument(
+        "--captures",
+        type=pathlib.Path,
+        default=CACHE / "benchmark",
+        help="where 1.5 GB of generated captures are cached",
+    )
     arguments = parser.parse_args()
     os.environ["WEIR"] = shutil.which(arguments.executable) or parser.error(f"{arguments.executable} is not executable")
     if is_isolated := ctypes.CDLL(None).unshare(CLONE_NEWNET) == 0:
         run("ip", "link", "set", "lo", "up")
     with tempfile.TemporaryDirectory() as work:
         benchmark = Benchmark(pathlib.Path(work), arguments.captures, 0.02 if arguments.smoke else 1)
-        for name, measure in {"live": benchmark.live, "sizing": benchmark.sizing, "history": benchmark.history, "queries": benchmark.queries}.items():
+        for name, measure in {
+            "live": benchmark.live,
+            "sizing": benchmark.sizing,
+            "history": benchmark.history,
+            "queries": benchmark.queries,
+        }.items():
             if arguments.only not in (None, name):
                 continue
             if name in ("live", "sizing") and not is_isolated:

@@ -19,13 +19,17 @@ def changed_modules(top: pathlib.Path) -> set[str]:
 
 def affected_tests(changed: set[str], top: pathlib.Path) -> list[str]:
     """The names of the test targets to run."""
-    text = subprocess.run(["swift", "package", "dump-package"], cwd=top, capture_output=True, text=True, check=True).stdout
+    text = subprocess.run(
+        ["swift", "package", "dump-package"], cwd=top, capture_output=True, text=True, check=True
+    ).stdout
     targets = json.loads(text)["targets"]
     affected = set(changed)
     while True:
         more = {target["name"] for target in targets if affected & _needs(target)} - affected
         if not more:
-            return sorted(target["name"] for target in targets if target["type"] == "test" and target["name"] in affected)
+            return sorted(
+                target["name"] for target in targets if target["type"] == "test" and target["name"] in affected
+            )
         affected |= more
 
 

@@ -33,10 +33,18 @@ def core_tests() -> list[str]:
 
 
 def pytest_command(report: pathlib.Path) -> list[str]:
-    """Prefers Debian's interpreter: the first python3 on the path may be another build, which does not see Debian's packages."""
+    """Prefers Debian's interpreter: the first python3 on the path may be another build, which does not see Debian's
+    packages."""
     candidates = [path for path in ("/usr/bin/python3", "python3") if shutil.which(path)]
     probe = ["-c", "import pytest, pytest_timeout, xdist"]
-    python = next((path for path in candidates if not subprocess.run([path, *probe], capture_output=True, check=False).returncode), "python3")
+    python = next(
+        (
+            path
+            for path in candidates
+            if not subprocess.run([path, *probe], capture_output=True, check=False).returncode
+        ),
+        "python3",
+    )
     return [python, "-m", "pytest", "-q", f"--junitxml={report}"]
 
 
@@ -66,4 +74,7 @@ def _read_case(case: ElementTree.Element) -> ProcessTest:
         skip_reason=skip_reason,
         skip_messages=skip_messages,
         notes=[f"{name}: {value}" for name, value in properties if name in ("figure", "skipped check")],
-        log="\n".join(line for part in output for line in (part.text or "").splitlines() if line and " Captured " not in line))
+        log="\n".join(
+            line for part in output for line in (part.text or "").splitlines() if line and " Captured " not in line
+        ),
+    )

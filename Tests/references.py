@@ -31,15 +31,30 @@ SEE_ALSO = {
 
 def prometheus_table(text: str) -> list[str]:
     types = dict(re.findall(r"^# TYPE (\S+) (\S+)$", text, re.M))
-    rows = [f"| `{name}` | {types[name]} | {description} |" for name, description in re.findall(r"^# HELP (\S+) (.*)$", text, re.M)]
+    rows = [
+        f"| `{name}` | {types[name]} | {description} |"
+        for name, description in re.findall(r"^# HELP (\S+) (.*)$", text, re.M)
+    ]
     return ["| Metric | Type | Description |", "| --- | --- | --- |", *rows]
 
 
 def server_metrics() -> str:
     """Weir's own metrics, from the HELP lines of a running cluster with a member of every role."""
-    cluster = Cluster(workers=1, node_options=["--cluster-hostname", "127.0.0.1"],
-                      options=["--http-hostname", "127.0.0.1", "--cluster-address", "127.0.0.1",
-                               "--bgp-start", "--bgp-address", "127.0.0.1", "--bgp-port", "0"])
+    cluster = Cluster(
+        workers=1,
+        node_options=["--cluster-hostname", "127.0.0.1"],
+        options=[
+            "--http-hostname",
+            "127.0.0.1",
+            "--cluster-address",
+            "127.0.0.1",
+            "--bgp-start",
+            "--bgp-address",
+            "127.0.0.1",
+            "--bgp-port",
+            "0",
+        ],
+    )
     try:
         cluster.add_ingest("ingest-1", "--sflow-address", "127.0.0.1", "--sflow-port", "0")
         front = cluster.front
@@ -47,14 +62,24 @@ def server_metrics() -> str:
         # Some BGP metrics exist only for a neighbor whose routes are used.
         front.ask("/bgp/neighbor/edge/json", "PUT", body=json.dumps({"address": "127.0.0.1", "as": 65000}))
         front.ask("/bgp/source/edge/json", "PUT", body=json.dumps({"agents": ["192.0.2.1"], "neighbor": "edge"}))
-        wait_until("the neighbor has a RIB", lambda: "sflow_bgp_neighbor_prefixes" in front.get("/prometheus/bgp/txt").text, 30)
-        tables = [line for path in SERVER_METRICS for line in ("", f"### {path}", "", *prometheus_table(front.get(path).text))]
+        wait_until(
+            "the neighbor has a RIB", lambda: "sflow_bgp_neighbor_prefixes" in front.get("/prometheus/bgp/txt").text, 30
+        )
+        tables = [
+            line for path in SERVER_METRICS for line in ("", f"### {path}", "", *prometheus_table(front.get(path).text))
+        ]
     finally:
         cluster.close()
-    return "\n".join([
-        "", "## Server metrics", "",
-        "Weir exports its own health in Prometheus format. [Monitoring](monitoring.md) covers scraping, alerts and dashboards.",
-        *tables, ""])
+    return "\n".join(
+        [
+            "",
+            "## Server metrics",
+            "",
+            "Weir exports its own health in Prometheus format. [Monitoring](monitoring.md) covers scraping, alerts and dashboards.",
+            *tables,
+            "",
+        ]
+    )
 
 
 def page(topic: str) -> str:

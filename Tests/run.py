@@ -33,10 +33,25 @@ TOP = pathlib.Path(__file__).resolve().parent.parent
 SCRATCH = pathlib.Path(os.environ.get("SWIFT_SCRATCH", pathlib.Path.home() / ".cache/weir/build"))
 # Python files other than tests, for which mypy's rules are strict.
 TYPED = [
-    "Tests/run.py", "Tests/steps.py", "Tests/changes.py", "Tests/process_tests.py", "Tests/references.py", "Tests/skips.py",
-    "cluster/measure.py", "cluster/day.py", "k8s/testbed-tee.py", "Tests/benchmark.py", "deploy/sbom.py", "deploy/tarball/lower_glibc.py",
-    "Tests/Load", "Tests/Releases", "Tests/process/weirtest/compatibility", "Tests/process/weirtest/inputs.py",
-    "Tests/process/weirtest/release_catalog.py"]
+    "Tests/run.py",
+    "Tests/steps.py",
+    "Tests/formatting.py",
+    "Tests/changes.py",
+    "Tests/process_tests.py",
+    "Tests/references.py",
+    "Tests/skips.py",
+    "cluster/measure.py",
+    "cluster/day.py",
+    "k8s/testbed-tee.py",
+    "Tests/benchmark.py",
+    "deploy/sbom.py",
+    "deploy/tarball/lower_glibc.py",
+    "Tests/Load",
+    "Tests/Releases",
+    "Tests/process/weirtest/compatibility",
+    "Tests/process/weirtest/inputs.py",
+    "Tests/process/weirtest/release_catalog.py",
+]
 PROGRAM = SCRATCH / "release/release/weir"
 DEBUG_PROGRAM = SCRATCH / "test/debug/weir"
 # Not `swift test`, which locks the build's folder.
@@ -46,7 +61,8 @@ FUZZER = SCRATCH / "fuzz/release/weir-fuzz"
 CORES = len(os.sched_getaffinity(0))
 # With more, a cluster would not get enough CPU time for its traffic.
 PROCESS_TESTS_AT_ONCE = 3
-# Within a group of Swift tests that wait. If hundreds start together, a task waits longer for a thread than the timeouts under test.
+# Within a group of Swift tests that wait. If hundreds start together, a task waits longer for a thread than the
+# timeouts under test.
 WAITING_TESTS_AT_ONCE = 8
 # More timeouts than this are not explained by a slow machine.
 RETRIES_MAX = 5
@@ -60,17 +76,24 @@ FUZZ_SECONDS = int(os.environ.get("FUZZ_SECONDS", "30"))
 
 # Whole modules for the dependencies too (see Package.swift). The package manager needs an index, but only of our code.
 TEST_BUILD_FLAGS = [
-    "-whole-module-optimization", "-disable-batch-mode", "-no-emit-module-separately-wmo", "-num-threads", "2",
-    "-index-ignore-system-modules", "-use-ld=lld"]
+    "-whole-module-optimization",
+    "-disable-batch-mode",
+    "-no-emit-module-separately-wmo",
+    "-num-threads",
+    "2",
+    "-index-ignore-system-modules",
+    "-use-ld=lld",
+]
 
-# Tests with sockets wait and have deadlines: they run in parallel, but those with deadlines of seconds in another process than
-# those that query a whole server. The pattern is matched with MODULE.SUITE/TEST; RestAPITests has a suite FlowExportTests, too.
-# The suites that are left out only compute, and would keep the threads from the others.
+# Tests with sockets wait and have deadlines: they run in parallel, but those with deadlines of seconds in another
+# process than those that query a whole server. The pattern is matched with MODULE.SUITE/TEST; RestAPITests has a suite
+# FlowExportTests, too. The suites that are left out only compute, and would keep the threads from the others.
 SERVERS = "RestAPITests|IngestTests"
 SOCKETS = (
     r"TransportTests\.(?!TLSTests|GzipTests|MessageFramingTests|PeerSessionTests)"
     r"|ClusterStoreTests\.(?!TenureTests|DocumentTests|OwnValueTests|.*timesAreWritten)|ClusterRPCTests"
-    r"|^FlowExportTests\.(?!IPFIX)|^WorkerTests\.(FetchTests|OlderMapTests)")
+    r"|^FlowExportTests\.(?!IPFIX)|^WorkerTests\.(FetchTests|OlderMapTests)"
+)
 # Started first, or they would be left to run alone at the end.
 LONGEST = ["ShardEngineTests", "WorkerTests"]
 
@@ -101,7 +124,9 @@ class Run:
         for skip in skips:
             if self.allowed_skips is not None and not any(allowed.allows(skip) for allowed in self.allowed_skips):
                 advice = f"Provide what the test needs, or list the skip with its reason in Tests/{ALLOWED_SKIPS.name}."
-                self.results.report(f"unlisted skip: {skip.test}", Outcome(1, "", 0), failed=1, note=skip.message, details=advice)
+                self.results.report(
+                    f"unlisted skip: {skip.test}", Outcome(1, "", 0), failed=1, note=skip.message, details=advice
+                )
 
     def step(self, name: str, *command: str | pathlib.Path, limit: float, **environment: str) -> bool:
         """Runs a step, which passes, fails, or cannot be tested here."""
@@ -126,25 +151,50 @@ class Run:
     def lint(self) -> None:
         self.step("repository rules: self-test", "python3", "Tests/lint.py", "--self-test", limit=60)
         self.step("repository rules", "python3", "Tests/lint.py", limit=60)
-        self.step("swift format", "swift", "format", "lint", "--strict", "-r", "-p", "Sources", "Tests", "Package.swift", limit=120)
+        self.step("formatting", "python3", "Tests/formatting.py", "--check", limit=240, NO_COLOR="1")
         self.step("ruff", "ruff", "check", "--quiet", ".", limit=60)
         self.step("mypy", "mypy", *TYPED, limit=120, MYPYPATH="Tests/process")
-        modules = [str(path) for path in sorted(TOP.glob("Sources/API/WebUI/Pages/**/*.js")) if path.read_text().startswith("// @ts-check")]
+        modules = [
+            str(path)
+            for path in sorted(TOP.glob("Sources/API/WebUI/Pages/**/*.js"))
+            if path.read_text().startswith("// @ts-check")
+        ]
         for tool in ["lint", "check"]:
-            self.step(f"deno {tool}", "deno", tool, "--config", ".deno.json", *modules, limit=120, NO_COLOR="1", DENO_NO_UPDATE_CHECK="1")
-        scripts = subprocess.run(["git", "ls-files", "*.sh", "deploy/debian/p*", ".ci/run"], capture_output=True, text=True, check=True)
+            self.step(
+                f"deno {tool}",
+                "deno",
+                tool,
+                "--config",
+                ".deno.json",
+                *modules,
+                limit=120,
+                NO_COLOR="1",
+                DENO_NO_UPDATE_CHECK="1",
+            )
+        scripts = subprocess.run(
+            ["git", "ls-files", "*.sh", "deploy/debian/p*", ".ci/run"], capture_output=True, text=True, check=True
+        )
         self.step("shellcheck", "shellcheck", "-S", "warning", *scripts.stdout.split(), limit=60)
 
     def build(self, name: str, folder: str, options: list[str], compiler_flags: list[str], **environment: str) -> bool:
         """Builds with the processor time that the other steps leave."""
-        command = ["bash", "deploy/compile.sh", folder, *options, *(word for flag in compiler_flags for word in ("-Xswiftc", flag))]
-        return self.report(f"swift build ({name})", self.sessions.run(command, BUILD_SECONDS, environment, low_priority=True))
+        command = [
+            "bash",
+            "deploy/compile.sh",
+            folder,
+            *options,
+            *(word for flag in compiler_flags for word in ("-Xswiftc", flag)),
+        ]
+        return self.report(
+            f"swift build ({name})", self.sessions.run(command, BUILD_SECONDS, environment, low_priority=True)
+        )
 
     def build_tests(self) -> bool:
         return self.build("tests", "test", ["--build-tests"], TEST_BUILD_FLAGS)
 
     def retry_later(self, name: str, outcome: Outcome, log: str, test: Callable[[], None]) -> None:
-        """Queues a test that timed out. Its log is always printed: a value that never becomes right also ends as a timeout."""
+        """Queues a test that timed out. Its log is always printed: a value that never becomes right also ends as a
+        timeout."""
         self.timed_out.append((name, test))
         self.results.report(name, outcome, note="timed out, will be retried once", details=log, mark="RETRY")
 
@@ -169,7 +219,9 @@ class Run:
             # The line that begins a test case shows its arguments, which may have many lines.
             details = re.sub(r"^(◇ (?s:.*?) started\.|✔.*)\n", "", outcome.log, flags=re.MULTILINE)
             if not tests.total:
-                details += "".join(re.findall(r"^◇ Test .*", outcome.log, re.MULTILINE)[-1:])  # the test in which it died
+                details += "".join(
+                    re.findall(r"^◇ Test .*", outcome.log, re.MULTILINE)[-1:]
+                )  # the test in which it died
             if may_retry and outcome.status == 1 and tests.has_only_timeouts:
                 return self.retry_later(name, outcome, details, partial(self.swift_tests, f"{name} (retry)", *options))
         self.results.report(name, outcome, passed, failed, len(tests.skips), f"{tests.total} tests", details)
@@ -183,8 +235,8 @@ class Run:
             self.results.time(name, outcome.seconds)
 
     def swift_modules(self, modules: list[str] | None = None) -> None:
-        """Runs the tests of these modules, or of all. Those that compute have a process for each module and take turns in it,
-        so that the time of each is its own."""
+        """Runs the tests of these modules, or of all. Those that compute have a process for each module and take turns
+        in it, so that the time of each is its own."""
         listed = self.outcome(*SWIFT_TESTS, "--list-tests", limit=60)
         tests = re.findall(r"^\w+\..*", listed.log, re.MULTILINE)
         if listed.status or not tests:
@@ -194,12 +246,19 @@ class Run:
         waiting = {"sockets": f"{chosen}.*({SOCKETS})", "servers": f"{chosen}.*({SERVERS})"}
         jobs = [
             partial(self.swift_tests, f"swift test ({name})", "--filter", pattern, may_retry=True)
-            for name, pattern in waiting.items() if any(re.search(pattern, test) for test in tests)]
+            for name, pattern in waiting.items()
+            if any(re.search(pattern, test) for test in tests)
+        ]
         either = f"{SERVERS}|{SOCKETS}"
-        computing = collections.Counter(test.partition(".")[0] for test in tests if re.search(chosen, test) and not re.search(either, test))
+        computing = collections.Counter(
+            test.partition(".")[0] for test in tests if re.search(chosen, test) and not re.search(either, test)
+        )
         jobs += [
-            partial(self.swift_tests, f"swift test ({module})", "--filter", rf"^{module}\.", "--skip", either, computes=True)
-            for module in sorted(computing, key=lambda module: (module not in LONGEST, -computing[module]))]
+            partial(
+                self.swift_tests, f"swift test ({module})", "--filter", rf"^{module}\.", "--skip", either, computes=True
+            )
+            for module in sorted(computing, key=lambda module: (module not in LONGEST, -computing[module]))
+        ]
         in_parallel(jobs, CORES + len(waiting))
 
     def swift(self) -> None:
@@ -212,27 +271,47 @@ class Run:
 
     def process_tests(self, program: pathlib.Path, selection: list[str], is_retry: bool = False) -> None:
         """Runs pytest with the arguments in `selection`, and reports each test."""
-        # The scheduler `loadgroup` hands out tests one by one; `load` would give a batch of the longest ones to one worker.
+        # The scheduler `loadgroup` hands out tests one by one; `load` would give a batch of the longest ones to one
+        # worker.
         parallel = [] if is_retry else ["-n", str(PROCESS_TESTS_AT_ONCE), "--dist", "loadgroup"]
         report = self.reports / (f"process-retry-{self.results.retries}.xml" if is_retry else "process.xml")
         report.unlink(missing_ok=True)
         outcome = self.outcome(
-            *pytest_command(report), *parallel, *selection, limit=PYTEST_SECONDS, WEIR=str(program), SEED=str(SEED),
-            TEST_SLOT=str(self.slot))
+            *pytest_command(report),
+            *parallel,
+            *selection,
+            limit=PYTEST_SECONDS,
+            WEIR=str(program),
+            SEED=str(SEED),
+            TEST_SLOT=str(self.slot),
+        )
         tests = read_report(report)
         for test in sorted(tests, key=lambda test: test.id):
             self.report_process_test(test, program, is_retry)
         # Any other status means that pytest itself failed, selected nothing, was killed or left processes behind.
         is_complete = bool(tests) and outcome.status == int(any(test.has_failed for test in tests))
         self.results.report(
-            "pytest", outcome, failed=int(not is_complete), note=f"{len(tests)} tests, SEED={SEED}, report: {report}",
-            details="" if is_complete else outcome.log, mark="done" if is_complete else "")
+            "pytest",
+            outcome,
+            failed=int(not is_complete),
+            note=f"{len(tests)} tests, SEED={SEED}, report: {report}",
+            details="" if is_complete else outcome.log,
+            mark="done" if is_complete else "",
+        )
 
     def report_process_test(self, test: ProcessTest, program: pathlib.Path, is_retry: bool) -> None:
-        name, outcome = test.id + (" (retry)" if is_retry else ""), Outcome(int(test.has_failed), test.log, test.seconds)
+        name, outcome = (
+            test.id + (" (retry)" if is_retry else ""),
+            Outcome(int(test.has_failed), test.log, test.seconds),
+        )
         self.results.time(name, test.seconds)
         if test.is_timeout and not is_retry:
-            self.retry_later(name, outcome, test.log, partial(self.process_tests, program, [f"{self.process_folder}/{test.id}"], True))
+            self.retry_later(
+                name,
+                outcome,
+                test.log,
+                partial(self.process_tests, program, [f"{self.process_folder}/{test.id}"], True),
+            )
             return
         if test.has_failed or (is_retry and test.skip_reason is not None):
             self.results.report(name, outcome, failed=1, details=test.log)
@@ -251,18 +330,31 @@ class Run:
 
     def incident_bench(self) -> None:
         """It reuses the optimized modules of the program."""
-        if self.build("incident bench", "release", ["-c", "release", "--static-swift-stdlib", "--product", INCIDENT_BENCH.name], []):
-            self.report("incident bench", self.sessions.run([str(INCIDENT_BENCH), "--seeds", "0..<300"], 600, {}, low_priority=True))
-            # GPU scenarios are expensive, so these are few: a failed NIC link, errors that a checkpoint interrupts, and a successor job.
+        if self.build(
+            "incident bench",
+            "release",
+            ["-c", "release", "--static-swift-stdlib", "--product", INCIDENT_BENCH.name],
+            [],
+        ):
+            self.report(
+                "incident bench",
+                self.sessions.run([str(INCIDENT_BENCH), "--seeds", "0..<300"], 600, {}, low_priority=True),
+            )
+            # GPU scenarios are expensive, so these are few: a failed NIC link, errors that a checkpoint interrupts, and
+            # a successor job.
             for seeds in ("3..<4", "11..<12", "58..<59"):
                 command = [str(INCIDENT_BENCH), "--gpu-seeds", seeds]
-                self.report(f"incident bench, GPU seeds {seeds}", self.sessions.run(command, 600, {}, low_priority=True))
+                self.report(
+                    f"incident bench, GPU seeds {seeds}", self.sessions.run(command, 600, {}, low_priority=True)
+                )
 
     def retry_timeouts(self) -> None:
         """Reruns each test that timed out: once, alone, and with the same seed."""
         for name, test in self.timed_out:
             if len(self.timed_out) > RETRIES_MAX:
-                self.results.report(name, Outcome(1, "", 0), failed=1, note=f"not retried: more than {RETRIES_MAX} tests timed out")
+                self.results.report(
+                    name, Outcome(1, "", 0), failed=1, note=f"not retried: more than {RETRIES_MAX} tests timed out"
+                )
             else:
                 self.results.retries += 1
                 test()
@@ -280,19 +372,36 @@ class Run:
         grown = SCRATCH / "fuzz/corpus" / parser
         grown.mkdir(parents=True, exist_ok=True)
         with tempfile.TemporaryDirectory() as found:
-            # The leak detector does not recognise pointers with Swift's tag bits, and therefore reports permanent tables as
-            # leaks.
+            # The leak detector does not recognise pointers with Swift's tag bits, and therefore reports permanent
+            # tables as leaks.
             outcome = self.sessions.run(
-                [str(FUZZER), parser, f"-max_total_time={seconds}", "-rss_limit_mb=1024", "-timeout=10", "-max_len=16384",
-                 "-print_final_stats=1", f"-artifact_prefix={found}/", str(grown), f"Tests/Fuzz/corpus/{parser}"],
-                seconds + 90, {"SWIFT_BACKTRACE": "enable=no", "ASAN_OPTIONS": "detect_leaks=0"})
+                [
+                    str(FUZZER),
+                    parser,
+                    f"-max_total_time={seconds}",
+                    "-rss_limit_mb=1024",
+                    "-timeout=10",
+                    "-max_len=16384",
+                    "-print_final_stats=1",
+                    f"-artifact_prefix={found}/",
+                    str(grown),
+                    f"Tests/Fuzz/corpus/{parser}",
+                ],
+                seconds + 90,
+                {"SWIFT_BACKTRACE": "enable=no", "ASAN_OPTIONS": "detect_leaks=0"},
+            )
             for path in pathlib.Path(found).iterdir():
                 outcome.log += f"\n{path.name}, in Base64; add it to Tests/Fuzz/corpus/{parser} with the fix:\n"
                 outcome.log += base64.b64encode(path.read_bytes()).decode()
         rate = re.search(r"average_exec_per_sec: *(\d+)", outcome.log)
         self.results.report(
-            f"fuzzing: {parser}", outcome, passed=int(not outcome.status), failed=int(bool(outcome.status)),
-            note=f"{rate[1]} inputs/s" if rate else "", details=outcome.log if outcome.status else "")
+            f"fuzzing: {parser}",
+            outcome,
+            passed=int(not outcome.status),
+            failed=int(bool(outcome.status)),
+            note=f"{rate[1]} inputs/s" if rate else "",
+            details=outcome.log if outcome.status else "",
+        )
 
 
 def core(run: Run) -> None:
@@ -315,8 +424,8 @@ def run_parts(run: Run, parts: list[str]) -> None:
 
 
 def quick(run: Run) -> None:
-    """Runs the tests that a change in one module may break: its own, those of dependent modules, and one test of the whole
-    program. Properties get fewer seeds."""
+    """Runs the tests that a change in one module may break: its own, those of dependent modules, and one test of the
+    whole program. Properties get fewer seeds."""
     os.environ["FEW_SEEDS"] = "1"
 
     def tests() -> None:
@@ -330,16 +439,37 @@ def quick(run: Run) -> None:
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(prog="bash Tests/run.sh", description="Runs the core tests, or others.", allow_abbrev=False)
+    parser = argparse.ArgumentParser(
+        prog="bash Tests/run.sh", description="Runs the core tests, or others.", allow_abbrev=False
+    )
     choice = parser.add_mutually_exclusive_group()
     choice.add_argument("--extended", action="store_true", help="run all process tests, the benches and the fuzzer")
-    choice.add_argument("--only", type=lambda part: "lint" if part == "house" else part, choices=PARTS, help="run one part")
-    choice.add_argument("-k", metavar="EXPRESSION", dest="keyword", help="run the process tests that match, as `pytest -k` does")
-    choice.add_argument("--filter", metavar="NAME", help="run the Swift tests whose name matches, as `swift test --filter` does")
-    choice.add_argument("--quick", action="store_true", help="run the tests affected by uncommitted changes, or else by the last commit")
-    parser.add_argument("--program", type=pathlib.Path, metavar="PATH", help="with -k: test this executable instead of building one")
-    parser.add_argument("--strict", action="store_true", help=f"fail for each skip that Tests/{ALLOWED_SKIPS.name} does not list")
-    parser.add_argument("--allow-skips", type=pathlib.Path, action="append", default=[], metavar="FILE", help="--strict, with one more list")
+    choice.add_argument(
+        "--only", type=lambda part: "lint" if part == "house" else part, choices=PARTS, help="run one part"
+    )
+    choice.add_argument(
+        "-k", metavar="EXPRESSION", dest="keyword", help="run the process tests that match, as `pytest -k` does"
+    )
+    choice.add_argument(
+        "--filter", metavar="NAME", help="run the Swift tests whose name matches, as `swift test --filter` does"
+    )
+    choice.add_argument(
+        "--quick", action="store_true", help="run the tests affected by uncommitted changes, or else by the last commit"
+    )
+    parser.add_argument(
+        "--program", type=pathlib.Path, metavar="PATH", help="with -k: test this executable instead of building one"
+    )
+    parser.add_argument(
+        "--strict", action="store_true", help=f"fail for each skip that Tests/{ALLOWED_SKIPS.name} does not list"
+    )
+    parser.add_argument(
+        "--allow-skips",
+        type=pathlib.Path,
+        action="append",
+        default=[],
+        metavar="FILE",
+        help="--strict, with one more list",
+    )
     arguments = parser.parse_args()
     if arguments.program and not arguments.keyword:
         parser.error("--program requires -k")

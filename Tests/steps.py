@@ -43,8 +43,16 @@ class Results:
         self._lock = threading.Lock()
 
     def report(
-            self, name: str, outcome: Outcome, passed: int = 0, failed: int = 0, skipped: int = 0, note: str = "", details: str = "",
-            mark: str = "") -> None:
+        self,
+        name: str,
+        outcome: Outcome,
+        passed: int = 0,
+        failed: int = 0,
+        skipped: int = 0,
+        note: str = "",
+        details: str = "",
+        mark: str = "",
+    ) -> None:
         """Prints a line for a step, with `details` below it, indented."""
         mark = mark or ("FAIL" if failed else "skip" if skipped and not passed else "ok")
         with self._lock:
@@ -72,7 +80,9 @@ class Results:
             print(f"Failed: {name}")
         minutes, seconds = divmod(round(time.monotonic() - self._began), 60)
         used = os.times()
-        print(f"Total: {minutes} min {seconds} s elapsed, {used.children_user + used.children_system:.0f} s of CPU time.")
+        print(
+            f"Total: {minutes} min {seconds} s elapsed, {used.children_user + used.children_system:.0f} s of CPU time."
+        )
         print(f"Retries after a timeout: {self.retries}")
         print(f"{self.passed} passed, {self.failed} failed, {self.skipped} skipped", flush=True)
         return 1 if self.failed else 0
@@ -86,15 +96,29 @@ class Sessions:
         self._lock = threading.Lock()
         self.is_ending = False
 
-    def run(self, command: Sequence[str], limit: float, environment: Mapping[str, str] | None = None, low_priority: bool = False) -> Outcome:
-        """Runs a command for at most `limit` seconds of fair time. Processes that it leaves behind are ended, and count as a
-        failure."""
+    def run(
+        self,
+        command: Sequence[str],
+        limit: float,
+        environment: Mapping[str, str] | None = None,
+        low_priority: bool = False,
+    ) -> Outcome:
+        """Runs a command for at most `limit` seconds of fair time. Processes that it leaves behind are ended, and count
+        as a failure."""
         if self.is_ending:
             return Outcome(1, "Not started: the run was interrupted.", 0)
         began, deadline = time.monotonic(), fairtime.now() + limit
-        with tempfile.TemporaryFile() as output, subprocess.Popen(
-                command, stdin=subprocess.DEVNULL, stdout=output, stderr=subprocess.STDOUT, start_new_session=True,
-                env={**os.environ, **(environment or {})}) as process:
+        with (
+            tempfile.TemporaryFile() as output,
+            subprocess.Popen(
+                command,
+                stdin=subprocess.DEVNULL,
+                stdout=output,
+                stderr=subprocess.STDOUT,
+                start_new_session=True,
+                env={**os.environ, **(environment or {})},
+            ) as process,
+        ):
             with self._lock:
                 self._running.add(process.pid)
             if low_priority:
@@ -125,7 +149,8 @@ class Sessions:
 
 
 def collect(process: subprocess.Popen[bytes]) -> float | None:
-    """Like `poll`, but returns the CPU seconds of a process that has ended, with those of the children that it has waited for."""
+    """Like `poll`, but returns the CPU seconds of a process that has ended, with those of the children that it has
+    waited for."""
     has_ended, status, used = os.wait4(process.pid, os.WNOHANG)
     if not has_ended:
         return None
@@ -134,7 +159,8 @@ def collect(process: subprocess.Popen[bytes]) -> float | None:
 
 
 def lower_priority(session: int) -> None:
-    """Lowers the priority of a new session. Linux shares processors among processes or, with autogroups, among sessions (sched(7))."""
+    """Lowers the priority of a new session. Linux shares processors among processes or, with autogroups, among sessions
+    (sched(7))."""
     with contextlib.suppress(OSError):
         os.setpriority(os.PRIO_PGRP, session, NICENESS)
         # Linux limits users other than root to ten such changes per second.
@@ -164,11 +190,26 @@ class SwiftTests:
         bad = re.findall(r"^✘ Test (?!run with ).* failed after .* with \d+ issues?\.$", log, re.MULTILINE)
         skips = [
             Skip(test, message)
-            for test, message in re.findall(r'^➜ Test (.*?) (?:skipped|was cancelled[^:\n]*)(?:: "(.*)")?', log, re.MULTILINE)]
-        ended = re.findall(r"^[✔✘] Test (?!run with )(.*?)(?: with \d+ test cases?)? (?:passed|failed) after ([\d.]+) seconds", log, re.MULTILINE)
-        timeouts = [issue for issue in re.findall(r"^✘ .* recorded an issue.*(?:\n↳.*)*", log, re.MULTILINE) if SWIFT_TIMEOUT.search(issue)]
+            for test, message in re.findall(
+                r'^➜ Test (.*?) (?:skipped|was cancelled[^:\n]*)(?:: "(.*)")?', log, re.MULTILINE
+            )
+        ]
+        ended = re.findall(
+            r"^[✔✘] Test (?!run with )(.*?)(?: with \d+ test cases?)? (?:passed|failed) after ([\d.]+) seconds",
+            log,
+            re.MULTILINE,
+        )
+        timeouts = [
+            issue
+            for issue in re.findall(r"^✘ .* recorded an issue.*(?:\n↳.*)*", log, re.MULTILINE)
+            if SWIFT_TIMEOUT.search(issue)
+        ]
         # Compared with the library's own count, so that an issue in an unknown format prevents a retry.
         issues = re.findall(r"^✘ Test run with .* failed after .* with (\d+) issues?\.$", log, re.MULTILINE)
         return SwiftTests(
-            int(totals[-1]) if totals else 0, len(bad), skips, {name: float(seconds) for name, seconds in ended},
-            has_only_timeouts=issues == [str(len(timeouts))])
+            int(totals[-1]) if totals else 0,
+            len(bad),
+            skips,
+            {name: float(seconds) for name, seconds in ended},
+            has_only_timeouts=issues == [str(len(timeouts))],
+        )

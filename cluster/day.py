@@ -1,11 +1,12 @@
-"""A day in the life of a cluster, within minutes: nine nodes, steady traffic, and every ten seconds a fault. One process gets the same
-traffic. When a fault is over, both must give the same answers and have reported the same events. Prints a line for each fault, and ends with 1
-if a cluster did not recover, if an answer lacked ports without a word, or if anything differed although no shard was lost.
+"""A day in the life of a cluster, within minutes: nine nodes, steady traffic, and every ten seconds a fault. One
+process gets the same traffic. When a fault is over, both must give the same answers and have reported the same events.
+Prints a line for each fault, and ends with 1 if a cluster did not recover, if an answer lacked ports without a word, or
+if anything differed although no shard was lost.
 
     PYTHONPATH=Tests/process WEIR=$(bash deploy/build.sh) python3 cluster/day.py --minutes 60 --seed 7
 
-`--fault rolled --fault scaled` tries only these; they are the methods of `Day`. Faults that this machine does not allow are left out: a full disk
-needs the right to mount one.
+`--fault rolled --fault scaled` tries only these; they are the methods of `Day`. Faults that this machine does not allow
+are left out: a full disk needs the right to mount one.
 """
 
 import argparse
@@ -129,13 +130,24 @@ class SmallDisk:
 class Day:
     """The cluster with its faults. Each returns when the cause is gone, and the cluster may recover."""
 
-    def __init__(self, cluster: Cluster, clock: WrongClock | None, etcd: Etcd | None, disk: SmallDisk | None, seed: int) -> None:
+    def __init__(
+        self, cluster: Cluster, clock: WrongClock | None, etcd: Etcd | None, disk: SmallDisk | None, seed: int
+    ) -> None:
         self.cluster, self.clock, self.etcd, self.disk, self.random = cluster, clock, etcd, disk, random.Random(seed)
         self.is_well = True
         self.stopped: set[Coordinator] = set()
         self.faults: list[Callable[[], str]] = [
-            self.worker_killed, self.two_workers_killed, self.worker_paused, self.worker_paused_for_long, self.leader_killed,
-            self.leader_hangs, self.link_cut, self.definitions_in_bulk, self.rolled, self.scaled]
+            self.worker_killed,
+            self.two_workers_killed,
+            self.worker_paused,
+            self.worker_paused_for_long,
+            self.leader_killed,
+            self.leader_hangs,
+            self.link_cut,
+            self.definitions_in_bulk,
+            self.rolled,
+            self.scaled,
+        ]
         if clock:
             self.faults.append(self.clock_set)
         if etcd:
@@ -154,6 +166,7 @@ class Day:
     def leader(self) -> Coordinator:
         def found() -> Coordinator | None:
             return next((node for node in self.coordinators() if node.leads), None)
+
         leader: Coordinator = wait_until("somebody leads", found, RECOVERY_SECONDS)
         return leader
 
@@ -226,6 +239,7 @@ class Day:
         def put(number: int) -> int:
             body = json.dumps({"keys": "ipsource", "value": self.random.choice(["bytes", "frames"])})
             return self.leader().ask(f"/flow/f{number}/json", "PUT", body=body).status
+
         with concurrent.futures.ThreadPoolExecutor(20) as clients:
             refused = sum(status != 204 for status in clients.map(put, range(DEFINITIONS)))
         return f"{DEFINITIONS} definitions at once" + (f", {refused} refused" if refused else "")
@@ -268,14 +282,21 @@ class Day:
 
     def wait_whole(self) -> None:
         """Waits until all workers have shards, every shard has its copies, and answers have all ports."""
+
         def is_whole() -> bool:
             status = self.status()
             owners = {name for shard in status["shardMap"] for name in shard}
             answer = self.leader().ask(PORTS)
             return (
-                status["missingShards"] == 0 and not status["handovers"] and all(len(shard) == 2 for shard in status["shardMap"])
-                and owners == {node.name for node in self.cluster.workers} and answer.status == 200
-                and answer.headers["weir-shards"] == "1024/1024" and answer.json[0].get("metricN", 0) == AGENTS)
+                status["missingShards"] == 0
+                and not status["handovers"]
+                and all(len(shard) == 2 for shard in status["shardMap"])
+                and owners == {node.name for node in self.cluster.workers}
+                and answer.status == 200
+                and answer.headers["weir-shards"] == "1024/1024"
+                and answer.json[0].get("metricN", 0) == AGENTS
+            )
+
         wait_until("the cluster is whole again", is_whole, RECOVERY_SECONDS)
 
 
@@ -321,7 +342,9 @@ def live(day: Day, alone: Server, feed: Feed, seconds: float) -> None:
         print(
             f"{what}: whole after {took:.1f} s, partial for {watch.partial - partial:.1f} s, {watch.refused - refused} refused,"
             f" {'shards began anew' if has_lost else 'no shard lost'}, {missing} events missing, {twice} twice, answers {'agree' if is_same else 'DIFFER'}"
-            + (f", {silent} ANSWERS LACKED PORTS WITHOUT A WORD" if silent else ""), flush=True)
+            + (f", {silent} ANSWERS LACKED PORTS WITHOUT A WORD" if silent else ""),
+            flush=True,
+        )
         time.sleep(max(0.0, begin + INTERVAL_SECONDS - time.monotonic()))
     for client in clients:
         client.stop()
@@ -346,14 +369,20 @@ def main() -> int:
         if etcd:
             ends.callback(etcd.kill)
         cluster = Cluster(
-            workers=WORKERS, coordinators=2, replicas=2, store=etcd.store if etcd else None, options=["--freeze-max", "10"])
+            workers=WORKERS,
+            coordinators=2,
+            replicas=2,
+            store=etcd.store if etcd else None,
+            options=["--freeze-max", "10"],
+        )
         ends.callback(cluster.close)
         clock = WrongClock(folder, 0) if WrongClock.is_possible() else None
         ports = [free_port() for _ in range(INGESTS)]
         for number, port in enumerate(ports, 1):
             environment = clock.environment if clock and number == INGESTS else None
             cluster.ingests.append(
-                Node("ingest", *cluster.addresses, "--name", f"ingest-{number}", "--sflow-port", port, env=environment))
+                Node("ingest", *cluster.addresses, "--name", f"ingest-{number}", "--sflow-port", port, env=environment)
+            )
         alone = ends.enter_context(serving("--sflow-port", "0"))
         day = Day(cluster, clock, etcd, disk, chosen.seed)
         if chosen.fault:

@@ -17,7 +17,8 @@ import Transport
 
         var backend: RecordBackend {
             RecordBackend(
-                keys: { _ in self.state.withLock { Array($0.values.keys) } }, read: { key in self.state.withLock { $0.values[key] } },
+                keys: { _ in self.state.withLock { Array($0.values.keys) } },
+                read: { key in self.state.withLock { $0.values[key] } },
                 write: { try self.set($0, $1) }, delete: { try self.set($0, nil) })
         }
 
@@ -44,7 +45,8 @@ import Transport
 
         init(_ number: Int, of cluster: Cluster) throws {
             let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
-            let policy = try AccessPolicy(AccessPolicy.Configuration(), sessionKey: SessionKey(store: nil), logger: logger)
+            let policy = try AccessPolicy(
+                AccessPolicy.Configuration(), sessionKey: SessionKey(store: nil), logger: logger)
             let leader = LeaderStatus { cluster.state.withLock { $0.leader == number ? $0.term : nil } }
             log = policy.audit
             storage = AuditStorage(log, in: cluster.backend, leader: leader, logger: logger)
@@ -62,14 +64,16 @@ import Transport
 
         func put(_ path: String, length: Int, as authentication: Caller.Authentication = .token) async {
             let caller = Caller(name: "alice", role: .write, authentication: authentication, address: "::1")
-            _ = await router.dispatch(HTTPRequest(method: "PUT", path: path, query: String(repeating: "q", count: length)), as: caller)
+            _ = await router.dispatch(
+                HTTPRequest(method: "PUT", path: path, query: String(repeating: "q", count: length)), as: caller)
         }
     }
 
     private let cluster = Cluster()
 
     @Test func entriesSurviveFailoversAndOutages() async throws {
-        let first = try Node(0, of: cluster), second = try Node(1, of: cluster)
+        let first = try Node(0, of: cluster)
+        let second = try Node(1, of: cluster)
         await first.put("/a", length: 1)
         try await first.storage.save(at: .zero)
         let original = first.log.entries.map(\.stored)
@@ -82,7 +86,8 @@ import Transport
         await #expect(throws: JobError.self) { try await first.storage.save(at: nil) }
         await second.put("/b", length: 1)
         try await second.storage.save(at: .zero)
-        #expect(second.log.entries.map(\.path) == ["/b", "/a"] && second.log.entries.dropFirst().map(\.stored) == original)
+        #expect(
+            second.log.entries.map(\.path) == ["/b", "/a"] && second.log.entries.dropFirst().map(\.stored) == original)
         #expect(second.log.entries[0].id > first.log.entries[0].id)
 
         cluster.elect(0)
@@ -90,7 +95,8 @@ import Transport
         let restarted = try Node(0, of: cluster)
         try await restarted.storage.load()
         #expect(
-            restarted.log.entries.map(\.path) == ["/late", "/b", "/a"] && restarted.log.entries.map(\.id) == first.log.entries.map(\.id))
+            restarted.log.entries.map(\.path) == ["/late", "/b", "/a"]
+                && restarted.log.entries.map(\.id) == first.log.entries.map(\.id))
     }
 
     @Test func scriptsWriteOncePerMinute() async throws {
@@ -117,7 +123,10 @@ import Transport
         await node.put("/a", length: 1)
         await node.put("/failure", length: 2)
         let time = try #require(node.log.entries.last?.timestamp)
-        #expect(node.log.changes(in: 0..<Int64.max).map { $0.text(indent: 0) } == [#"{"time":\#(time),"method":"PUT","path":"/a"}"#])
+        #expect(
+            node.log.changes(in: 0..<Int64.max).map { $0.text(indent: 0) } == [
+                #"{"time":\#(time),"method":"PUT","path":"/a"}"#
+            ])
         #expect(node.log.changes(in: 0..<time * 1_000_000).isEmpty)
     }
 }

@@ -23,9 +23,11 @@ import Transport
     private func policy(hasUsers: Bool = false) throws -> AccessPolicy {
         var configuration = AccessPolicy.Configuration()
         if hasUsers {
-            configuration.proxy = TrustedProxy(addresses: [], userHeader: "u", groupsHeader: "g", groupRoles: [], defaultRole: nil)
+            configuration.proxy = TrustedProxy(
+                addresses: [], userHeader: "u", groupsHeader: "g", groupRoles: [], defaultRole: nil)
         }
-        return try AccessPolicy(configuration, sessionKey: SessionKey(store: nil), logger: Logger(label: "test") { [log] _ in log })
+        return try AccessPolicy(
+            configuration, sessionKey: SessionKey(store: nil), logger: Logger(label: "test") { [log] _ in log })
     }
 
     /// A router with one resource at two paths, whose value is the query of the last request.
@@ -45,11 +47,13 @@ import Transport
     }
 
     @Test func concurrentChangesFormAChain() async throws {
-        let policy = try policy(), router = router(policy)
+        let policy = try policy()
+        let router = router(policy)
         await withTaskGroup { group in
             for number in 0..<200 {
                 group.addTask {
-                    _ = await router.dispatch(HTTPRequest(method: "PUT", path: "/flow/a", query: "\(number)"), as: operatorCaller)
+                    _ = await router.dispatch(
+                        HTTPRequest(method: "PUT", path: "/flow/a", query: "\(number)"), as: operatorCaller)
                 }
             }
         }
@@ -58,39 +62,52 @@ import Transport
     }
 
     @Test func manyChangesDoNotPushOutOneToRouters() async throws {
-        let policy = try policy(), router = router(policy), script = Caller(name: "s", role: .protect, authentication: .script)
+        let policy = try policy()
+        let router = router(policy)
+        let script = Caller(name: "s", role: .protect, authentication: .script)
         _ = await router.dispatch(HTTPRequest(method: "PUT", path: "/bgp/blackhole", query: "x"), as: operatorCaller)
         for number in 0..<2 * AuditLog.entriesMax {
-            _ = await router.dispatch(HTTPRequest(method: "PUT", path: "/flow/a", query: "a\(number)"), as: operatorCaller)
+            _ = await router.dispatch(
+                HTTPRequest(method: "PUT", path: "/flow/a", query: "a\(number)"), as: operatorCaller)
             _ = await router.dispatch(HTTPRequest(method: "PUT", path: "/bgp/a", query: "b\(number)"), as: script)
         }
-        #expect(policy.audit.entries.count == 2 * AuditLog.entriesMax + 1 && policy.audit.entries.last?.path == "/bgp/blackhole")
+        #expect(
+            policy.audit.entries.count == 2 * AuditLog.entriesMax + 1
+                && policy.audit.entries.last?.path == "/bgp/blackhole")
     }
 
     @Test func textStaysOnItsLineAndIsBounded() async throws {
-        let policy = try policy(), long = String(repeating: "x", count: AuditLog.valueBytesMax)
+        let policy = try policy()
+        let long = String(repeating: "x", count: AuditLog.valueBytesMax)
         let caller = Caller(name: "a\nAudit user=b", role: .write, authentication: .script)
-        _ = await router(policy).dispatch(HTTPRequest(method: "PUT", path: "/flow/a\r\n\u{2028}", query: long), as: caller)
-        let entry = try #require(policy.audit.entries.first), logged = try #require(log.entries.last).metadata.values.map(\.description)
+        _ = await router(policy).dispatch(
+            HTTPRequest(method: "PUT", path: "/flow/a\r\n\u{2028}", query: long), as: caller)
+        let entry = try #require(policy.audit.entries.first)
+        let logged = try #require(log.entries.last).metadata.values.map(\.description)
         #expect(entry.current == #""omitted: \#(long.count + 2) bytes""#)
         #expect(logged.contains("a?Audit user=b") && logged.contains("/flow/a???"))
     }
 
     @Test func forwardedCallers() throws {
         func role(_ path: String, _ headers: HTTPHeaderFields, hasUsers: Bool) throws -> Role? {
-            try policy(hasUsers: hasUsers).caller(ofForwarded: HTTPRequest(method: "PUT", path: path), headers: headers, follower: nil).role
+            try policy(hasUsers: hasUsers).caller(
+                ofForwarded: HTTPRequest(method: "PUT", path: path), headers: headers, follower: nil
+            ).role
         }
         // From a follower of version 0.1, whose own check could be bypassed by encoding the path twice.
         #expect(try role("/bgp/route/a/json", [:], hasUsers: false) == .protect)
         #expect(try role("/%62gp/route/a/json", [:], hasUsers: false) == .write)
         #expect(try role("/bgp/route/a/json", [:], hasUsers: true) == nil)
         #expect(
-            try role("/flow/a/json", AccessPolicy.forwardingHeaders(for: .anonymous(role: .admin, address: nil)), hasUsers: true) == nil)
+            try role(
+                "/flow/a/json", AccessPolicy.forwardingHeaders(for: .anonymous(role: .admin, address: nil)),
+                hasUsers: true) == nil)
 
         let caller = Caller(name: "zoë 100%", role: .write, authentication: .session, address: "2001:db8::1")
         let headers = AccessPolicy.forwardingHeaders(for: caller)
         #expect(
-            try policy(hasUsers: true).caller(ofForwarded: HTTPRequest(method: "PUT", path: "/"), headers: headers, follower: nil) == caller
+            try policy(hasUsers: true).caller(
+                ofForwarded: HTTPRequest(method: "PUT", path: "/"), headers: headers, follower: nil) == caller
         )
     }
 }

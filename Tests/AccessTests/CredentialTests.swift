@@ -19,13 +19,18 @@ func usersFile(_ credentials: Credential...) throws -> UsersFile {
 
 @Suite struct CredentialTests {
     @Test func rolesIncludeThoseBeforeThem() {
-        for (index, role) in Role.allCases.enumerated() { #expect(Role.allCases.filter { $0 < role } == Array(Role.allCases[..<index])) }
+        for (index, role) in Role.allCases.enumerated() {
+            #expect(Role.allCases.filter { $0 < role } == Array(Role.allCases[..<index]))
+        }
     }
 
     @Test func filesAsEditorsSaveThem() throws {
-        let user = try quickUser("zoë", password: "p", role: .protect), (token, secret) = try Credential.newToken("zoë", role: .write)
+        let user = try quickUser("zoë", password: "p", role: .protect)
+        let (token, secret) = try Credential.newToken("zoë", role: .write)
         let text = "# Operators\r\n\r\n  \(user.line)\t\r\n\(token.line)"
-        let utf16: [UInt8] = ("\u{FEFF}" + text).utf16.flatMap { unit -> [UInt8] in [UInt8(unit & 255), UInt8(unit >> 8)] }
+        let utf16: [UInt8] = ("\u{FEFF}" + text).utf16.flatMap { unit -> [UInt8] in
+            [UInt8(unit & 255), UInt8(unit >> 8)]
+        }
         for bytes in [Array(text.utf8), Array("\u{FEFF}\(text)".utf8), utf16] {
             let file = try UsersFile(bytes)
             #expect(file.problems.isEmpty && file.user("zoë") == user && file.token(secret) == token)
@@ -36,7 +41,8 @@ func usersFile(_ credentials: Credential...) throws -> UsersFile {
     @Test func malformedLinesGrantNothingAndAreNotQuoted() throws {
         let good = try quickUser("good", password: "p")
         let bad = [
-            "a:hunter2", "b:$apr1$hunter2$abc", "c:\(good.hash):hunter2", "hunter2", ":\(good.hash)", "good:\(good.hash):admin",
+            "a:hunter2", "b:$apr1$hunter2$abc", "c:\(good.hash):hunter2", "hunter2", ":\(good.hash)",
+            "good:\(good.hash):admin",
             "d:\(good.hash.replacing("$04$", with: "$31$"))", "e:\(good.hash):read:hunter2",
         ]
         let file = try UsersFile(Array(([good.line] + bad).joined(separator: "\n").utf8))
@@ -46,9 +52,12 @@ func usersFile(_ credentials: Credential...) throws -> UsersFile {
     }
 
     @Test func removingAUserRemovesDuplicatesAndKeepsComments() throws {
-        let user = try quickUser("a", password: "p"), other = try quickUser("b", password: "p")
+        let user = try quickUser("a", password: "p")
+        let other = try quickUser("b", password: "p")
         let file = try UsersFile(Array("# note\n\(user.line)\n\(other.line)\n\(user.line)\n".utf8))
-        #expect(String(decoding: file.bytes(replacing: .user, named: "a", with: nil), as: UTF8.self) == "# note\n\(other.line)\n")
+        #expect(
+            String(decoding: file.bytes(replacing: .user, named: "a", with: nil), as: UTF8.self)
+                == "# note\n\(other.line)\n")
     }
 
     @Test(arguments: ["", "a:b", "a\nroot", "#a", " a", "a\u{202E}", String(repeating: "a", count: 129)])
@@ -56,25 +65,33 @@ func usersFile(_ credentials: Credential...) throws -> UsersFile {
         #expect(throws: Credential.Invalid.self) { try Credential.newToken(name, role: .read) }
     }
 
-    @Test(arguments: ["", "a\0b", String(repeating: "a", count: 73)]) func passwordsThatBcryptWouldShorten(password: String) {
+    @Test(arguments: ["", "a\0b", String(repeating: "a", count: 73)]) func passwordsThatBcryptWouldShorten(
+        password: String
+    ) {
         #expect(throws: Credential.Invalid.self) { try Credential.user("a", password: password, role: .read) }
     }
 
     @Test func secrets() throws {
-        let first = String(repeating: "a", count: 16), second = String(repeating: "b", count: 64)
-        #expect(try Secret.list(in: [0xEF, 0xBB, 0xBF] + " \(first) \r\n\r\n\(second)".utf8).map(\.text) == [first, second])
+        let first = String(repeating: "a", count: 16)
+        let second = String(repeating: "b", count: 64)
+        #expect(
+            try Secret.list(in: [0xEF, 0xBB, 0xBF] + " \(first) \r\n\r\n\(second)".utf8).map(\.text) == [first, second])
         for text in ["", "\n", "short", "\(first) \(first)", "\(first)\nshort"] {
             #expect(throws: Secret.Malformed.self) { try Secret.list(in: Array(text.utf8)) }
         }
     }
 
     @Test func sessionsEndWithTimePasswordKeyOrUser() throws {
-        let user = try quickUser("a.b é", password: "p"), users = try usersFile(user), key: [UInt8] = [1]
+        let user = try quickUser("a.b é", password: "p")
+        let users = try usersFile(user)
+        let key: [UInt8] = [1]
         let cookie = SessionCookie.value(for: user, expiry: 100, key: key)
         #expect(SessionCookie.user(of: cookie, in: users, now: 99, key: key) == user)
         #expect(SessionCookie.user(of: cookie, in: users, now: 100, key: key) == nil)
         #expect(SessionCookie.user(of: cookie, in: users, now: 99, key: [2]) == nil)
-        #expect(SessionCookie.user(of: cookie, in: try usersFile(quickUser("a.b é", password: "p")), now: 99, key: key) == nil)
+        #expect(
+            SessionCookie.user(of: cookie, in: try usersFile(quickUser("a.b é", password: "p")), now: 99, key: key)
+                == nil)
         #expect(SessionCookie.user(of: cookie, in: try usersFile(), now: 99, key: key) == nil)
         for index in cookie.indices where cookie[index] != "9" {
             var changed = cookie
@@ -87,6 +104,8 @@ func usersFile(_ credentials: Credential...) throws -> UsersFile {
         let cases: [(Substring, String?)] = [
             ("", ""), ("YQ==", "a"), ("YWI=", "ab"), ("YWJj", "abc"), ("YQ", nil), ("====", nil), ("Y!==", nil),
         ]
-        for (text, decoded) in cases { #expect(Cryptography.decodeBase64(text) == decoded.map { Array($0.utf8) }, "\(text)") }
+        for (text, decoded) in cases {
+            #expect(Cryptography.decodeBase64(text) == decoded.map { Array($0.utf8) }, "\(text)")
+        }
     }
 }

@@ -10,7 +10,9 @@ import Testing
 
     init() throws { users = try usersFile(quickUser("alice", password: "right")) }
 
-    private func verify(_ password: String, of name: String = "alice", from client: String = "192.0.2.1", at now: Double = 0) async
+    private func verify(
+        _ password: String, of name: String = "alice", from client: String = "192.0.2.1", at now: Double = 0
+    ) async
         -> PasswordVerifier.Verdict
     {
         await verifier.verify(password, of: name, in: users, client: client, now: now)
@@ -62,10 +64,13 @@ import Testing
 
     @Test func manyUsersAtOneAddressLogInAtOnce() async throws {
         let names = (0..<LoginThrottle.attemptsPerClient).map { "user\($0)" }
-        let users = try UsersFile(Array(try names.map { try quickUser($0, password: $0).line }.joined(separator: "\n").utf8))
+        let users = try UsersFile(
+            Array(try names.map { try quickUser($0, password: $0).line }.joined(separator: "\n").utf8))
         await withTaskGroup { group in
             for name in names {
-                group.addTask { #expect(await verifier.verify(name, of: name, in: users, client: "192.0.2.1", now: 0) == .valid) }
+                group.addTask {
+                    #expect(await verifier.verify(name, of: name, in: users, client: "192.0.2.1", now: 0) == .valid)
+                }
             }
         }
     }

@@ -1,4 +1,5 @@
-// However a path is spelled, a handler runs only after its own permission was checked, and sees the parameters that the check saw.
+// However a path is spelled, a handler runs only after its own permission was checked, and sees the parameters that the
+// check saw.
 
 import Logging
 import NIOCore
@@ -15,7 +16,8 @@ import Testing
     }
 
     private static let pieces = [
-        "bgp", "group", "route", "json", "site", "other", "/", "//", ".", "..", "%", "%2", "%25", "%2F", "%2f", "%2e", "%00", "%zz", ";",
+        "bgp", "group", "route", "json", "site", "other", "/", "//", ".", "..", "%", "%2", "%25", "%2F", "%2f", "%2e",
+        "%00", "%zz", ";",
         "\\",
         "\u{301}", "é", "%C3%A9", "%ff", "+", "?", "#", "36", "62",
     ]
@@ -43,7 +45,9 @@ import Testing
             text = text.enumerated().map { index, character in
                 guard index > 0, random.chance(9) else { return String(character) }
                 if random.chance(8) { return (Self.pieces.randomElement(using: &random) ?? "") + String(character) }
-                return character.utf8.map { "%" + ($0 < 16 ? "0" : "") + String($0, radix: 16, uppercase: random.chance(2)) }.joined()
+                return character.utf8.map {
+                    "%" + ($0 < 16 ? "0" : "") + String($0, radix: 16, uppercase: random.chance(2))
+                }.joined()
             }.joined()
         }
         return text
@@ -59,25 +63,33 @@ import Testing
     }
 
     @Test(arguments: seeds(8)) func theCheckSeesWhatTheHandlerSees(seed: UInt64) async throws {
-        var random = SeededGenerator(seed: seed), statuses: Set<Int> = []
+        var random = SeededGenerator(seed: seed)
+        var statuses: Set<Int> = []
         let writer = Caller(name: "writer", role: .write, authentication: .token)
         for _ in 0..<1000 {
-            let path = try #require(["/bgp/route/site/json", "/group/site/json", "/group/other/json"].randomElement(using: &random))
-            let text = misspell(path, &random), segments = reference(text)
+            let path = try #require(
+                ["/bgp/route/site/json", "/group/site/json", "/group/other/json"].randomElement(using: &random))
+            let text = misspell(path, &random)
+            let segments = reference(text)
             let target = try #require(RequestTarget(text))
             // Scripts and other coordinators reach the router without the transport's normalization.
-            for path in [target.path, String(Substring(text.utf8.prefix { $0 != UInt8(ascii: "?") && $0 != UInt8(ascii: "#") }))] {
+            for path in [
+                target.path, String(Substring(text.utf8.prefix { $0 != UInt8(ascii: "?") && $0 != UInt8(ascii: "#") })),
+            ] {
                 let journal = Journal()
-                let status = await router(journal).dispatch(HTTPRequest(method: "PUT", path: path), as: writer).response.status
+                let status = await router(journal).dispatch(HTTPRequest(method: "PUT", path: path), as: writer).response
+                    .status
                 let expected: Int =
                     switch segments {
                     case nil: 400
                     case let found? where found.count == 4 && found[..<2] == ["bgp", "route"] && found[3] == "json": 403
-                    case let found? where found.count == 3 && found[0] == "group" && found[2] == "json": found[1] == "site" ? 403 : 204
+                    case let found? where found.count == 3 && found[0] == "group" && found[2] == "json":
+                        found[1] == "site" ? 403 : 204
                     default: 404
                     }
                 #expect(status == expected, "seed \(seed): \(text)")
-                let handled = journal.handled.withLock { $0 }, checked = journal.checked.withLock { $0 }
+                let handled = journal.handled.withLock { $0 }
+                let checked = journal.checked.withLock { $0 }
                 #expect(handled == (status == 204 ? checked : []), "seed \(seed): \(text)")
                 statuses.insert(status)
             }

@@ -17,10 +17,13 @@ import Testing
     }
 
     private func set(with kind: DefinitionKind, by script: String? = nil) throws -> DefinitionSet {
-        try DefinitionSet.empty.applying(DefinitionChange.put(name: kind.example, example(of: kind)).by(script), reservedMetricNames: [])
+        try DefinitionSet.empty.applying(
+            DefinitionChange.put(name: kind.example, example(of: kind)).by(script), reservedMetricNames: [])
     }
 
-    private func leader(of scratch: Scratch) async throws -> (store: ClusterDefinitions, loaded: DefinitionStore.Loaded?) {
+    private func leader(of scratch: Scratch) async throws -> (
+        store: ClusterDefinitions, loaded: DefinitionStore.Loaded?
+    ) {
         let logger = Logger(label: "test")
         let files = ReservingStore(try FileStore(directory: scratch.path), logger: logger)
         let store = ClusterDefinitions(store: files, logger: logger)
@@ -29,7 +32,9 @@ import Testing
 
     @Test func namesAreUnique() {
         let kinds = DefinitionKind.allCases
-        for names in [kinds.map(\.name), kinds.map(\.member), kinds.map(\.path)] { #expect(Set(names).count == kinds.count) }
+        for names in [kinds.map(\.name), kinds.map(\.member), kinds.map(\.path)] {
+            #expect(Set(names).count == kinds.count)
+        }
     }
 
     /// Released versions reject a document with a member that they do not know.
@@ -40,7 +45,8 @@ import Testing
 
     @Test(arguments: DefinitionKind.allCases)
     func changeAffectsOnlyItsKind(kind: DefinitionKind) throws {
-        let set = try set(with: kind), definition = try example(of: kind)
+        let set = try set(with: kind)
+        let definition = try example(of: kind)
         #expect(definition.kind == kind && set.definition(of: kind, name: kind.example) == definition)
         #expect(DefinitionKind.allCases.filter { !set.isSame(as: .empty, in: $0) } == [kind])
         #expect(set.count(of: kind) == 1 && set.changedNames(of: kind, since: .empty) == [kind.example])
@@ -50,7 +56,8 @@ import Testing
 
     @Test(arguments: DefinitionKind.allCases)
     func roundTripThroughFile(kind: DefinitionKind) throws {
-        let scratch = try Scratch(), set = try set(with: kind)
+        let scratch = try Scratch()
+        let set = try set(with: kind)
         try DefinitionStore(directory: scratch.path).save(set, kinds: [kind])
         #expect(scratch.names == ["\(kind.member).json"])
         let loaded = try load(scratch.path)
@@ -59,17 +66,22 @@ import Testing
 
     @Test(arguments: DefinitionKind.allCases)
     func roundTripThroughClusterStore(kind: DefinitionKind) async throws {
-        let scratch = try Scratch(), set = try set(with: kind, by: "script")
+        let scratch = try Scratch()
+        let set = try set(with: kind, by: "script")
         try await leader(of: scratch).store.keep(set, kinds: [kind])
-        let successor = try await leader(of: scratch), loaded = try #require(successor.loaded)
+        let successor = try await leader(of: scratch)
+        let loaded = try #require(successor.loaded)
         #expect(loaded.set == set && loaded.set.version == set.version && loaded.messages.isEmpty)
         #expect(loaded.set.scripts(owning: kind, name: kind.example) == (kind.canBelongToScripts ? ["script"] : []))
     }
 
     @Test(arguments: DefinitionKind.allCases)
     func nodesReceiveOnlyTheirCategory(kind: DefinitionKind) throws {
-        let set = try set(with: kind), sections = DefinitionSections(set)
-        for (text, category) in [(sections.workerDocument, DefinitionCategory.analytics), (sections.forwardingDocument, .forwarding)] {
+        let set = try set(with: kind)
+        let sections = DefinitionSections(set)
+        for (text, category) in [
+            (sections.workerDocument, DefinitionCategory.analytics), (sections.forwardingDocument, .forwarding),
+        ] {
             let received = try definitions(String(decoding: text, as: UTF8.self))
             #expect(received == (kind.category == category ? set : .empty))
         }
@@ -79,16 +91,23 @@ import Testing
 
     @Test(arguments: [
         (DefinitionKind.neighbor, "{address:'198.51.100.1',as:65000,password:'s3cret'}", #""password":"hidden","#),
-        (.notification, "{url:'https://example.com/s3cret',key:'s3cret'}", #""attacks":false,"url":"hidden; definitions version 1"}"#),
+        (
+            .notification, "{url:'https://example.com/s3cret',key:'s3cret'}",
+            #""attacks":false,"url":"hidden; definitions version 1"}"#
+        ),
     ])
     func secretsAreOnlyStored(kind: DefinitionKind, body: String, audited: String) throws {
-        let scratch = try Scratch(), set = try definitions("{\(kind.member):{x:\(body)}}"), file = "\(kind.member).json"
+        let scratch = try Scratch()
+        let set = try definitions("{\(kind.member):{x:\(body)}}")
+        let file = "\(kind.member).json"
         let entry = set.audited(kind, name: "x").text(indent: 0)
         #expect(entry.contains(audited) && !entry.contains("s3cret"))
         #expect(!set.json(of: kind).text(indent: 0).contains("s3cret"))
         try DefinitionStore(directory: scratch.path).save(set, kinds: [kind])
         #expect(try load(scratch.path).set == set)
         #expect(try scratch.text(file).contains("s3cret"))
-        #expect(try FileManager.default.attributesOfItem(atPath: scratch.path + "/" + file)[.posixPermissions] as? Int == 0o600)
+        #expect(
+            try FileManager.default.attributesOfItem(atPath: scratch.path + "/" + file)[.posixPermissions] as? Int
+                == 0o600)
     }
 }

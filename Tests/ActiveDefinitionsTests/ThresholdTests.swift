@@ -13,7 +13,8 @@ import Testing
         #expect(
             ActiveThreshold(name: "x", definition, in: .standard)
                 == ActiveThreshold(
-                    name: "x", metric: "ifspeed", level: 9, filter: RowFilter(grouping: pairs, in: .standard), byFlow: true,
+                    name: "x", metric: "ifspeed", level: 9, filter: RowFilter(grouping: pairs, in: .standard),
+                    byFlow: true,
                     timeoutSeconds: 0.2))
     }
 }

@@ -98,7 +98,9 @@ import Testing
             try await server.pass(seconds: 100, step: 5)
             load(10)
             try await server.pass(seconds: 3600, step: 20)
-            environment.with { $0.attacks = ([AlertCondition(id: "flood", scope: "192.0.2.1", severity: .critical, labels: [:])], true) }
+            environment.with {
+                $0.attacks = ([AlertCondition(id: "flood", scope: "192.0.2.1", severity: .critical, labels: [:])], true)
+            }
             try await server.pass(seconds: 1)
             #expect(server.alerts.notifier.statistics["noc"]?.queued == 2)
             environment.with { $0.receiverError = nil }
@@ -138,7 +140,8 @@ import Testing
     @Test func anAttackIsNotResolvedWhileItsAgentIsSilent() async throws {
         try await SimulatedServer.run(in: environment) { server in
             try await server.pass(seconds: 100, step: 5)
-            let attack = AlertCondition(id: "flood", scope: "192.0.2.1", severity: .critical, labels: ["agent": "10.0.0.1"])
+            let attack = AlertCondition(
+                id: "flood", scope: "192.0.2.1", severity: .critical, labels: ["agent": "10.0.0.1"])
             environment.with { $0.attacks = ([attack], true) }
             try await server.pass(seconds: 60, step: 5, isAgentUp: false)
             environment.with { $0.attacks = ([], true) }
@@ -169,7 +172,9 @@ import Testing
         try await SimulatedServer.run(in: environment) { server in
             server.dataClock.advance(to: end)
             try await server.pass(seconds: 5, isAgentUp: false, dataTimeMoves: false)
-            environment.with { $0.attacks = ([AlertCondition(id: "flood", scope: "192.0.2.1", severity: .critical, labels: [:])], true) }
+            environment.with {
+                $0.attacks = ([AlertCondition(id: "flood", scope: "192.0.2.1", severity: .critical, labels: [:])], true)
+            }
             try await server.pass(seconds: 5, isAgentUp: false, dataTimeMoves: false)
             #expect(await server.alerts.firing.map(\.start) == [end + min(5_000_000_000, .max - end)])
         }

@@ -1,4 +1,5 @@
-// Real shards, monitors, alerts and delivery under a supervisor in simulated time. Only the network and the store are fakes.
+// Real shards, monitors, alerts and delivery under a supervisor in simulated time. Only the network and the store are
+// fakes.
 
 import ActiveDefinitions
 import AlertService
@@ -108,24 +109,29 @@ struct SimulatedServer {
 
     private init(_ environment: Environment) async throws {
         self.environment = environment
-        let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }, events = EventLog(eventsMax: 100, flowsMax: 1)
+        let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+        let events = EventLog(eventsMax: 100, flowsMax: 1)
         let pool = ExecutorPool(
-            executors: 1, shards: 1, expiry: Expiry(minimum: 60_000_000_000, maximum: 600_000_000_000), catalogue: .standard, events: events
+            executors: 1, shards: 1, expiry: Expiry(minimum: 60_000_000_000, maximum: 600_000_000_000),
+            catalogue: .standard, events: events
         )
         self.pool = pool
         let thresholds = ActiveThresholds(catalogue: .standard)
         let definitions = DefinitionService(
-            targets: .init(setThresholds: { await pool.setThresholds(thresholds.update(to: $0)) }), reservedMetricNames: []
+            targets: .init(setThresholds: { await pool.setThresholds(thresholds.update(to: $0)) }),
+            reservedMetricNames: []
         ) { _ in }
         let duration = environment.with { $0.duration }
         for (kind, name, text) in [
             (DefinitionKind.notification, "noc", #"{"url":"http://127.0.0.1/","problems":true,"attacks":true}"#),
             (.threshold, "busy", #"{"metric":"ifinutilization","value":50,"notify":["noc"],"duration":\#(duration)}"#),
         ] where !environment.with({ $0.lostKinds.contains(kind) }) {
-            try await definitions.apply(.put(name: name, Definition(kind, json: RelaxedJSON.parse(Array(text.utf8), sizeMax: 1 << 10))))
+            try await definitions.apply(
+                .put(name: name, Definition(kind, json: RelaxedJSON.parse(Array(text.utf8), sizeMax: 1 << 10))))
         }
         dataClock.advance(to: environment.time.now)
-        let clock = environment.time.clock.following(dataClock), leader = LeaderStatus { environment.with { $0.term } }
+        let clock = environment.time.clock.following(dataClock)
+        let leader = LeaderStatus { environment.with { $0.term } }
         var queries = QueryCoordinator(hosts: { pool.hosts }, clock: dataClock, catalogue: .standard)
         queries.definitions = { definitions.active }
         self.definitions = definitions
@@ -135,11 +141,13 @@ struct SimulatedServer {
             logger: logger)
         self.monitor = monitor
         let sources = AlertSources(
-            queries: queries, events: events, fabricThresholds: FabricThresholds(queries: queries, events: events, leader: leader) { _ in },
+            queries: queries, events: events,
+            fabricThresholds: FabricThresholds(queries: queries, events: events, leader: leader) { _ in },
             fabricMonitor: monitor
         ) { environment.with { $0.attacks } }
         alerts = AlertService(
-            sources, records: environment.records, notifier: Notifier(environment.receive, clock: clock, logger: logger), leader: leader,
+            sources, records: environment.records,
+            notifier: Notifier(environment.receive, clock: clock, logger: logger), leader: leader,
             clock: clock, logger: logger)
         supervisor = Supervisor(clock: clock, leader: leader, isStepping: true, logger: logger)
         supervisor.start([monitor.job, alerts.job])

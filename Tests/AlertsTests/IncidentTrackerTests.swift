@@ -8,7 +8,8 @@ let second: Int64 = 1_000_000_000
 
 func condition(_ agent: Int, _ port: Int, _ severity: AlertSeverity = .warning) -> AlertCondition {
     var condition = AlertCondition(
-        id: "\(agent) \(port)", scope: "\(agent)", severity: severity, labels: ["agent": "\(agent)", "dataSource": "\(port)"])
+        id: "\(agent) \(port)", scope: "\(agent)", severity: severity,
+        labels: ["agent": "\(agent)", "dataSource": "\(port)"])
     condition.summary = "port \(port) of \(agent)"
     return condition
 }
@@ -65,7 +66,9 @@ func json(_ text: String) throws -> JSONValue { try RelaxedJSON.parse(Array(text
         var bench = Bench()
         bench.run([condition(1, 1)])
         bench.run([], seconds: 10)
-        #expect(bench.log == ["firing 1", "resolved 1"] && bench.tracker.active.isEmpty && bench.incidents.map(\.state) == [.resolved])
+        #expect(
+            bench.log == ["firing 1", "resolved 1"] && bench.tracker.active.isEmpty
+                && bench.incidents.map(\.state) == [.resolved])
     }
 
     @Test func portsThatArePolledOneAfterAnotherAreOneAlert() {
@@ -93,7 +96,8 @@ func json(_ text: String) throws -> JSONValue { try RelaxedJSON.parse(Array(text
     }
 
     @Test func theDurationMustBeUninterrupted() {
-        var bench = Bench(), expiring = condition(1, 1)
+        var bench = Bench()
+        var expiring = condition(1, 1)
         (bench.rule.duration, expiring.isExpiring) = (10 * second, true)
         for pause in [[], [expiring]] {
             bench.run([condition(1, 1)], seconds: 9)
@@ -114,7 +118,8 @@ func json(_ text: String) throws -> JSONValue { try RelaxedJSON.parse(Array(text
         bench.run([], seconds: 29 * 86_400, step: 86_400)
         #expect(bench.log == ["firing 1"] && bench.incidents.map(\.state) == [.unknown])
         bench.run([], seconds: 2 * 86_400, step: 86_400)
-        #expect(bench.log == ["firing 1", "resolved 1"] && bench.incidents[0].reason == "its state was unknown for 30 days")
+        #expect(
+            bench.log == ["firing 1", "resolved 1"] && bench.incidents[0].reason == "its state was unknown for 30 days")
     }
 
     @Test func aRiseOfSeverityIsSentAtOnceAndAFallAfterFiveMinutes() {
@@ -126,10 +131,14 @@ func json(_ text: String) throws -> JSONValue { try RelaxedJSON.parse(Array(text
         bench.run([condition(1, 1, .critical)])
         #expect(bench.incidents[0].acknowledgement == nil)
         bench.run([condition(1, 1)], seconds: 300)
-        let expected = ["chat firing warning", "chat acknowledged warning", "chat firing critical", "pager firing critical"]
+        let expected = [
+            "chat firing warning", "chat acknowledged warning", "chat firing critical", "pager firing critical",
+        ]
         #expect(bench.sent.map { "\($0.destination) \($0.status) \($0.alert.severity)" } == expected)
         bench.run([condition(1, 1)])
-        #expect(bench.sent.dropFirst(4).map(\.alert.severity) == [.warning, .warning] && bench.incidents[0].severities.count == 3)
+        #expect(
+            bench.sent.dropFirst(4).map(\.alert.severity) == [.warning, .warning]
+                && bench.incidents[0].severities.count == 3)
     }
 
     @Test func limitsHoldBackNothingMoreSevere() {
@@ -153,7 +162,10 @@ func json(_ text: String) throws -> JSONValue { try RelaxedJSON.parse(Array(text
     }
 
     @Test func conditionsOfOneCauseAreOneIncident() {
-        var bench = Bench(), errors = condition(1, 1), loss = condition(2, 1), congestion = condition(1, 2, .critical)
+        var bench = Bench()
+        var errors = condition(1, 1)
+        var loss = condition(2, 1)
+        var congestion = condition(1, 2, .critical)
         errors.subjects = ["cable"]
         loss.subjects = ["cable"]
         congestion.subjects = ["cable"]
@@ -164,7 +176,8 @@ func json(_ text: String) throws -> JSONValue { try RelaxedJSON.parse(Array(text
         bench.otherRules[0].conditions = [loss, congestion]
         bench.run([errors], seconds: 5)
         bench.run([], seconds: 5)
-        #expect(bench.log == ["firing 1"] && bench.incidents.map(\.count) == [3] && bench.incidents[0].severity == .warning)
+        #expect(
+            bench.log == ["firing 1"] && bench.incidents.map(\.count) == [3] && bench.incidents[0].severity == .warning)
         // An effect keeps no incident open, and opens one only when it has outlasted its cause.
         bench.otherRules[0].conditions = [congestion]
         bench.run([], seconds: 5)
@@ -175,7 +188,8 @@ func json(_ text: String) throws -> JSONValue { try RelaxedJSON.parse(Array(text
     }
 
     @Test func aMutedIncidentIsRecordedAndSentWhenTheMuteEnds() throws {
-        var bench = Bench(), far = condition(3, 9)
+        var bench = Bench()
+        var far = condition(3, 9)
         far.peer = AlertLocation(agent: "1", ifIndex: "1")
         bench.mutes = [try MuteDefinition(json: json("{ports:['1:1'],end:\(bench.now / 1_000_000 + 60_000)}"))]
         bench.run([condition(1, 1), condition(1, 2), far], seconds: 5)
@@ -187,7 +201,8 @@ func json(_ text: String) throws -> JSONValue { try RelaxedJSON.parse(Array(text
     }
 
     @Test func flappingDuringAMuteIsSentOnlyIfItContinues() throws {
-        var bench = Bench(), settled = condition(1, 1)
+        var bench = Bench()
+        var settled = condition(1, 1)
         settled.isDormant = true
         bench.mutes = [try MuteDefinition(json: json("{ports:['1:1']}"))]
         bench.run([settled], seconds: 5)
@@ -199,7 +214,10 @@ func json(_ text: String) throws -> JSONValue { try RelaxedJSON.parse(Array(text
     }
 
     @Test func theEffectsOfMaintenanceElsewhereAreSent() throws {
-        var bench = Bench(), cause = condition(1, 1), near = condition(1, 2), far = condition(2, 1)
+        var bench = Bench()
+        var cause = condition(1, 1)
+        var near = condition(1, 2)
+        var far = condition(2, 1)
         cause.subjects = ["switch"]
         near.subjects = ["switch"]
         far.subjects = ["switch"]
@@ -242,11 +260,15 @@ func json(_ text: String) throws -> JSONValue { try RelaxedJSON.parse(Array(text
     }
 
     @Test func closingWhatStillFailsOpensAnotherIncident() {
-        var bench = Bench(), lasting = condition(1, 1)
+        var bench = Bench()
+        var lasting = condition(1, 1)
         lasting.since = bench.now
         bench.run([lasting], seconds: 5)
         let id = bench.incidents[0].id
-        #expect([id, id, "other"].map { bench.tracker.close($0, by: "ada", at: bench.now) } == [.done, .alreadyResolved, .notFound])
+        #expect(
+            [id, id, "other"].map { bench.tracker.close($0, by: "ada", at: bench.now) } == [
+                .done, .alreadyResolved, .notFound,
+            ])
         bench.run([lasting], seconds: 5)
         #expect(bench.log == ["firing 1", "resolved 1", "firing 1"] && bench.sent[2].alert.id != id)
     }
@@ -272,23 +294,32 @@ func json(_ text: String) throws -> JSONValue { try RelaxedJSON.parse(Array(text
             """
         var bench = Bench()
         bench.rule = AlertRule(.problem, name: "discards", destinations: ["noc": .info, "late": .info])
-        bench.tracker.restore(try #require(Incident.migrate(alertDocument: Array(document.utf8))), needsStoring: true, at: bench.now)
+        bench.tracker.restore(
+            try #require(Incident.migrate(alertDocument: Array(document.utf8))), needsStoring: true, at: bench.now)
         try bench.failOver()
         bench.hasEvidence = false
         bench.run([])
         #expect(bench.sent.map(\.destination) == ["late"])
         bench.hasEvidence = true
-        bench.run([AlertCondition(id: "discards:10.0.1.2:2:in", scope: "", severity: .critical, labels: [:])], seconds: 5)
+        bench.run(
+            [AlertCondition(id: "discards:10.0.1.2:2:in", scope: "", severity: .critical, labels: [:])], seconds: 5)
         bench.run([])
-        #expect(bench.sent.map { "\($0.destination) \($0.status)" } == ["late firing", "noc firing", "late resolved", "noc resolved"])
+        #expect(
+            bench.sent.map { "\($0.destination) \($0.status)" } == [
+                "late firing", "noc firing", "late resolved", "noc resolved",
+            ])
         #expect(bench.incidents.map(\.id) == ["weir-1"])
     }
 
     @Test(arguments: 1...20)
     func everyAlertIsSentOnceWithEachStatus(seed: Int) throws {
-        var random = SeededGenerator(seed: UInt64(seed)), bench = Bench(), wrong: Set<Int> = []
+        var random = SeededGenerator(seed: UInt64(seed))
+        var bench = Bench()
+        var wrong: Set<Int> = []
         for _ in 0..<150 {
-            if Int.random(in: 0..<3, using: &random) == 0 { wrong.formSymmetricDifference([Int.random(in: 0..<12, using: &random)]) }
+            if Int.random(in: 0..<3, using: &random) == 0 {
+                wrong.formSymmetricDifference([Int.random(in: 0..<12, using: &random)])
+            }
             bench.run(wrong.map { condition($0 / 2, $0) }, delivers: Bool.random(using: &random))
             if Int.random(in: 0..<10, using: &random) == 0 { try bench.failOver() }
         }
@@ -301,8 +332,11 @@ func json(_ text: String) throws -> JSONValue { try RelaxedJSON.parse(Array(text
     func damagedDocumentsAreRejected(text: String) { #expect(Incident.migrate(alertDocument: Array(text.utf8)) == nil) }
 
     @Test func namesFromAgentsCannotForgeFieldsOrMentions() throws {
-        var bench = Bench(), hostile = condition(1, 1)
-        (hostile.labels["port"], hostile.summary) = ("a\nstatus=resolved", "<!channel> & more \u{600}<!here>\u{301} \u{600}&")
+        var bench = Bench()
+        var hostile = condition(1, 1)
+        (hostile.labels["port"], hostile.summary) = (
+            "a\nstatus=resolved", "<!channel> & more \u{600}<!here>\u{301} \u{600}&"
+        )
         bench.run([hostile], seconds: 3)
         func text(_ definition: String) throws -> String {
             let destination = try NotificationDefinition(json: RelaxedJSON.parse(Array(definition.utf8), sizeMax: 99))
@@ -310,7 +344,8 @@ func json(_ text: String) throws -> JSONValue { try RelaxedJSON.parse(Array(text
         }
         #expect(try text("{url:'udp://h'}").contains(#" port="a\nstatus=resolved" "#))
         #expect(
-            try text("{url:'http://h',format:'slack'}").contains("&lt;!channel&gt; &amp; more \u{600}&lt;!here&gt;\u{301} \u{600}&amp;"))
+            try text("{url:'http://h',format:'slack'}").contains(
+                "&lt;!channel&gt; &amp; more \u{600}&lt;!here&gt;\u{301} \u{600}&amp;"))
     }
 
     @Test func anOutageOfWeirDoesNotResolveAlertsInAlertmanager() throws {
@@ -322,6 +357,8 @@ func json(_ text: String) throws -> JSONValue { try RelaxedJSON.parse(Array(text
         #expect(message.text.contains(#""endsAt":"2023-11-15T22:13:20"#))
     }
 
-    @Test(arguments: [(0, "0"), (0.001, "0.001"), (0.5, "0.5"), (93.14, "93.1"), (999.6, "1k"), (1.254e9, "1.25G"), (-2500, "-2.5k")])
+    @Test(arguments: [
+        (0, "0"), (0.001, "0.001"), (0.5, "0.5"), (93.14, "93.1"), (999.6, "1k"), (1.254e9, "1.25G"), (-2500, "-2.5k"),
+    ])
     func numbersAreScaled(number: Double, text: String) { #expect(AlertMessage.scaled(number) == text) }
 }

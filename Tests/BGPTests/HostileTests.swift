@@ -12,10 +12,12 @@ import Testing
         open.restart = .init(isRestarting: true, time: 120, families: [.ipv4, .flowspec])
         var writer = UpdateWriter(PeerCapabilities(localASN: 65001, isInternal: false, hasFourOctetNumbers: true))
         writer.announce([
-            try UpdateTests.route("203.0.113.0/24"), try UpdateTests.route("2001:db8::/32"), try UpdateTests.rule(port: 53),
+            try UpdateTests.route("203.0.113.0/24"), try UpdateTests.route("2001:db8::/32"),
+            try UpdateTests.rule(port: 53),
         ])
         writer.end(of: .ipv4)
-        return open.encoded() + Message.keepalive + writer.messages + Message.encoded(.routeRefresh, [0, 1, 0, 1]) + Message.keepalive
+        return open.encoded() + Message.keepalive + writer.messages + Message.encoded(.routeRefresh, [0, 1, 0, 1])
+            + Message.keepalive
     }
 
     private func neighbor(_ received: [UInt8]) throws -> Neighbor {
@@ -33,7 +35,8 @@ import Testing
     @Test func mutations() throws {
         let sound = try stream()
         for seed in 0..<3000 {
-            var generator = SeededGenerator(seed: seed), bytes = sound
+            var generator = SeededGenerator(seed: seed)
+            var bytes = sound
             for _ in 0..<Int.random(in: 1...4, using: &generator) {
                 let place = Int.random(in: 0..<bytes.count, using: &generator)
                 switch Int.random(in: 0..<4, using: &generator) {
@@ -54,7 +57,8 @@ import Testing
     @Test(
         arguments: [
             ([UInt8](repeating: 0, count: 19), 1, 1), ([UInt8](repeating: 0xFF, count: 16) + [0xFF, 0xFF, 2], 1, 2),
-            ([UInt8](repeating: 0xFF, count: 16) + [0, 18, 4], 1, 2), ([UInt8](repeating: 0xFF, count: 16) + [0, 19, 9], 1, 3),
+            ([UInt8](repeating: 0xFF, count: 16) + [0, 18, 4], 1, 2),
+            ([UInt8](repeating: 0xFF, count: 16) + [0, 19, 9], 1, 3),
             (Message.keepalive, 5, 1), (Message.encoded(.open, [3, 0, 1, 0, 90, 0, 0, 0, 1, 0]), 2, 1),
             (Message.encoded(.open, [4, 0, 1, 0, 90, 0, 0, 0, 1, 9]), 2, 0),
             (Message.encoded(.open, [4, 0, 1, 0, 2, 0, 0, 0, 1, 0]), 2, 6),
@@ -63,7 +67,8 @@ import Testing
         ] as [([UInt8], Int, Int)])
     func refusals(_ bytes: [UInt8], _ code: Int, _ subcode: Int) throws {
         var neighbor = try neighbor(bytes)
-        let sent = neighbor.takeActions().compactMap { if case .send(_, let bytes) = $0 { bytes } else { nil } }.flatMap { $0 }
+        let sent = neighbor.takeActions().compactMap { if case .send(_, let bytes) = $0 { bytes } else { nil } }.flatMap
+        { $0 }
         let notification = try #require(try UpdateTests.bodies(sent).last)
         #expect(notification.prefix(2) == [UInt8(code), UInt8(subcode)])
     }
@@ -76,7 +81,9 @@ import Testing
 
     @Test func onlySoManyConnections() throws {
         var neighbor = Neighbor(try Link.definition(own: 65000))
-        for id in 1...50 { neighbor.connected(id, isOutgoing: false, local: IPAddress(v4: 1), isRestarting: false, now: 0) }
+        for id in 1...50 {
+            neighbor.connected(id, isOutgoing: false, local: IPAddress(v4: 1), isRestarting: false, now: 0)
+        }
         #expect(neighbor.connections.count == 4)
     }
 }

@@ -25,7 +25,9 @@ struct Link {
         self.second = Neighbor(second)
     }
 
-    static func definition(own: UInt32, neighbor: UInt32? = nil, _ change: (inout NeighborDefinition) -> Void = { _ in }) throws
+    static func definition(
+        own: UInt32, neighbor: UInt32? = nil, _ change: (inout NeighborDefinition) -> Void = { _ in }
+    ) throws
         -> NeighborDefinition
     {
         var definition = NeighborDefinition(address: try #require(IPAddress("127.0.0.2")), localASN: own)
@@ -39,8 +41,10 @@ struct Link {
     mutating func connect(firstConnects: Bool = true) -> Int {
         lastID += 1
         wires[lastID] = Wire()
-        first.connected(lastID, isOutgoing: firstConnects, local: IPAddress(v4: 0x7F00_0001), isRestarting: false, now: now)
-        second.connected(lastID, isOutgoing: !firstConnects, local: IPAddress(v4: 0x7F00_0002), isRestarting: false, now: now)
+        first.connected(
+            lastID, isOutgoing: firstConnects, local: IPAddress(v4: 0x7F00_0001), isRestarting: false, now: now)
+        second.connected(
+            lastID, isOutgoing: !firstConnects, local: IPAddress(v4: 0x7F00_0002), isRestarting: false, now: now)
         return lastID
     }
 
@@ -89,7 +93,8 @@ struct Link {
         for id in wires.keys.sorted() {
             guard let wire = wires[id] else { continue }
             wires[id] = Wire(
-                toSecond: Array(wire.toSecond.dropFirst(pieceBytes)), toFirst: Array(wire.toFirst.dropFirst(pieceBytes)))
+                toSecond: Array(wire.toSecond.dropFirst(pieceBytes)), toFirst: Array(wire.toFirst.dropFirst(pieceBytes))
+            )
             if !wire.toSecond.isEmpty { second.received(wire.toSecond.prefix(pieceBytes), on: id, now: now) }
             if !wire.toFirst.isEmpty { first.received(wire.toFirst.prefix(pieceBytes), on: id, now: now) }
             hasDelivered = hasDelivered || !wire.toSecond.isEmpty || !wire.toFirst.isEmpty

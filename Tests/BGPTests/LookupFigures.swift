@@ -21,7 +21,8 @@ struct LookupFigures {
 
     private func prefix(_ isIPv6: Bool, _ generator: inout SeededGenerator) throws -> AddressPrefix {
         let address = address(isIPv6, &generator)
-        let length = isIPv6 ? Int.random(in: 29...48, using: &generator) : min(24, Int.random(in: 16...32, using: &generator))
+        let length =
+            isIPv6 ? Int.random(in: 29...48, using: &generator) : min(24, Int.random(in: 16...32, using: &generator))
         return try #require(AddressPrefix(address, length: length))
     }
 
@@ -31,7 +32,8 @@ struct LookupFigures {
     }
 
     @Test func lookups() throws {
-        var generator = SeededGenerator(seed: 1), table = RouteTable()
+        var generator = SeededGenerator(seed: 1)
+        var table = RouteTable()
         let started = processorSeconds
         for number in 0..<200_000 as Range<UInt32> {
             var change = RouteChange()
@@ -39,10 +41,13 @@ struct LookupFigures {
             change.announced = try (0..<6).map { RoutedPrefix(try prefix($0 == 0, &generator)) }
             table.apply(change)
         }
-        let built = processorSeconds, view = table.makeView(), viewed = processorSeconds
+        let built = processorSeconds
+        let view = table.makeView()
+        let viewed = processorSeconds
         let addresses = (0..<1_000_000).map { address($0 % 6 == 0, &generator) }
         let begun = processorSeconds
-        var sum: UInt64 = 0, count = 0
+        var sum: UInt64 = 0
+        var count = 0
         for address in addresses {
             guard let match = view.match(address) else { continue }
             let reading = view.reading(match)
@@ -51,7 +56,12 @@ struct LookupFigures {
         }
         let ended = processorSeconds
         #expect(count > 0 && sum > 0)
-        print("      prefixes=\(table.count) seconds_to_build=\(built - started) milliseconds_of_a_view=\((viewed - built) * 1000)")
+        print(
+            """
+                  prefixes=\(table.count) seconds_to_build=\(built - started) \
+            milliseconds_of_a_view=\((viewed - built) * 1000)
+            """
+        )
         print("      nanoseconds_of_a_lookup=\((ended - begun) * 1e3) found=\(count)")
     }
 }

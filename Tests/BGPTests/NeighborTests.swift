@@ -5,7 +5,8 @@ import Testing
 
 @Suite struct NeighborTests {
     private func link(
-        _ firstSystem: UInt32 = 65000, _ secondSystem: UInt32 = 65001, second change: (inout NeighborDefinition) -> Void = { _ in }
+        _ firstSystem: UInt32 = 65000, _ secondSystem: UInt32 = 65001,
+        second change: (inout NeighborDefinition) -> Void = { _ in }
     ) throws -> Link {
         Link(
             try Link.definition(own: firstSystem, neighbor: secondSystem),
@@ -51,7 +52,8 @@ import Testing
         let id = link.connect()
         link.settle()
         link.first.setWritable(false, id, now: link.now)
-        let route = try UpdateTests.route("203.0.113.0/24"), other = try UpdateTests.route("198.51.100.0/24")
+        let route = try UpdateTests.route("203.0.113.0/24")
+        let other = try UpdateTests.route("198.51.100.0/24")
         for _ in 0..<100 {
             link.first.export([route], now: link.now)
             link.first.export([other], now: link.now)
@@ -140,7 +142,8 @@ import Testing
                 $0.routesMax = 1
                 $0.restartTime = 0
             })
-        let first = try UpdateTests.route("203.0.113.0/24"), second = try UpdateTests.route("198.51.100.0/24")
+        let first = try UpdateTests.route("203.0.113.0/24")
+        let second = try UpdateTests.route("198.51.100.0/24")
         let rule = try UpdateTests.rule(port: 1)
         link.first.export([first, second, rule], now: link.now)
         #expect(link.first.ribOut.state(of: first) == .noSession)
@@ -167,7 +170,8 @@ import Testing
     }
 
     @Test func attemptsBecomeRare() throws {
-        var neighbor = Neighbor(try Link.definition(own: 65000) { $0.port = 179 }), attempts: [Int] = []
+        var neighbor = Neighbor(try Link.definition(own: 65000) { $0.port = 179 })
+        var attempts: [Int] = []
         for second in 0..<120 {
             neighbor.tick(now: Double(second))
             if neighbor.takeActions().contains(.connect) {

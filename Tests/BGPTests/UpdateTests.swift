@@ -25,7 +25,8 @@ import Testing
 
     /// The bodies of all messages in a stream.
     static func bodies(_ stream: [UInt8]) throws -> [[UInt8]] {
-        var framer = MessageFramer(), bodies: [[UInt8]] = []
+        var framer = MessageFramer()
+        var bodies: [[UInt8]] = []
         framer.append(stream)
         while let frame = try framer.next() { bodies.append(frame.body) }
         return bodies
@@ -37,7 +38,8 @@ import Testing
         writer.announce([try UpdateTests.route("203.0.113.7")])
         let body = try #require(try UpdateTests.bodies(writer.messages).first)
         let attributes: [[UInt8]] = [
-            [0x40, 1, 1, 0], [0x40, 2, 4, 2, 1, 0x5B, 0xA0], [0xC0, 8, 4, 0xFF, 0xFF, 0x02, 0x9A], [0xC0, 17, 6, 2, 1, 0, 1, 0x11, 0x70],
+            [0x40, 1, 1, 0], [0x40, 2, 4, 2, 1, 0x5B, 0xA0], [0xC0, 8, 4, 0xFF, 0xFF, 0x02, 0x9A],
+            [0xC0, 17, 6, 2, 1, 0, 1, 0x11, 0x70],
             [0x40, 3, 4, 198, 51, 100, 1],
         ]
         let block = attributes.flatMap { $0 }
@@ -70,7 +72,8 @@ import Testing
         var writer = UpdateWriter(capabilities)
         writer.announce([try UpdateTests.rule(port: 1)])
         let body = try #require(try UpdateTests.bodies(writer.messages).first)
-        let update = try ReceivedUpdate(body: body, .init(families: [.ipv4], isInternal: true, hasFourOctetNumbers: true))
+        let update = try ReceivedUpdate(
+            body: body, .init(families: [.ipv4], isInternal: true, hasFourOctetNumbers: true))
         #expect(update.announcedCount == 0 && update.fault == nil)
     }
 
@@ -109,9 +112,12 @@ import Testing
     /// RFC 7606 section 7: the session stays, the routes do not.
     @Test(
         arguments: [
-            [1: [0x40, 1, 1, 3]], [1: [0x40, 1, 2, 0, 0]], [1: [0xC0, 1, 1, 0]], [2: [0x40, 2, 2, 9, 1]], [2: [0x40, 2, 3, 2, 1, 0]],
-            [2: [0x40, 2, 2, 2, 0]], [3: [0x40, 3, 3, 1, 2, 3]], [4: [0x80, 4, 1, 0]], [5: [0x40, 5, 1, 0]], [8: [0xC0, 8, 3, 1, 2, 3]],
-            [8: [0xC0, 8, 0]], [16: [0xC0, 16, 4, 1, 2, 3, 4]], [32: [0xC0, 32, 4, 1, 2, 3, 4]], [99: [0xC0, 99, 200, 1]],
+            [1: [0x40, 1, 1, 3]], [1: [0x40, 1, 2, 0, 0]], [1: [0xC0, 1, 1, 0]], [2: [0x40, 2, 2, 9, 1]],
+            [2: [0x40, 2, 3, 2, 1, 0]],
+            [2: [0x40, 2, 2, 2, 0]], [3: [0x40, 3, 3, 1, 2, 3]], [4: [0x80, 4, 1, 0]], [5: [0x40, 5, 1, 0]],
+            [8: [0xC0, 8, 3, 1, 2, 3]],
+            [8: [0xC0, 8, 0]], [16: [0xC0, 16, 4, 1, 2, 3, 4]], [32: [0xC0, 32, 4, 1, 2, 3, 4]],
+            [99: [0xC0, 99, 200, 1]],
         ] as [[UInt8: [UInt8]]])
     func faultsThatWithdraw(_ changed: [UInt8: [UInt8]]) throws {
         let update = try ReceivedUpdate(body: body(changed), terms)
@@ -127,7 +133,9 @@ import Testing
 
     /// What nobody has to understand changes nothing.
     @Test(
-        arguments: [[99: [0xC0, 99, 1, 1]], [6: [0x40, 6, 1, 1]], [7: [0xC0, 7, 1, 1]], [1: [0x40, 1, 1, 0, 0x40, 1, 1, 9]]]
+        arguments: [
+            [99: [0xC0, 99, 1, 1]], [6: [0x40, 6, 1, 1]], [7: [0xC0, 7, 1, 1]], [1: [0x40, 1, 1, 0, 0x40, 1, 1, 9]],
+        ]
             as [[UInt8: [UInt8]]])
     func harmless(_ changed: [UInt8: [UInt8]]) throws {
         let update = try ReceivedUpdate(body: body(changed), terms)
@@ -138,8 +146,10 @@ import Testing
     @Test func faultsThatEndTheSession() {
         let unreachable: [UInt8] = [0x80, 15, 3, 0, 1, 1]
         let bodies: [([UInt8], UInt8)] = [
-            (body([:], prefixes: [33, 1, 2, 3, 4, 5]), 10), (body([:], prefixes: [32, 1, 2]), 10), ([0, 9, 0, 0], 1), ([0, 0, 0, 9], 1),
-            (body([15: unreachable + unreachable]), 1), (body([14: [0x80, 14, 4, 0, 1, 1, 9]]), 9), (body([99: [0x40, 99, 0]]), 2),
+            (body([:], prefixes: [33, 1, 2, 3, 4, 5]), 10), (body([:], prefixes: [32, 1, 2]), 10), ([0, 9, 0, 0], 1),
+            ([0, 0, 0, 9], 1),
+            (body([15: unreachable + unreachable]), 1), (body([14: [0x80, 14, 4, 0, 1, 1, 9]]), 9),
+            (body([99: [0x40, 99, 0]]), 2),
         ]
         for (body, subcode) in bodies {
             let error = #expect(throws: Notification.self) { try ReceivedUpdate(body: body, terms) }

@@ -13,6 +13,9 @@ import Testing
     }
 
     @Test func equalElementsKeepTheirOrder() {
-        #expect(["two", "a", "one", "c", "six", "b"].ordered { $0.count < $1.count } == ["a", "c", "b", "two", "one", "six"])
+        #expect(
+            ["two", "a", "one", "c", "six", "b"].ordered { $0.count < $1.count } == [
+                "a", "c", "b", "two", "one", "six",
+            ])
     }
 }

@@ -6,12 +6,16 @@ import Testing
     @Test(arguments: seeds(200)) func closestAgreesWithExhaustiveSearch(seed: UInt64) {
         var random = SeededGenerator(seed: seed)
         func word() -> String {
-            String((0..<Int.random(in: 1...10, using: &random)).compactMap { _ in "abcAB!".randomElement(using: &random) })
+            String(
+                (0..<Int.random(in: 1...10, using: &random)).compactMap { _ in "abcAB!".randomElement(using: &random) })
         }
-        let name = word(), candidates = (0..<100).map { _ in word() }
+        let name = word()
+        let candidates = (0..<100).map { _ in word() }
         let distances = candidates.map { editDistance(Array(name.lowercased().utf8), Array($0.lowercased().utf8)) }
         let best = min(distances.min() ?? 0, min(3, max(1, name.count / 3)))
-        #expect(closest(to: name, among: candidates, limit: 100) == zip(candidates, distances).filter { $1 == best }.map(\.0))
+        #expect(
+            closest(to: name, among: candidates, limit: 100)
+                == zip(candidates, distances).filter { $1 == best }.map(\.0))
     }
 
     @Test(arguments: [
@@ -22,7 +26,9 @@ import Testing
         #expect(slip(of: written, among: ["keys", "filter", "n", "t", "aggMode", "ipfixCollectors", "value"]) == meant)
     }
 
-    @Test(arguments: ["x", "m", "name", "color", "port2", "", String(repeating: "filter", count: 1_000)]) func noSlips(written: String) {
+    @Test(arguments: ["x", "m", "name", "color", "port2", "", String(repeating: "filter", count: 1_000)]) func noSlips(
+        written: String
+    ) {
         #expect(slip(of: written, among: ["keys", "filter", "n", "t", "aggMode", "port1", "load_one"]) == nil)
     }
 
@@ -54,7 +60,8 @@ import Testing
     }
 
     @Test(arguments: [
-        ("a\nb\n", ["a", "b"]), ("a\r\nb\r\n", ["a", "b"]), ("a\rb\r", ["a", "b"]), ("a\r\rb\n\n", ["a", "", "b", ""]), ("", []),
+        ("a\nb\n", ["a", "b"]), ("a\r\nb\r\n", ["a", "b"]), ("a\rb\r", ["a", "b"]), ("a\r\rb\n\n", ["a", "", "b", ""]),
+        ("", []),
         ("a", ["a"]),
         ("\n\ra", ["", "", "a"]),
     ])
@@ -63,7 +70,8 @@ import Testing
     }
 
     @Test(arguments: [
-        ("\"60\"", "60"), ("'a b'", "a b"), ("\"\"", ""), ("\"", "\""), ("\"a\",\"b\"", "\"a\",\"b\""), ("'a\"", "'a\""), ("60", "60"),
+        ("\"60\"", "60"), ("'a b'", "a b"), ("\"\"", ""), ("\"", "\""), ("\"a\",\"b\"", "\"a\",\"b\""),
+        ("'a\"", "'a\""), ("60", "60"),
         ("", ""),
     ])
     func quotationMarks(written: String, meant: String) {

@@ -22,10 +22,16 @@ private struct GPURun {
         for _ in 0..<110 {
             simulator.nextTick()
             for datagram in simulator.datagrams {
-                let bytes = try simulator.withPayload(of: datagram) { span in try (0..<span.byteCount).map { try span.uint8(at: $0) } }
+                let bytes = try simulator.withPayload(of: datagram) { span in
+                    try (0..<span.byteCount).map { try span.uint8(at: $0) }
+                }
                 payloads.append(bytes)
                 for sample in try WalkedDatagram(bytes).samples where sample.sourceClass == 0 {
-                    if sample.isFlow { packets.append(sample) } else { counters[datagram.agent, default: [:]][sample.sourceIndex] = sample }
+                    if sample.isFlow {
+                        packets.append(sample)
+                    } else {
+                        counters[datagram.agent, default: [:]][sample.sourceIndex] = sample
+                    }
                 }
             }
         }
@@ -38,10 +44,12 @@ private struct GPURun {
 
 @Suite struct SimulatedGPUFabric {
     @Test func samplesAndCountersAgreeWithTheTruth() throws {
-        let run = try GPURun(samplingRate: 200_000), job = run.simulator.jobTruth()[0]
+        let run = try GPURun(samplingRate: 200_000)
+        let job = run.simulator.jobTruth()[0]
         let bits = (job.bitsPerSecond + job.storageBitsPerSecond) * Double(job.seconds.count)
         // The IP header begins at byte 30 of the record.
-        let headers = run.packets.compactMap { $0.record(1) }, first = headers.filter { $0.body[38] == 64 }
+        let headers = run.packets.compactMap { $0.record(1) }
+        let first = headers.filter { $0.body[38] == 64 }
         #expect(abs(Double(first.reduce(0) { $0 + $1.u32(4) }) * 8 * 200_000 / bits - 1) < 0.1)
         #expect(Set(headers.filter { $0.body[31] & 3 == 3 }.map { $0.body[38] }) == [62, 63])
         for ports in run.counters.values {
@@ -54,7 +62,8 @@ private struct GPURun {
 
     @Test(arguments: GPUFault.Kind.allCases)
     func faultsChangeTheStepAndShowAtTheirPort(kind: GPUFault.Kind) throws {
-        let run = try GPURun(fault: kind.rawValue), fault = run.simulator.faultTruth()[0]
+        let run = try GPURun(fault: kind.rawValue)
+        let fault = run.simulator.faultTruth()[0]
         let speed = try run.simulator.jobTruth()[0].bitsPerSecond / GPURun().simulator.jobTruth()[0].bitsPerSecond
         #expect(abs(speed - 0.5 / (fault.stepSeconds ?? .infinity)) < 0.08)
         #expect(fault.ports.isEmpty == (kind == .straggler || kind == .hang))
@@ -65,7 +74,8 @@ private struct GPURun {
     }
 
     @Test func pausesSpreadAndCanBeReversed() throws {
-        let run = try GPURun(fault: "pfc", reversesPFC: true), ports = run.simulator.faultTruth()[0].ports
+        let run = try GPURun(fault: "pfc", reversesPFC: true)
+        let ports = run.simulator.faultTruth()[0].ports
         let origin = try run.record(11, of: ports[0])
         #expect(origin.u32(0) > 0 && origin.u32(4) == 0 && origin.u32(8) == 0xFFFF_FFFF)
         #expect(try Set(ports.filter { try run.record(11, of: $0).u32(4) > 0 }.map(\.node)).count == 3)

@@ -23,8 +23,8 @@ import Testing
 
     private static let zeros = [UInt8](repeating: 0, count: 60)
 
-    /// Headers according to RFC 3954, section 5.1, RFC 7011, section 3.1, and the sFlow specifications; and data that only
-    /// resembles them.
+    /// Headers according to RFC 3954, section 5.1, RFC 7011, section 3.1, and the sFlow specifications; and data that
+    /// only resembles them.
     @Test func protocolsOfFlows() throws {
         let rest = PacketCensusTests.zeros
         #expect(try census([toPort(2055, [0, 9, 0, 3] + rest)]) == "1 NetFlow version 9 to UDP port 2055")

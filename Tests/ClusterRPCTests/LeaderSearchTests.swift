@@ -1,4 +1,5 @@
-// A member must find a new leader within the six seconds that the leader waits for it, although connections to the former one time out.
+// A member must find a new leader within the six seconds that the leader waits for it, although connections to the
+// former one time out.
 
 import Testing
 import Transport
@@ -17,10 +18,14 @@ import Transport
         seconds += duration + (search.failed(error, afterSeconds: duration, using: &random) ?? 0)
     }
 
-    private mutating func timeOut() { fail(PeerError(.unreachable, "not responding"), after: search.connectTimeoutSeconds) }
+    private mutating func timeOut() {
+        fail(PeerError(.unreachable, "not responding"), after: search.connectTimeoutSeconds)
+    }
 
     private mutating func refer(after duration: Double = 0) {
-        fail(PeerError(.refused, "\(ClusterPath.leaderPrefix)\(Self.leader)", status: ClusterPath.notLeadingStatus), after: duration)
+        fail(
+            PeerError(.refused, "\(ClusterPath.leaderPrefix)\(Self.leader)", status: ClusterPath.notLeadingStatus),
+            after: duration)
     }
 
     @Test mutating func eightTimeoutsInARowTakeFourSeconds() {

@@ -25,8 +25,10 @@ import Testing
     @Test func aSlowRenewalIsFollowedByTheNextAtOnce() async throws {
         let election = SlowElection()
         let time = JobClock(
-            elapsed: { election.state.withLock { $0.now } }, sleep: { if $0 > .zero { try? await Task.sleep(for: .seconds(86_400)) } })
-        let last = LastCampaign(), updates = election.leadership(time: time, lease: LeaderLease(), last: last)
+            elapsed: { election.state.withLock { $0.now } },
+            sleep: { if $0 > .zero { try? await Task.sleep(for: .seconds(86_400)) } })
+        let last = LastCampaign()
+        let updates = election.leadership(time: time, lease: LeaderLease(), last: last)
         try await eventually("the second renewal") { election.state.withLock { $0.turns } == 2 }
         await last.end()
         extendLifetime(updates)

@@ -1,4 +1,5 @@
-// Documents in chunks: writers that die, requests that arrive late, and garbage collection never damage what the store has.
+// Documents in chunks: writers that die, requests that arrive late, and garbage collection never damage what the store
+// has.
 
 @testable import ClusterStore
 import SeededRandom
@@ -11,7 +12,9 @@ import Testing
 
     private func document(_ indices: Int...) -> [DocumentPart] { indices.map { DocumentTests.pool[$0] } }
     private func text(_ parts: [DocumentPart]) -> [UInt8] { parts.reduce(into: []) { $0 += $1.bytes } }
-    private func stored(in store: MemoryStore) async throws -> [UInt8]? { try await DocumentReader("d", in: store.client()).read()?.text }
+    private func stored(in store: MemoryStore) async throws -> [UInt8]? {
+        try await DocumentReader("d", in: store.client()).read()?.text
+    }
 
     private func leader(of store: MemoryStore) async throws -> DocumentWriter {
         DocumentWriter("d", in: store, replacing: try await DocumentReader("d", in: store.client()).read())
@@ -81,10 +84,12 @@ import Testing
         let store = MemoryStore()
         let writer = try await leader(of: store)
         try await writer.write(document(0, 1, 2))
-        let next = document(0, 3, 4), reads = Mutex(0)
+        let next = document(0, 3, 4)
+        let reads = Mutex(0)
         let slow = store.client { _ in
             if reads.withLock({
-                $0 += 1; return $0
+                $0 += 1
+                return $0
             }) == 3 {
                 _ = try? await writer.write(next)
                 _ = try? await writer.collectGarbage()
@@ -119,10 +124,12 @@ import Testing
         await expectFault(.rejected) { () throws(StoreFault) in try await DocumentReader("d", in: store).read() }
     }
 
-    /// Three processes that all believe they lead. Any request may be lost, executed without a response, or executed much later.
+    /// Three processes that all believe they lead. Any request may be lost, executed without a response, or executed
+    /// much later.
     @Test(arguments: 0..<12 as Range<UInt64>) func concurrentLeadersNeverDamageTheDocument(seed: UInt64) async throws {
         let store = MemoryStore()
-        let generator = Mutex(SeededGenerator(seed: seed)), attempted = Collected<String>()
+        let generator = Mutex(SeededGenerator(seed: seed))
+        let attempted = Collected<String>()
         let random: @Sendable (Int) -> Int = { count in generator.withLock { Int($0.next() % UInt64(count)) } }
         let unreliable = store.client { _ in
             for _ in 0..<random(4) { await Task.yield() }
@@ -154,7 +161,11 @@ import Testing
 
 /// Values in memory. Each client decides what happens to its requests.
 private final class MemoryStore: ClusterStore {
-    enum Request: Equatable { case read, write(String), delete(String) }
+    enum Request: Equatable {
+        case read
+        case write(String)
+        case delete(String)
+    }
     enum Fate { case execute, lose, loseResponse, delay }
 
     private struct State {
@@ -163,8 +174,11 @@ private final class MemoryStore: ClusterStore {
         var delayed: [@Sendable (inout State) -> Void] = []
 
         mutating func checkChunks() {
-            guard let value = values["d"], let text = try? Compression.decompress(value.bytes, name: "d", bytesMax: 1 << 20) else { return }
-            for case .chunk(let key) in (try? DocumentFormat.entries(ofManifest: text, key: "d")) ?? [] where values[key] == nil {
+            guard let value = values["d"],
+                let text = try? Compression.decompress(value.bytes, name: "d", bytesMax: 1 << 20)
+            else { return }
+            for case .chunk(let key) in (try? DocumentFormat.entries(ofManifest: text, key: "d")) ?? []
+            where values[key] == nil {
                 incompleteMoments += 1
             }
         }
@@ -180,9 +194,13 @@ private final class MemoryStore: ClusterStore {
 
     convenience init() { self.init(Shared()) { _ in .execute } }
 
-    private init(_ shared: Shared, _ fate: @escaping @Sendable (Request) async -> Fate) { (self.shared, self.fate) = (shared, fate) }
+    private init(_ shared: Shared, _ fate: @escaping @Sendable (Request) async -> Fate) {
+        (self.shared, self.fate) = (shared, fate)
+    }
 
-    func client(_ fate: @escaping @Sendable (Request) async -> Fate = { _ in .execute }) -> MemoryStore { MemoryStore(shared, fate) }
+    func client(_ fate: @escaping @Sendable (Request) async -> Fate = { _ in .execute }) -> MemoryStore {
+        MemoryStore(shared, fate)
+    }
 
     var writeCount: Int { shared.state.withLock { $0.writeCount } }
     /// How often a request has left a manifest that refers to a missing chunk.
@@ -216,7 +234,8 @@ private final class MemoryStore: ClusterStore {
         return revision
     }
 
-    private func send<Value: Sendable>(_ request: Request, _ body: @escaping @Sendable (inout State) -> Value) async throws(StoreFault)
+    private func send<Value: Sendable>(_ request: Request, _ body: @escaping @Sendable (inout State) -> Value)
+        async throws(StoreFault)
         -> Value
     {
         let fate = await fate(request)

@@ -82,9 +82,14 @@ import Testing
         for text in ["a", "\u{80}\u{0}", String(repeating: "x", count: 32)] {
             #expect(key.decrypt(key.encrypt(text, context: "here"), context: "here") == text)
         }
-        let ciphertext = key.encrypt("a", context: "here"), bytes = try #require(Base64.bytes(ciphertext))
-        #expect(ciphertext != key.encrypt("a", context: "here") && ciphertext.count == key.encrypt("a longer one", context: "here").count)
-        #expect(key.decrypt(ciphertext, context: "there") == nil && EncryptionKey.random().decrypt(ciphertext, context: "here") == nil)
+        let ciphertext = key.encrypt("a", context: "here")
+        let bytes = try #require(Base64.bytes(ciphertext))
+        #expect(
+            ciphertext != key.encrypt("a", context: "here")
+                && ciphertext.count == key.encrypt("a longer one", context: "here").count)
+        #expect(
+            key.decrypt(ciphertext, context: "there") == nil
+                && EncryptionKey.random().decrypt(ciphertext, context: "here") == nil)
         for index in bytes.indices {
             var changed = bytes
             changed[index] ^= 1
@@ -94,7 +99,8 @@ import Testing
     }
 
     @Test func onlyCoordinatorsReadSecrets() async throws {
-        let leader = try await encryptedCluster().leader, text = try await leader.storedText()
+        let leader = try await encryptedCluster().leader
+        let text = try await leader.storedText()
         #expect(!text.contains("s3cret") && text.contains("198.51.100.1"))
         #expect(try await Coordinator(api).lead() == original)
         #expect(try DefinitionSet.empty.adding(text: try await Coordinator(api).definitions.read() ?? []) == original)
@@ -164,7 +170,8 @@ import Testing
     func lostKeyLosesNoDefinition(isRecreated: Bool) async throws {
         let key = try await encryptedCluster().key
         if isRecreated { try await api.putSecret(key: nil) } else { try await api.deleteSecret() }
-        let leader = try Coordinator(api), loaded = try await leader.lead()
+        let leader = try Coordinator(api)
+        let loaded = try await leader.lead()
         for kind in DefinitionKind.allCases { #expect(loaded.json(of: kind) == original.json(of: kind)) }
         // A session must not come up without its password.
         #expect(loaded.neighbors["edge"]?.password != nil && loaded.neighbors["edge"]?.password != "s3cret")
@@ -184,7 +191,9 @@ import Testing
 
     @Test(arguments: ["", "{}", "[],\n", "{},\n\"version\":1}", "{\"neighbors\":,\n"])
     func damagedFirstLine(rest: String) {
-        #expect(throws: StoreFault.self) { try StoredSecrets().decrypting(Array("{\"encryptedSecrets\":\(rest)".utf8), with: []) }
+        #expect(throws: StoreFault.self) {
+            try StoredSecrets().decrypting(Array("{\"encryptedSecrets\":\(rest)".utf8), with: [])
+        }
     }
 }
 

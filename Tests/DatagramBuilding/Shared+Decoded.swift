@@ -7,7 +7,9 @@ extension Shared {
 
     /// One object for each datagram, from the lines of NAME.sflowtool.json.gz.
     package static func decoded(_ name: String) throws -> [[String: Any]] {
-        let path = capture("\(name).sflowtool.json.gz"), gzip = Process(), output = Pipe()
+        let path = capture("\(name).sflowtool.json.gz")
+        let gzip = Process()
+        let output = Pipe()
         gzip.executableURL = URL(filePath: "/usr/bin/env")
         gzip.arguments = ["gzip", "-dc", path]
         gzip.standardOutput = output
@@ -17,7 +19,9 @@ extension Shared {
         gzip.waitUntilExit()
         guard gzip.terminationStatus == 0 else { throw Unreadable(path: path) }
         return try bytes.split(separator: UInt8(ascii: "\n")).map { line in
-            guard let object = try JSONSerialization.jsonObject(with: Data(line)) as? [String: Any] else { throw Unreadable(path: path) }
+            guard let object = try JSONSerialization.jsonObject(with: Data(line)) as? [String: Any] else {
+                throw Unreadable(path: path)
+            }
             return object
         }
     }

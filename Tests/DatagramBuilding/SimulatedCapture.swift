@@ -22,9 +22,11 @@ enum SimulatedCapture {
         for _ in 0..<60 * FabricSimulator.ticksPerSecond {
             fabric.nextTick()
             for datagram in fabric.datagrams {
-                let ends = UDPEndpoints(source: datagram.agent, sourcePort: 6343, destination: datagram.agent, destinationPort: 6343)
+                let ends = UDPEndpoints(
+                    source: datagram.agent, sourcePort: 6343, destination: datagram.agent, destinationPort: 6343)
                 try fabric.withPayload(of: datagram) { bytes in
-                    try writer.write(arrivalNanoseconds: 1_700_000_000_000_000_000 + datagram.timeNanoseconds, ends, payload: bytes)
+                    try writer.write(
+                        arrivalNanoseconds: 1_700_000_000_000_000_000 + datagram.timeNanoseconds, ends, payload: bytes)
                 }
             }
         }

@@ -1,4 +1,5 @@
-// Jobs wait only while all of them may, and none is lost or reordered. An interval of a day stands for "never by itself".
+// Jobs wait only while all of them may, and none is lost or reordered. An interval of a day stands for "never by
+// itself".
 
 import Datagrams
 import Testing

@@ -6,8 +6,10 @@ import Testing
 
 @Suite struct SparseBufferTests {
     @Test func writtenPagesCountUntilTheyAreReleased() {
-        let byteCount = 8 << 20, buffer = SparseBuffer(byteCount: byteCount)
-        let address = UInt(bitPattern: buffer.start), pageCount = byteCount / SparseBuffer.pageBytes
+        let byteCount = 8 << 20
+        let buffer = SparseBuffer(byteCount: byteCount)
+        let address = UInt(bitPattern: buffer.start)
+        let pageCount = byteCount / SparseBuffer.pageBytes
         buffer.start.initializeMemory(as: UInt8.self, repeating: 1, count: byteCount)
         #expect(SparseBuffer.untouchedBytes(at: address, pageCount: pageCount) == 0)
         buffer.release()
@@ -18,7 +20,8 @@ import Testing
     /// The figure is for the whole process, so the 8 GiB dwarf what other tests allocate meanwhile.
     @Test func emptyBatchesAreNotAllocatedMemory() {
         let before = ProcessMemory.allocated
-        let pool = BatchPool(batches: 1024, capacityBytes: 8 << 20, envelopesPerBatch: 1), batches = (0..<1024).map { _ in pool.take() }
+        let pool = BatchPool(batches: 1024, capacityBytes: 8 << 20, envelopesPerBatch: 1)
+        let batches = (0..<1024).map { _ in pool.take() }
         #expect(abs(ProcessMemory.allocated - before) < 4 << 30)
         extendLifetime(batches)
     }

@@ -11,7 +11,9 @@ import Testing
     private static func run(
         _ time: inout SteadyTime, from begin: Int64, seconds: Int64, machine: (Int64) -> Int64
     ) -> (most: Int64, least: Int64, last: Int64) {
-        var last = time.now(steady: begin * second, machine: machine(begin)), most = Int64.min, least = Int64.max
+        var last = time.now(steady: begin * second, machine: machine(begin))
+        var most = Int64.min
+        var least = Int64.max
         for now in (begin + 1)...(begin + seconds) {
             let next = time.now(steady: now * second, machine: machine(now))
             (most, least, last) = (max(most, next - last), min(least, next - last), next)
@@ -40,10 +42,13 @@ import Testing
         let wrong = { (now: Int64) in Self.start + (now - 120) * Self.second }
         _ = time.now(steady: 0, machine: wrong(0))
         time.follow(leader: Self.start, uncertainty: 1_000_000, machine: wrong(0))
-        #expect(time.now(steady: Self.second, machine: wrong(1)) == Self.start + Self.second, "at once, before any datagram")
+        #expect(
+            time.now(steady: Self.second, machine: wrong(1)) == Self.start + Self.second, "at once, before any datagram"
+        )
         // The machine's clock is set right, and nothing changes.
         time.follow(leader: Self.start + 1_000, uncertainty: 1_000_000, machine: Self.start)
-        #expect(time.now(steady: 2 * Self.second, machine: Self.start + 2 * Self.second) == Self.start + 2 * Self.second)
+        #expect(
+            time.now(steady: 2 * Self.second, machine: Self.start + 2 * Self.second) == Self.start + 2 * Self.second)
         // Another leader with another clock is followed slowly.
         time.follow(leader: Self.start + 60 * Self.second, uncertainty: 1_000_000, machine: Self.start)
         #expect(time.now(steady: 3 * Self.second, machine: Self.start + 3 * Self.second) < Self.start + 4 * Self.second)

@@ -24,9 +24,12 @@ struct LearnedLimitTests {
             refusal(.protection, "{actions:['hooks']}")
                 .hasPrefix("actions: expected one or more of limit, mark, redirect, discard, blackhole, divert, hook"))
         #expect(
-            refusal(.baseline, "{web:{noon:{}}}") == "web.noon: expected the start of an hour, in milliseconds since 1970")
+            refusal(.baseline, "{web:{noon:{}}}")
+                == "web.noon: expected the start of an hour, in milliseconds since 1970")
         #expect(refusal(.baseline, "{web:{'0':{hosts:{smoke:{}}}}}") == "web.0.hosts.smoke: unknown attack kind")
-        #expect(refusal(.baseline, "{web:{'0':{hosts:{ntp:{packets:-1}}}}}").hasPrefix("web.0.hosts.ntp.packets: expected a number from 0"))
+        #expect(
+            refusal(.baseline, "{web:{'0':{hosts:{ntp:{packets:-1}}}}}").hasPrefix(
+                "web.0.hosts.ntp.packets: expected a number from 0"))
         #expect(refusal(.baseline, "[]") == "expected an object with a member for each group, found an array")
     }
 }

@@ -9,25 +9,31 @@ import Timestamps
     /// `IPAddress` describes itself in upper case.
     private let port = MuteDefinition.Location(agent: "2001:DB8::1", node: "core 1", ifIndex: "7", port: "swp1:2")
 
-    private func matches(_ text: String, _ locations: [MuteDefinition.Location], kind: String = "errors", at now: Int64 = 0) throws -> Bool
-    {
+    private func matches(
+        _ text: String, _ locations: [MuteDefinition.Location], kind: String = "errors", at now: Int64 = 0
+    ) throws -> Bool {
         let mute = try MuteDefinition(json: json(text))
         #expect(try MuteDefinition(json: mute.json) == mute)
         return mute.matches(kind: kind, locations: locations, at: now)
     }
 
     @Test(arguments: [
-        ("core 1:swp1:2", true), ("core 1 swp1:2", true), ("core 1:7", true), ("2001:db8::1:7", true), ("2001:DB8:0::1 7", true),
-        ("2001:db8::1:swp1:2", true), ("[2001:db8::1]:7", true), ("core 1:swp1", false), ("core 2:7", false), ("2001:db8::1:7 7", false),
+        ("core 1:swp1:2", true), ("core 1 swp1:2", true), ("core 1:7", true), ("2001:db8::1:7", true),
+        ("2001:DB8:0::1 7", true),
+        ("2001:db8::1:swp1:2", true), ("[2001:db8::1]:7", true), ("core 1:swp1", false), ("core 2:7", false),
+        ("2001:db8::1:7 7", false),
     ])
     func ports(text: String, isMatch: Bool) throws {
         #expect(try matches("{ports:'\(text)'}", [port]) == isMatch)
-        #expect(try !matches("{ports:'\(text)'}", [.init(agent: "2001:DB8::1", node: "core 1", ifIndex: nil, port: nil)]))
+        #expect(
+            try !matches("{ports:'\(text)'}", [.init(agent: "2001:DB8::1", node: "core 1", ifIndex: nil, port: nil)]))
     }
 
     @Test func switchesKindsAndEnd() throws {
         let other = MuteDefinition.Location(agent: "10.0.0.1", node: nil, ifIndex: nil, port: nil)
-        #expect(try matches("{switches:['core 1']}", [other, port]) && matches("{switches:'2001:0db8::1',ports:'a:b'}", [port]))
+        #expect(
+            try matches("{switches:['core 1']}", [other, port])
+                && matches("{switches:'2001:0db8::1',ports:'a:b'}", [port]))
         #expect(try !matches("{switches:'core 1'}", [other]) && !matches("{switches:'core 1'}", []))
         #expect(try matches("{kinds:'errors'}", []) && !matches("{switches:'core 1',kinds:'discards'}", [port]))
         for end in ["1798761600000", "'1798761600000'", "'2027-01-01T01:00:00+01:00'"] {
@@ -38,9 +44,11 @@ import Timestamps
 
     @Test(arguments: [
         ("{switches:[],comment:'x'}", "at least one of"), ("{kinds:'errors',devices:'a'}", "devices: unknown member"),
-        ("{kinds:'error'}", "unknown kind"), ("{ports:'leaf1'}", "expected SWITCH:PORT"), ("{ports:'2001:db8::1'}", "expected SWITCH:PORT"),
+        ("{kinds:'error'}", "unknown kind"), ("{ports:'leaf1'}", "expected SWITCH:PORT"),
+        ("{ports:'2001:db8::1'}", "expected SWITCH:PORT"),
         ("{ports:'2001:db8::1:2:3'}", "ambiguous"), ("{kinds:'errors',end:1798761600}", "looks like seconds"),
-        ("{kinds:'errors',end:1e300}", "end: expected"), ("{kinds:'errors',end:'9999-01-01T00:00:00Z'}", "end: expected"),
+        ("{kinds:'errors',end:1e300}", "end: expected"),
+        ("{kinds:'errors',end:'9999-01-01T00:00:00Z'}", "end: expected"),
         ("{kinds:'errors',end:'2027-02-29T00:00:00Z'}", "end: expected"),
     ])
     func invalid(text: String, message: String) { #expect(refusal(.mute, text).contains(message)) }
@@ -48,7 +56,9 @@ import Timestamps
     @Test func heartbeat() throws {
         #expect(try shownAgain(.notification, "{url:'http://a',heartbeat:60}").contains(#""heartbeat":60"#))
         #expect(try !shownAgain(.notification, "{url:'http://a'}").contains("heartbeat"))
-        for members in ["heartbeat:9", "heartbeat:86401", "heartbeat:60,format:'slack'", "heartbeat:60,format:'pagerduty',key:'k'"] {
+        for members in [
+            "heartbeat:9", "heartbeat:86401", "heartbeat:60,format:'slack'", "heartbeat:60,format:'pagerduty',key:'k'",
+        ] {
             #expect(refusal(.notification, "{url:'http://a',\(members)}").hasPrefix("heartbeat: "))
         }
     }

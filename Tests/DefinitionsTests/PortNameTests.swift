@@ -12,14 +12,17 @@ private func match(_ ports: [String], _ interfaces: [[String]]) throws -> (ports
     let links = ports.enumerated().map { "l\($0):{node1:'a',port1:'\($1)',node2:'b',port2:'p\($0)'}" }
     let topology = try Topology(json: json("{links:{\(links.joined(separator: ","))}}"))
     var table = try #require(topology.ports(of: IPAddress(v4: 1), hostName: "a"))
-    let named = interfaces.enumerated().map { NamedInterface(ifIndex: UInt32($0 + 1), name: $1[0], otherNames: Array($1.dropFirst())) }
+    let named = interfaces.enumerated().map {
+        NamedInterface(ifIndex: UInt32($0 + 1), name: $1[0], otherNames: Array($1.dropFirst()))
+    }
     let unmatched = table.match(named).map(\.port)
     return (named.map { table.place(ifIndex: $0.ifIndex, ifName: $0.name)?.port }, unmatched)
 }
 
 @Suite struct PortNameTests {
     @Test(arguments: [
-        ("eth1", "Ethernet1"), ("eth1_2", "Ethernet1/2"), ("e1-1", "ethernet-1/1"), ("TenGigabitEthernet1/0/1", "Te1/0/1"),
+        ("eth1", "Ethernet1"), ("eth1_2", "Ethernet1/2"), ("e1-1", "ethernet-1/1"),
+        ("TenGigabitEthernet1/0/1", "Te1/0/1"),
         ("TenGigE0/0/0/1", "TenGigabitEthernet0/0/0/1"), ("GE1/0/1", "GigabitEthernet1/0/1"), ("Po5", "Port-Channel5"),
         ("SWP1", "swp1"), ("Ethernet 1/1", "Eth1/1"), ("et-0/0/1.0", "et-0/0/1"),
     ]) func spellingsOfOnePort(a: String, b: String) throws {
@@ -28,7 +31,8 @@ private func match(_ ports: [String], _ interfaces: [[String]]) throws -> (ports
     }
 
     @Test(arguments: [
-        ("eth0", "Ethernet0"), ("Port1", "Port-Channel1"), ("eth1", "Ethernet11"), ("eth1", "Ethernet1/1"), ("1", "swp1"),
+        ("eth0", "Ethernet0"), ("Port1", "Port-Channel1"), ("eth1", "Ethernet11"), ("eth1", "Ethernet1/1"),
+        ("1", "swp1"),
         ("eth1", "etp1"), ("Gi1/0/1", "Te1/0/1"), ("swp1", "swp1s0"), ("et-0/0/1.5", "et-0/0/1"),
     ]) func differentPorts(a: String, b: String) throws {
         #expect(try match([a], [[b]]).unmatched == [a] && match([b], [[a]]).unmatched == [b])

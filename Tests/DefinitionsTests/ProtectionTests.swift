@@ -11,7 +11,8 @@ struct ProtectionDefinitionTests {
     }
 
     @Test func wellKnownCommunitiesMayBeJoined() throws {
-        let members = #""groups":{"web":{"prefixes":["192.0.2.0/24"]}},"actions":["blackhole"],"blackhole":"198.51.100.66","communities":"#
+        let members =
+            #""groups":{"web":{"prefixes":["192.0.2.0/24"]}},"actions":["blackhole"],"blackhole":"198.51.100.66","communities":"#
         _ = try definition(#"{\#(members)"blackhole-no-export"}"#)
         #expect(throws: DefinitionError.self) { try definition(#"{\#(members)"blackhole-no"}"#) }
     }
@@ -24,13 +25,18 @@ struct ProtectionDefinitionTests {
             "rate":1000,"dscp":"af11","redirect":{"redirect-as":"65000:100"},"blackhole":"198.51.100.66","blackhole6":"100::1",\
             "communities":"65000:666","neighbors":"edge1","aggMode":"sum"}
             """
-        let definition = try definition(text), policy = definition.policy(groups: [:])
+        let definition = try definition(text)
+        let policy = definition.policy(groups: [:])
         #expect(definition.json == (try RelaxedJSON.parse(Array(text.utf8), sizeMax: 1 << 20)))
         #expect(
-            policy.groups.map(\.name) == ["web"] && policy.groups[0].actions == [.limit, .discard] && policy.groups[0].mode == .automatic)
+            policy.groups.map(\.name) == ["web"] && policy.groups[0].actions == [.limit, .discard]
+                && policy.groups[0].mode == .automatic)
         #expect(policy.groups[0].thresholds["udp"] == Thresholds(packets: 5000))
-        #expect(policy.mode == .ask && policy.actions == [.discard, .blackhole] && policy.patience == 20 && policy.hold == 30)
-        #expect(policy.rulesMax == 5 && policy.lengthMin == 28 && policy.lengthMin6 == 64 && policy.exceptions.count == 1)
+        #expect(
+            policy.mode == .ask && policy.actions == [.discard, .blackhole] && policy.patience == 20
+                && policy.hold == 30)
+        #expect(
+            policy.rulesMax == 5 && policy.lengthMin == 28 && policy.lengthMin6 == 64 && policy.exceptions.count == 1)
         #expect(policy.aggregation == .sum)
     }
 
@@ -38,22 +44,26 @@ struct ProtectionDefinitionTests {
     func addressGroup() throws {
         let group = try AddressGroupDefinition(
             json: RelaxedJSON.parse(Array(#"{"a":["192.0.2.0/24"],"b":["198.51.100.0/24"]}"#.utf8), sizeMax: 100))
-        let policy = try definition(#"{"group":"customers","groups":{"a":{"prefixes":"2001:db8::/32"}}}"#).policy(groups: [
-            "customers": group
-        ])
+        let policy = try definition(#"{"group":"customers","groups":{"a":{"prefixes":"2001:db8::/32"}}}"#).policy(
+            groups: [
+                "customers": group
+            ])
         #expect(policy.groups.map(\.name) == ["a", "b"])
         #expect(policy.groups[0].prefixes.map(\.description) == ["2001:DB8::/32", "192.0.2.0/24"])
     }
 
     @Test(
         arguments: [
-            (#"{"grups":{}}"#, "grups: unknown member"), (#"{"mode":"auto"}"#, "mode: expected one of watch, ask, automatic"),
+            (#"{"grups":{}}"#, "grups: unknown member"),
+            (#"{"mode":"auto"}"#, "mode: expected one of watch, ask, automatic"),
             (#"{"groups":{"a":{"prefixes":["here"]}}}"#, "groups.a.prefixes: expected prefixes"),
             (#"{"limits":{"dnss":{"packets":1}}}"#, "limits.dnss: unknown attack kind"),
             (#"{"actions":"stop"}"#, "actions: expected one or more of"),
-            (#"{"blackhole":"100::1"}"#, "blackhole: expected an IPv4 address"), (#"{"hold":0}"#, "hold: expected a number from 1"),
+            (#"{"blackhole":"100::1"}"#, "blackhole: expected an IPv4 address"),
+            (#"{"hold":0}"#, "hold: expected a number from 1"),
             // A rule that no router could be told.
-            (#"{"redirect":{"redirect-as":"here"}}"#, "then.redirect-as"), (#"{"dscp":"high"}"#, "then.traffic-marking"),
+            (#"{"redirect":{"redirect-as":"here"}}"#, "then.redirect-as"),
+            (#"{"dscp":"high"}"#, "then.traffic-marking"),
         ])
     func refusals(_ text: String, _ message: String) throws {
         let error = #expect(throws: DefinitionError.self) { try definition(text) }

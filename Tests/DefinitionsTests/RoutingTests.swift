@@ -8,7 +8,8 @@ import Testing
     /// What is shown can be put again.
     @Test(
         arguments: [
-            (.neighbor, #"{"address":"198.51.100.1","as":65000}"#), (.neighbor, #"{"address":"2001:db8::1","localAs":65000,"port":179}"#),
+            (.neighbor, #"{"address":"198.51.100.1","as":65000}"#),
+            (.neighbor, #"{"address":"2001:db8::1","localAs":65000,"port":179}"#),
             (
                 .neighbor,
                 #"{"address":"198.51.100.1","as":4200000000,"localAs":65000,"id":"10.0.0.1","holdTime":0,"restartTime":0,"hops":1,"#
@@ -20,8 +21,14 @@ import Testing
                     + #""extendedcommunities":"rt:65000:1-soo:70000:2-0x8006000000000000","localpref":200,"med":"5","aspath":"1-2-3","#
                     + #""origin":"EGP","neighbors":["edge1"],"ttl":60}"#
             ), (.route, #"{"prefix":"0.0.0.0/0","nexthop":"198.51.100.1","force":true}"#),
-            (.rule, #"{"match":{"destination":"203.0.113.7","protocol":17,"port":["=53",123]},"then":{"traffic-rate":0}}"#),
-            (.rule, #"{"match":{"version":"6","tcp-flags":"=S"},"then":{"traffic-marking":"af11","communities":"65000:1-128:6:0"}}"#),
+            (
+                .rule,
+                #"{"match":{"destination":"203.0.113.7","protocol":17,"port":["=53",123]},"then":{"traffic-rate":0}}"#
+            ),
+            (
+                .rule,
+                #"{"match":{"version":"6","tcp-flags":"=S"},"then":{"traffic-marking":"af11","communities":"65000:1-128:6:0"}}"#
+            ),
             (.route, #"{"prefix":"2001:db8::1","nexthop":"2001:db8::2","nexthoplinklocal":"fe80::2","whileUp":true}"#),
             (.source, #"{"agents":"EDGE","neighbor":"2001:db8::1","t":60,"value":"frames"}"#),
             (.nextHops, #"{"198.51.100.1":"02:00:00:00:00:aa","2001:db8::2":"020000000001"}"#),
@@ -33,11 +40,15 @@ import Testing
 
     @Test func whatIsShown() throws {
         #expect(
-            try shownAgain(.route, #"{"prefix":"203.0.113.0/24","nexthop":"198.51.100.1","communities":["blackhole","1:2"]}"#)
+            try shownAgain(
+                .route, #"{"prefix":"203.0.113.0/24","nexthop":"198.51.100.1","communities":["blackhole","1:2"]}"#)
                 == #"{"prefix":"203.0.113.0/24","nexthop":"198.51.100.1","communities":"1:2-65535:666"}"#)
         #expect(
-            try shownAgain(.route, #"{"prefix":"203.0.113.0/24","nexthop":"198.51.100.1","communities":"no-peer-blackhole-no-export"}"#)
-                == #"{"prefix":"203.0.113.0/24","nexthop":"198.51.100.1","communities":"65535:666-65535:65281-65535:65284"}"#)
+            try shownAgain(
+                .route,
+                #"{"prefix":"203.0.113.0/24","nexthop":"198.51.100.1","communities":"no-peer-blackhole-no-export"}"#)
+                == #"{"prefix":"203.0.113.0/24","nexthop":"198.51.100.1","communities":"65535:666-65535:65281-65535:65284"}"#
+        )
         #expect(
             try shownAgain(.rule, #"{"match":{"protocol":[17,"=6"],"destination":"::/1"},"then":{"traffic-rate":0}}"#)
                 == #"{"match":{"destination":"::/1","protocol":"17|=6"},"then":{"traffic-rate":"0"}}"#)
@@ -45,19 +56,35 @@ import Testing
 
     @Test(
         arguments: [
-            (.route, #"{"prefix":"203.0.113.7/3","nexthop":"198.51.100.1"}"#, "prefix: \"203.0.113.7/3\" has host bits set"),
-            (.rule, #"{"match":{"source":"2001:db8::7/3"},"then":{"traffic-rate":0}}"#, "match.source: \"2001:db8::7/3\" has host bits"),
-            (.rule, #"{"match":{"protocol":6,"port":">=1024 <2048"},"then":{"traffic-rate":0}}"#, "match.port: its alternatives"),
-            (.rule, #"{"match":{"port":">=1024 &"},"then":{"traffic-rate":0}}"#, "match.port: & needs a comparison on each side"),
+            (
+                .route, #"{"prefix":"203.0.113.7/3","nexthop":"198.51.100.1"}"#,
+                "prefix: \"203.0.113.7/3\" has host bits set"
+            ),
+            (
+                .rule, #"{"match":{"source":"2001:db8::7/3"},"then":{"traffic-rate":0}}"#,
+                "match.source: \"2001:db8::7/3\" has host bits"
+            ),
+            (
+                .rule, #"{"match":{"protocol":6,"port":">=1024 <2048"},"then":{"traffic-rate":0}}"#,
+                "match.port: its alternatives"
+            ),
+            (
+                .rule, #"{"match":{"port":">=1024 &"},"then":{"traffic-rate":0}}"#,
+                "match.port: & needs a comparison on each side"
+            ),
             (.source, #"{"agents":"ALL"}"#, "neighbor: missing"),
             (.source, #"{"agents":["10.0.0.1","leaf1"],"neighbor":"edge1"}"#, "agents: expected addresses"),
             (.source, #"{"agents":["10.0.0.1","ALL"],"neighbor":"edge1"}"#, "agents: expected either"),
             (.source, #"{"agents":"EDGE,ALL","neighbor":"edge1"}"#, "agents: expected either"),
             (.nextHops, #"{"198.51.100.1":"here"}"#, "198.51.100.1: expected a MAC address"),
             (.nextHops, #"{"here":"020000000001"}"#, "expected addresses of next hops"),
-            (.route, #"{"prefix":"203.0.113.7","nexthop":"198.51.100.1","nexthoplinklocal":"fe80::2"}"#, "nexthoplinklocal: expected"),
+            (
+                .route, #"{"prefix":"203.0.113.7","nexthop":"198.51.100.1","nexthoplinklocal":"fe80::2"}"#,
+                "nexthoplinklocal: expected"
+            ),
             (.source, #"{"neighbor":"edge1","value":"requests"}"#, "value: expected bytes or frames"),
-            (.neighbor, #"{"as":65000}"#, "address: missing"), (.neighbor, #"{"address":"198.51.100.1"}"#, "as: missing"),
+            (.neighbor, #"{"as":65000}"#, "address: missing"),
+            (.neighbor, #"{"address":"198.51.100.1"}"#, "as: missing"),
             (.neighbor, #"{"address":"198.51.100.1","as":0}"#, "as: expected an integer"),
             (.neighbor, #"{"address":"198.51.100.1","as":1,"holdTime":2}"#, "holdTime: expected 0"),
             (.neighbor, #"{"address":"198.51.100.1","as":1,"families":"ipv5"}"#, "families[0]: expected one of"),
@@ -65,14 +92,23 @@ import Testing
             (.route, #"{"prefix":"203.0.113.7"}"#, "nexthop: missing"),
             (.route, #"{"prefix":"203.0.113.7","nexthop":"100::1"}"#, "nexthop: expected an IPv4 address"),
             (.route, #"{"prefix":"0.0.0.0/0","nexthop":"198.51.100.1"}"#, "add \"force\":true"),
-            (.route, #"{"prefix":"203.0.113.7","nexthop":"198.51.100.1","communities":"70000:1"}"#, "communities: expected 65000:666"),
+            (
+                .route, #"{"prefix":"203.0.113.7","nexthop":"198.51.100.1","communities":"70000:1"}"#,
+                "communities: expected 65000:666"
+            ),
             (.route, #"{"prefix":"203.0.113.7","nexthop":"198.51.100.1","ttl":-1}"#, "ttl: expected seconds"),
             (.rule, #"{"match":{"protocol":"=17"}}"#, "then: expected an object"),
             (.rule, #"{"match":{"port":1},"then":{}}"#, "then: no action"),
             (.rule, #"{"match":{},"then":{"traffic-rate":"0"}}"#, "match: matches all packets"),
-            (.rule, #"{"match":{"destination":"0.0.0.0/0","protocol":">=0"},"then":{"traffic-rate":"0"}}"#, "add \"force\":true"),
+            (
+                .rule, #"{"match":{"destination":"0.0.0.0/0","protocol":">=0"},"then":{"traffic-rate":"0"}}"#,
+                "add \"force\":true"
+            ),
             // With this passed over, the rule would be for all of UDP.
-            (.rule, #"{"match":{"protocol":"=17","vlan":"=5"},"then":{"traffic-rate":"0"}}"#, "match.vlan: unknown member"),
+            (
+                .rule, #"{"match":{"protocol":"=17","vlan":"=5"},"then":{"traffic-rate":"0"}}"#,
+                "match.vlan: unknown member"
+            ),
             (
                 .rule, #"{"match":{"destination":"::1","source":"10.0.0.1"},"then":{"traffic-rate":"0"}}"#,
                 "match.source: expected an IPv6 prefix"
@@ -86,7 +122,8 @@ import Testing
 
     private func set(_ definitions: [(DefinitionKind, String, String)]) throws -> DefinitionSet {
         try definitions.reduce(.empty) { set, definition in
-            try set.applying(.put(name: definition.1, Definition(definition.0, json: json(definition.2))), reservedMetricNames: [])
+            try set.applying(
+                .put(name: definition.1, Definition(definition.0, json: json(definition.2))), reservedMetricNames: [])
         }
     }
 
@@ -106,7 +143,8 @@ import Testing
     }
 
     @Test func untilTheSessionEnds() throws {
-        let neighbor = #"{"address":"198.51.100.1","as":65000}"#, next = #""nexthop":"198.51.100.2","whileUp":true"#
+        let neighbor = #"{"address":"198.51.100.1","as":65000}"#
+        let next = #""nexthop":"198.51.100.2","whileUp":true"#
         let set = try set([
             (.neighbor, "edge1", neighbor), (.route, "any", #"{"prefix":"203.0.113.7",\#(next)}"#),
             (.route, "one", #"{"prefix":"203.0.113.8","neighbors":"198.51.100.1",\#(next)}"#),
@@ -132,7 +170,8 @@ import Testing
         let set = try set([
             (.source, "1", #"{"agents":"10.0.0.1","neighbor":"edge1"}"#),
             (.source, "2", #"{"agents":"10.0.0.1,10.0.0.2","neighbor":"edge2"}"#),
-            (.source, "3", #"{"neighbor":"edge1","neighbor6":"edge2"}"#), (.source, "4", #"{"agents":"EDGE","neighbor":"edge1"}"#),
+            (.source, "3", #"{"neighbor":"edge1","neighbor6":"edge2"}"#),
+            (.source, "4", #"{"agents":"EDGE","neighbor":"edge1"}"#),
         ])
         let first = set.traffic(of: "edge1", isIPv6: false, bySource: false)
         #expect(first.map(\.agents) == [[a], []] && first.map(\.others) == [[], [a, b]])

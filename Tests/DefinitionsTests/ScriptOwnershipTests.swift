@@ -13,7 +13,8 @@ import Testing
     }
 
     @Test func aScriptTakesOverOnlyWhatItChanges() throws {
-        let users = try put(.flow, "{value:'bytes'}", by: nil), same = try put(.flow, "{value:'bytes'}", by: "a")
+        let users = try put(.flow, "{value:'bytes'}", by: nil)
+        let same = try put(.flow, "{value:'bytes'}", by: "a")
         #expect(try set(users, same).isUserDefined(.flow, name: "x"))
         #expect(try set(same, users).isUserDefined(.flow, name: "x"))
         #expect(try set(users, put(.flow, "{value:'frames'}", by: "a")).scripts(owning: .flow, name: "x") == ["a"])

@@ -14,7 +14,8 @@ import Testing
             return #""\#(link)":{node1:"\#(ends[0])",port1:"p\#(index)",node2:"\#(ends[1])",port2:"q\#(index)"}"#
         }
         let alone = nodes.map { #""\#($0)":{}"# }
-        return try Topology(json: json("{nodes:{\(alone.joined(separator: ","))},links:{\(members.joined(separator: ","))}}"))
+        return try Topology(
+            json: json("{nodes:{\(alone.joined(separator: ","))},links:{\(members.joined(separator: ","))}}"))
     }
 
     @Test func aFabric() throws {
@@ -22,7 +23,9 @@ import Testing
         let graph = TopologyGraph(try topology(links, nodes: ["alone"]))
         #expect(graph.paths(from: "leaf1", to: "leaf2", count: 1) == [["leaf1-spine1", "leaf2-spine1"]])
         #expect(
-            graph.paths(from: "leaf1", to: "leaf2", count: 10) == [["leaf1-spine1", "leaf2-spine1"], ["leaf1-spine2", "leaf2-spine2"]])
+            graph.paths(from: "leaf1", to: "leaf2", count: 10) == [
+                ["leaf1-spine1", "leaf2-spine1"], ["leaf1-spine2", "leaf2-spine2"],
+            ])
         #expect(
             graph.paths(from: "leaf1", to: "leaf3", count: 10) == [
                 ["leaf1-spine2", "leaf3-spine2"], ["leaf1-spine1", "leaf2-spine1", "leaf2-spine2", "leaf3-spine2"],
@@ -52,7 +55,9 @@ import Testing
             let links = (0..<Int.random(in: 0...9, using: &random)).map { index in
                 "\(nodes.randomElement(using: &random) ?? "")-\(nodes.randomElement(using: &random) ?? "").\(index)"
             }
-            let topology = try topology(links, nodes: nodes), graph = TopologyGraph(topology), slow = AllPaths(topology)
+            let topology = try topology(links, nodes: nodes)
+            let graph = TopologyGraph(topology)
+            let slow = AllPaths(topology)
             var longest = 0
             for from in nodes {
                 for to in nodes {
@@ -64,7 +69,9 @@ import Testing
                     let expected = all.prefix(100).map { $0.map { topology.links[$0].name } }
                     // With many links between two nodes there may be more paths than are asked for.
                     #expect(found.map(\.count) == expected.map(\.count), "seed \(seed), \(links), \(from) to \(to)")
-                    if all.count <= 100 { #expect(Set(found) == Set(expected), "seed \(seed), \(links), \(from) to \(to)") }
+                    if all.count <= 100 {
+                        #expect(Set(found) == Set(expected), "seed \(seed), \(links), \(from) to \(to)")
+                    }
                     #expect(graph.paths(from: from, to: to, count: 1)?.first?.count == all.first?.count)
                 }
             }
@@ -72,7 +79,9 @@ import Testing
             let tree = AllPaths(try self.topology(graph.spanningTree, nodes: nodes))
             for from in nodes {
                 for to in nodes {
-                    #expect(tree.paths(from: from, to: to).count == min(1, slow.paths(from: from, to: to).count), "seed \(seed), \(links)")
+                    #expect(
+                        tree.paths(from: from, to: to).count == min(1, slow.paths(from: from, to: to).count),
+                        "seed \(seed), \(links)")
                 }
             }
         }

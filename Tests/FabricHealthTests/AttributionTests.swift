@@ -33,7 +33,8 @@ import Testing
         var network = Network()
         for time in stride(from: 0.0, through: 400, by: 20) {
             for device in ["a", "b"] {
-                let isShut = (100..<140).contains(time) && device == "a", isDown = (100..<200).contains(time) || time == 300
+                let isShut = (100..<140).contains(time) && device == "a"
+                let isDown = (100..<200).contains(time) || time == 300
                 network.describe(time, device)
                 network.poll(time, device, 1, .init(status: isShut ? .disabled : isDown ? .down : .up))
             }

@@ -1,4 +1,5 @@
-// Link discovery: each kind of evidence, the networks that must give no false link, and differences from the configured topology.
+// Link discovery: each kind of evidence, the networks that must give no false link, and differences from the configured
+// topology.
 
 import DatagramBuilding
 import NetworkTopology
@@ -27,7 +28,8 @@ import Testing
         network.receive("i", 1, routedFrame(500, 91, ttl: 64), output: 2)
         network.receive("j", 4, routedFrame(92, 100))
         let expected = [
-            "a:swp1-b:swp2": ["lldp", "mac"], "a:swp3-c:swp1": ["mac"], "a:swp4-c:swp2": ["mac"], "d:swp1-e:swp5": ["lldp"],
+            "a:swp1-b:swp2": ["lldp", "mac"], "a:swp3-c:swp1": ["mac"], "a:swp4-c:swp2": ["mac"],
+            "d:swp1-e:swp5": ["lldp"],
             "e:swp2-f:swp3": ["lacp"], "g:swp6-h:swp5": ["lag"], "i:swp2-j:swp4": ["adapter"],
         ]
         #expect(network.discovered == expected)
@@ -60,13 +62,17 @@ import Testing
         network.receive("n", 1, routedFrame(16, 14), times: [8])
         network.receive("p", 1, routedFrame(14, 16))
         // An MLAG pair.
-        for port: UInt32 in [1, 2] { network.poll(20, "q", port, records: [lagRecord(actor: 17, partner: 18, aggregate: 6)]) }
+        for port: UInt32 in [1, 2] {
+            network.poll(20, "q", port, records: [lagRecord(actor: 17, partner: 18, aggregate: 6)])
+        }
         for peer in ["r", "s"] { network.poll(20, peer, 1, records: [lagRecord(actor: 18, partner: 17, aggregate: 6)]) }
         // LLDP that a bridge has forwarded, that names an unknown port, and that is truncated.
         network.receive("t", 1, lldpFrame("u", "swp1", group: 0))
         network.receive("t", 2, lldpFrame("u", "swp9"))
         let complete = lldpFrame("u", "swp1")
-        for length in 0..<complete.count - 2 { network.receive("t", 3, Array(complete.prefix(length)), times: [1 + Double(length)]) }
+        for length in 0..<complete.count - 2 {
+            network.receive("t", 3, Array(complete.prefix(length)), times: [1 + Double(length)])
+        }
         // A server that samples its own packets.
         network.receive("v", 1, routedFrame(23, 22), output: 2)
         network.receive("w", 1, routedFrame(22, 23), output: 0x3FFF_FFFF)
@@ -104,8 +110,12 @@ import Testing
     @Test func adoptionReplacesOnlyContradictedLinks() throws {
         var network = Network()
         network.switches("abcd")
-        for (index, device) in ["b", "c", "d"].enumerated() { network.cable(("a", UInt32(index + 1)), (device, 1), macs: (1, 11 + index)) }
-        let configured = try Topology(links: ["right": "a:swp1 b:swp1", "wrong": "a:swp2 d:swp2", "idle": "b:swp5 c:swp5"])
+        for (index, device) in ["b", "c", "d"].enumerated() {
+            network.cable(("a", UInt32(index + 1)), (device, 1), macs: (1, 11 + index))
+        }
+        let configured = try Topology(links: [
+            "right": "a:swp1 b:swp1", "wrong": "a:swp2 d:swp2", "idle": "b:swp5 c:swp5",
+        ])
         let report = network.report(topology: configured)
         #expect(report.problems.map(\.link) == ["wrong", nil])
         #expect(report.problems.map(\.severity) == [.warning, .info])

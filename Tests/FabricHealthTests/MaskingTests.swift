@@ -105,7 +105,8 @@ private func firstFlaps(port: UInt32, time: Int) -> Bool { port == 1 && time % 1
     }
 
     @Test func aLaterPauseStormIsACause() throws {
-        #expect(try Cables(isDown: firstIsCut, pauseStorm: 600..<900).causes(at: 600) == ["link_down 1", "pfc_pause 2"])
+        #expect(
+            try Cables(isDown: firstIsCut, pauseStorm: 600..<900).causes(at: 600) == ["link_down 1", "pfc_pause 2"])
     }
 
     @Test(arguments: [4, 10] as [UInt32])
@@ -130,6 +131,7 @@ private func firstFlaps(port: UInt32, time: Int) -> Bool { port == 1 && time % 1
     }
 
     @Test func aFlappingLinkDoesNotHideDiscards() throws {
-        #expect(try Cables(isDown: firstFlaps, discards: 400..<900).causes(at: 440) == ["discards 2", "link_flapping 1"])
+        #expect(
+            try Cables(isDown: firstFlaps, discards: 400..<900).causes(at: 440) == ["discards 2", "link_flapping 1"])
     }
 }

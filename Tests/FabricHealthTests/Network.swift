@@ -1,4 +1,5 @@
-// A network that is built sample by sample, and the report of a shard and a tracker that have seen its datagrams in simulated time.
+// A network that is built sample by sample, and the report of a shard and a tracker that have seen its datagrams in
+// simulated time.
 
 import Bytes
 import DatagramBuilding
@@ -16,7 +17,11 @@ let epoch: Int64 = 1_700_000_000 * second
 
 /// Switches are named by strings, and have the ports swp1 to swp6 of 100 Gb/s. Times are seconds since `epoch`.
 struct Network {
-    enum Status: UInt64 { case disabled = 0, down = 1, up = 3 }
+    enum Status: UInt64 {
+        case disabled = 0
+        case down = 1
+        case up = 3
+    }
 
     /// Totals. A frame has 1,000 bytes.
     struct Counters {
@@ -42,13 +47,18 @@ struct Network {
         samples.append(Sample(time: time, device: device, series: "\(device) \(series)", build: build))
     }
 
-    mutating func poll(_ time: Double, _ device: String, _ port: UInt32, _ counters: Counters = Counters(), records: [Framed] = []) {
+    mutating func poll(
+        _ time: Double, _ device: String, _ port: UInt32, _ counters: Counters = Counters(), records: [Framed] = []
+    ) {
         let interface = Framed.record(
             "if_counters",
             [
-                "ifIndex": UInt64(port), "ifType": 6, "ifSpeed": 100_000_000_000, "ifDirection": 1, "ifStatus": counters.status.rawValue,
-                "ifInOctets": 1000 * counters.received, "ifInUcastPkts": counters.received, "ifInErrors": counters.errors,
-                "ifOutOctets": 1000 * counters.sent, "ifOutUcastPkts": counters.sent, "ifOutDiscards": counters.discards,
+                "ifIndex": UInt64(port), "ifType": 6, "ifSpeed": 100_000_000_000, "ifDirection": 1,
+                "ifStatus": counters.status.rawValue,
+                "ifInOctets": 1000 * counters.received, "ifInUcastPkts": counters.received,
+                "ifInErrors": counters.errors,
+                "ifOutOctets": 1000 * counters.sent, "ifOutUcastPkts": counters.sent,
+                "ifOutDiscards": counters.discards,
             ])
         add(time, device, series: "\(port)") {
             .counters($0, DataSource(classNumber: 0, index: port), [interface, .portName("swp\(port)")] + records)
@@ -72,7 +82,8 @@ struct Network {
     static let usualTimes = Array(stride(from: 1.0, to: 20, by: 2))
 
     mutating func receive(
-        _ device: String, _ port: UInt32, _ frame: Octets, output: UInt32 = 0, vlan: UInt32? = nil, times: [Double] = usualTimes
+        _ device: String, _ port: UInt32, _ frame: Octets, output: UInt32 = 0, vlan: UInt32? = nil,
+        times: [Double] = usualTimes
     ) {
         var records = [
             Framed(1) { header in
@@ -92,7 +103,10 @@ struct Network {
     }
 
     /// A routed link with traffic in both directions.
-    mutating func cable(_ a: (String, UInt32), _ b: (String, UInt32), macs: (Int, Int), vlan: UInt32? = nil, times: [Double] = usualTimes) {
+    mutating func cable(
+        _ a: (String, UInt32), _ b: (String, UInt32), macs: (Int, Int), vlan: UInt32? = nil,
+        times: [Double] = usualTimes
+    ) {
         receive(a.0, a.1, routedFrame(macs.1, macs.0), vlan: vlan, times: times)
         receive(b.0, b.1, routedFrame(macs.0, macs.1), vlan: vlan, times: times)
     }
@@ -100,9 +114,13 @@ struct Network {
     /// The report at the last sample.
     /// - Parameter interval: seconds between evaluations.
     /// - Parameter restart: when the shard and the tracker are replaced, and only the stored inventory remains.
-    func report(topology: Topology = .empty, evaluatingEvery interval: Int64 = 10, restartingAt restart: Int64? = nil) -> FabricReport {
+    func report(topology: Topology = .empty, evaluatingEvery interval: Int64 = 10, restartingAt restart: Int64? = nil)
+        -> FabricReport
+    {
         var monitor = Monitor(topology)
-        var sequences: [String: UInt32] = [:], evaluated = epoch, now = epoch
+        var sequences: [String: UInt32] = [:]
+        var evaluated = epoch
+        var now = epoch
         func next(_ series: String) -> UInt32 {
             sequences[series, default: 0] += 1
             return sequences[series, default: 0]
@@ -143,14 +161,17 @@ private final class Monitor {
 
     func restarted(at now: Int64) -> Monitor {
         let next = Monitor(topology)
-        let stored = tracker.report.liveness.inventory.switches.compactMapValues { StoredInventory.Switch(record: $0.record) }
+        let stored = tracker.report.liveness.inventory.switches.compactMapValues {
+            StoredInventory.Switch(record: $0.record)
+        }
         next.tracker.restore(stored, collector: tracker.collectorRecord, at: now)
         return next
     }
 
     func evaluate(at now: Int64) {
         shard.removeExpired(asOf: now)
-        let query = FabricQuery(allPorts: true), devices = query.sorted(query.answer(of: [shard], at: Instant(nanoseconds: now))).devices
+        let query = FabricQuery(allPorts: true)
+        let devices = query.sorted(query.answer(of: [shard], at: Instant(nanoseconds: now))).devices
         tracker.survey(devices, isComplete: true, topology: topology, at: now)
         tracker.update(devices, at: now)
     }
@@ -163,7 +184,8 @@ extension Topology {
             let parts = ends.split { $0 == " " || $0 == ":" }
             return "\(name):{node1:'\(parts[0])',port1:'\(parts[1])',node2:'\(parts[2])',port2:'\(parts[3])'}"
         }
-        try self.init(document: RelaxedJSON.parse(Array("{links:{\(members.joined(separator: ","))}}".utf8), sizeMax: 1 << 20))
+        try self.init(
+            document: RelaxedJSON.parse(Array("{links:{\(members.joined(separator: ","))}}".utf8), sizeMax: 1 << 20))
     }
 
     init(document: JSONValue) throws {
@@ -190,7 +212,8 @@ func lldpFrame(_ system: String, _ port: String, group: UInt8 = 0x0E) -> Octets 
         (1, [4] + mac(999)), (2, [5] + port.utf8), (3, [0, 120]), (5, Array(system.utf8)), (0, []),
     ]
     return ethernet(
-        0x88CC, fields.flatMap { be16($0.type << 9 | $0.value.count) + $0.value }, to: [1, 0x80, 0xC2, 0, 0, group], from: mac(998))
+        0x88CC, fields.flatMap { be16($0.type << 9 | $0.value.count) + $0.value }, to: [1, 0x80, 0xC2, 0, 0, group],
+        from: mac(998))
 }
 
 func lacpFrame(actor: (system: Int, port: Int), partner: (system: Int, port: Int)) -> Octets {
@@ -198,7 +221,8 @@ func lacpFrame(actor: (system: Int, port: Int), partner: (system: Int, port: Int
         let parts: [Octets] = [[type, 20, 0, 1], mac(end.system), [0, 1, 0, 1], be16(end.port), [0x3D, 0, 0, 0]]
         return parts.flatMap(\.self)
     }
-    return ethernet(0x8809, [1, 1] + information(1, actor) + information(2, partner), to: [1, 0x80, 0xC2, 0, 0, 2], from: mac(998))
+    return ethernet(
+        0x8809, [1, 1] + information(1, actor) + information(2, partner), to: [1, 0x80, 0xC2, 0, 0, 2], from: mac(998))
 }
 
 func lagRecord(actor: Int, partner: Int, aggregate: UInt32, state: UInt8 = 0x3D) -> Framed {

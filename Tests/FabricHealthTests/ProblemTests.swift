@@ -9,7 +9,9 @@ import Testing
 @testable import ShardEngine
 
 /// Polls both ends of a link between a and b every 20 seconds.
-private func report(seconds: UInt64, _ counters: (_ device: String, _ time: UInt64) -> Network.Counters?) throws -> FabricReport {
+private func report(seconds: UInt64, _ counters: (_ device: String, _ time: UInt64) -> Network.Counters?) throws
+    -> FabricReport
+{
     var network = Network()
     for time in stride(from: 0, through: seconds, by: 20) {
         for device in ["a", "b"] {
@@ -23,13 +25,17 @@ private func report(seconds: UInt64, _ counters: (_ device: String, _ time: UInt
 
 @Suite struct PortProblemTests {
     @Test func aLinkThatIsDownIsOneProblem() throws {
-        let found = try report(seconds: 200) { device, time in .init(status: time < (device == "a" ? 120 : 100) ? .up : .down) }.problems
+        let found = try report(seconds: 200) { device, time in
+            .init(status: time < (device == "a" ? 120 : 100) ? .up : .down)
+        }.problems
         #expect(found.map(\.summary) == ["The link between a swp1 and b swp1 is down"])
         #expect(found.map(\.severity) == [.critical] && found.map(\.start) == [epoch + 100 * second])
     }
 
     @Test func aShutdownIsOnlyInformation() throws {
-        let found = try report(seconds: 200) { device, time in .init(status: time < 100 ? .up : device == "a" ? .disabled : .down) }
+        let found = try report(seconds: 200) { device, time in
+            .init(status: time < 100 ? .up : device == "a" ? .disabled : .down)
+        }
         #expect(found.problems.map(\.kind) == [.linkDown] && found.problems.map(\.severity) == [.info])
     }
 
@@ -63,7 +69,9 @@ private func report(seconds: UInt64, _ counters: (_ device: String, _ time: UInt
     @Test(arguments: [(3_000.0, [1, 0]), (7_000, [0, 1]), (90_000, [0, 0])] as [(Double, [Int])])
     func anEdgePortIsListedForAnHourAndFailsForADay(seconds: Double, counts: [Int]) {
         var network = Network()
-        for time in stride(from: 0, through: seconds, by: 100) { network.poll(time, "a", 1, .init(status: time < 300 ? .up : .down)) }
+        for time in stride(from: 0, through: seconds, by: 100) {
+            network.poll(time, "a", 1, .init(status: time < 300 ? .up : .down))
+        }
         let report = network.report(evaluatingEvery: 1_000)
         #expect([report.problems.count, report.formerProblems.count] == counts)
     }
@@ -71,7 +79,8 @@ private func report(seconds: UInt64, _ counters: (_ device: String, _ time: UInt
     @Test func errorsAreReportedAtTheReceiverUntilTheyEnd() throws {
         func problems(seconds: UInt64) throws -> [FabricProblem] {
             try report(seconds: seconds) { device, time in
-                device == "a" ? .init(sent: 10_000 * time) : .init(received: 10_000 * time, errors: 100 * min(time, 200))
+                device == "a"
+                    ? .init(sent: 10_000 * time) : .init(received: 10_000 * time, errors: 100 * min(time, 200))
             }.problems
         }
         let found = try problems(seconds: 200)
@@ -90,17 +99,25 @@ private func report(seconds: UInt64, _ counters: (_ device: String, _ time: UInt
 
 @Suite struct SilenceTests {
     @Test func aSwitchThatIsDownIncludesItsLinks() throws {
-        let found = try report(seconds: 400) { device, time in time < 100 ? .init() : device == "a" ? .init(status: .down) : nil }
-        #expect(found.problems.map(\.summary) == ["b has stopped sending sFlow, and its neighbors report 1 of its links down"])
+        let found = try report(seconds: 400) { device, time in
+            time < 100 ? .init() : device == "a" ? .init(status: .down) : nil
+        }
+        #expect(
+            found.problems.map(\.summary) == [
+                "b has stopped sending sFlow, and its neighbors report 1 of its links down"
+            ])
     }
 
-    private func device(_ address: UInt32, name: String = "leaf", from first: Int64 = 0, to last: Int64) -> DeviceState {
+    private func device(_ address: UInt32, name: String = "leaf", from first: Int64 = 0, to last: Int64) -> DeviceState
+    {
         DeviceState(
             agent: IPAddress(v4: address), firstArrival: epoch + first * second, lastArrival: epoch + last * second,
             pollingInterval: 20 * second, hostName: name)
     }
 
-    private func silent(_ tracker: inout FabricTracker, _ devices: [DeviceState], isComplete: Bool = true, at time: Int64) -> [String] {
+    private func silent(
+        _ tracker: inout FabricTracker, _ devices: [DeviceState], isComplete: Bool = true, at time: Int64
+    ) -> [String] {
         tracker.survey(devices, isComplete: isComplete, topology: .empty, at: epoch + time * second)
         var status = CollectorStatus()
         status.isComplete = isComplete
@@ -123,20 +140,24 @@ private func report(seconds: UInt64, _ counters: (_ device: String, _ time: UInt
             let now = epoch + seconds * second
             let devices = [epoch + 20 * second, now].enumerated().map {
                 DeviceState(
-                    agent: IPAddress(v4: UInt32($0 + 1)), firstArrival: epoch, lastArrival: min($1, now), pollingInterval: 20 * second)
+                    agent: IPAddress(v4: UInt32($0 + 1)), firstArrival: epoch, lastArrival: min($1, now),
+                    pollingInterval: 20 * second)
             }
             tracker.survey(devices, isComplete: true, topology: .empty, at: now)
             tracker.update(devices, at: now)
         }
-        var former = FabricTracker(), next = FabricTracker()
+        var former = FabricTracker()
+        var next = FabricTracker()
         for seconds in stride(from: Int64(0), through: 100, by: 10) { poll(&former, at: seconds) }
         #expect(former.report.problems.map(\.kind) == [.switchSilent])
         _ = former.retire(switch: IPAddress(v4: 1))
-        next.restore(former.report.liveness.inventory.switches, collector: former.collectorRecord, at: epoch + 200 * second)
+        next.restore(
+            former.report.liveness.inventory.switches, collector: former.collectorRecord, at: epoch + 200 * second)
         for seconds in stride(from: Int64(200), through: 300, by: 10) { poll(&next, at: seconds) }
         #expect(next.report.problems == [])
         #expect(
-            next.report.pastOutages.map(\.problem.start) == [epoch + 100 * second] && next.report.pastOutages.map(\.hasLostData) == [false])
+            next.report.pastOutages.map(\.problem.start) == [epoch + 100 * second]
+                && next.report.pastOutages.map(\.hasLostData) == [false])
     }
 
     @Test func aMissingShardIsNotSilence() {
@@ -158,7 +179,9 @@ private func report(seconds: UInt64, _ counters: (_ device: String, _ time: UInt
 
 @Suite struct LoadSharingTests {
     /// Rates are in percent of a member's speed.
-    @Test(arguments: [(70, 10, .warning), (30, 10, .info), (30, 20, nil), (8, 1, nil)] as [(UInt64, UInt64, FabricProblem.Severity?)])
+    @Test(
+        arguments: [(70, 10, .warning), (30, 10, .info), (30, 20, nil), (8, 1, nil)]
+            as [(UInt64, UInt64, FabricProblem.Severity?)])
     func imbalanceOfALAG(first: UInt64, other: UInt64, severity: FabricProblem.Severity?) {
         var network = Network()
         for time: UInt64 in stride(from: 0, through: 100, by: 20) {

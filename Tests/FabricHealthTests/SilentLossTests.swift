@@ -14,12 +14,15 @@ private enum Pattern: CaseIterable {
 
     /// The packet counter at each second of an hour.
     func totals(_ random: inout SeededGenerator) -> [Double] {
-        let rate = Double.random(in: 1...3, using: &random) * [1e2, 1e3, 1e4, 1e5, 1e6][Int.random(in: 0..<5, using: &random)]
+        let rate =
+            Double.random(in: 1...3, using: &random) * [1e2, 1e3, 1e4, 1e5, 1e6][Int.random(in: 0..<5, using: &random)]
         let period = (random.chance(2) ? 20 : 30) * Double.random(in: 0.9...1.1, using: &random)
         let duty = Double.random(in: 0.05...0.6, using: &random)
-        var total = Double.random(in: 0..<0x1p32, using: &random), totals: [Double] = []
+        var total = Double.random(in: 0..<0x1p32, using: &random)
+        var totals: [Double] = []
         while totals.count < 3600 {
-            var share = 1.0, seconds = 1
+            var share = 1.0
+            var seconds = 1
             switch self {
             case .steady: share = Double.random(in: 0.9...1.1, using: &random)
             case .periodic: share = Double(totals.count).truncatingRemainder(dividingBy: period) < duty * period ? 1 : 0
@@ -39,12 +42,16 @@ private enum Pattern: CaseIterable {
 @Suite struct SilentLossTests {
     @Test func lossAboveTheStatedLimitIsFoundAndNothingElse() throws {
         let losses = ["L0": 0.0005, "L3": 0.02, "L6": 0.05, "L9": 0.3]
-        var random = SeededGenerator(seed: 48), network = Network(), links: [String: String] = [:]
+        var random = SeededGenerator(seed: 48)
+        var network = Network()
+        var links: [String: String] = [:]
         for number in 0..<120 {
-            let loss = losses["L\(number)"] ?? 0, totals = Pattern.allCases[number % 3].totals(&random)
+            let loss = losses["L\(number)"] ?? 0
+            let totals = Pattern.allCases[number % 3].totals(&random)
             links["L\(number)"] = "s\(number):swp1 r\(number):swp1"
             for device in ["s\(number)", "r\(number)"] {
-                let interval = loss > 0 || random.chance(2) ? 20 : 30, cache = random.chance(2) ? 1 : 4
+                let interval = loss > 0 || random.chance(2) ? 20 : 30
+                let cache = random.chance(2) ? 1 : 4
                 let reset = number % 10 == 9 && loss == 0 ? Int.random(in: 0..<3600, using: &random) : 3600
                 for time in stride(from: Int.random(in: 0..<interval, using: &random), to: 3600, by: interval) {
                     if loss == 0, time <= 3400, random.chance(50) { continue }
@@ -61,7 +68,8 @@ private enum Pattern: CaseIterable {
         #expect(report.problems.compactMap(\.link).sorted() == ["L3", "L6", "L9"] && report.problems.count == 3)
         for problem in report.problems {
             let evidence = Dictionary(uniqueKeysWithValues: problem.evidence.map { ($0.name, $0.value) })
-            let truth = try #require(losses[problem.link ?? ""]), percent = try #require(evidence["lossPercent"])
+            let truth = try #require(losses[problem.link ?? ""])
+            let percent = try #require(evidence["lossPercent"])
             #expect(abs(percent / 100 - truth) < 0.2 * truth)
             #expect(percent > evidence["detectablePercent"] ?? .infinity)
         }
@@ -69,7 +77,9 @@ private enum Pattern: CaseIterable {
 
     @Test(arguments: [(0.05, false), (0, true)]) func aLossThatShrinksHasNotEnded(share: Double, hasEnded: Bool) {
         let slots = Array(repeating: (sent: 1e6, received: (1 - share) * 1e6), count: 6)
-        #expect([LossWindow(slots[...], end: epoch, slotLength: 20 * second, pollingSeconds: 20)].showsRecovery(from: 0.5) == hasEnded)
+        #expect(
+            [LossWindow(slots[...], end: epoch, slotLength: 20 * second, pollingSeconds: 20)].showsRecovery(from: 0.5)
+                == hasEnded)
     }
 
     @Test func oneBurstBetweenTwoPollsIsNoLoss() {

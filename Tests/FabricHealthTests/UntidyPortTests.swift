@@ -11,23 +11,29 @@ private let polls = stride(from: 0 as UInt64, through: 100, by: 20)
 
 @Suite struct StandbyTests {
     /// The first member is 70 % utilized, and the second sends nothing.
-    @Test(arguments: [(0x3D, 0x3D, true), (0x3D, 0x05, false), (0xBC, 0xA0, false), (0x02, 0x02, false)] as [(UInt8, UInt8, Bool)])
+    @Test(
+        arguments: [(0x3D, 0x3D, true), (0x3D, 0x05, false), (0xBC, 0xA0, false), (0x02, 0x02, false)]
+            as [(UInt8, UInt8, Bool)])
     func anIdleLAGMemberCountsIfItIsDistributing(first: UInt8, second: UInt8, isImbalanced: Bool) {
         var network = Network()
         for time in polls {
             network.poll(
-                Double(time), "a", 1, .init(sent: 8_750_000 * time), records: [lagRecord(actor: 1, partner: 2, aggregate: 6, state: first)])
+                Double(time), "a", 1, .init(sent: 8_750_000 * time),
+                records: [lagRecord(actor: 1, partner: 2, aggregate: 6, state: first)])
             network.poll(Double(time), "a", 2, records: [lagRecord(actor: 1, partner: 2, aggregate: 6, state: second)])
         }
         #expect(network.report().problems.map(\.kind) == (isImbalanced ? [.lagImbalance] : []))
     }
 
-    /// Packets per second on the second of two parallel links, and the port at which routed packets were sampled: idle, flooding
-    /// towards a blocked port, lightly used, a backup route, and a next hop to which no flow is hashed now.
+    /// Packets per second on the second of two parallel links, and the port at which routed packets were sampled: idle,
+    /// flooding towards a blocked port, lightly used, a backup route, and a next hop to which no flow is hashed now.
     @Test(
-        arguments: [(1, 1, nil, false), (5_000, 0, nil, false), (5_000, 5_000, nil, true), (0, 0, 1, false), (0, 0, 2, true)]
+        arguments: [
+            (1, 1, nil, false), (5_000, 0, nil, false), (5_000, 5_000, nil, true), (0, 0, 1, false), (0, 0, 2, true),
+        ]
             as [(Int, Int, UInt32?, Bool)])
-    func anIdleLinkCountsIfPacketsWereRoutedOverIt(sent: Int, received: Int, routed: UInt32?, isImbalanced: Bool) throws {
+    func anIdleLinkCountsIfPacketsWereRoutedOverIt(sent: Int, received: Int, routed: UInt32?, isImbalanced: Bool) throws
+    {
         var network = Network()
         for time in polls {
             for device in ["a", "b"] { network.describe(Double(time), device) }
@@ -40,9 +46,11 @@ private let polls = stride(from: 0 as UInt64, through: 100, by: 20)
         #expect(report.problems.map(\.kind) == (isImbalanced ? [.ecmpImbalance] : []))
     }
 
-    /// The TTLs of the hosts at the leaves a and b, for five seconds and afterwards. The spines have a little external traffic.
+    /// The TTLs of the hosts at the leaves a and b, for five seconds and afterwards. The spines have a little external
+    /// traffic.
     @Test(
-        arguments: [([63, 64], [64, 64]), ([63, 64], [63, 64]), ([63, 63], [64, 64]), ([63, 63], [63, 63])] as [([UInt8], [UInt8])])
+        arguments: [([63, 64], [64, 64]), ([63, 64], [63, 64]), ([63, 63], [64, 64]), ([63, 63], [63, 63])]
+            as [([UInt8], [UInt8])])
     func leavesWhoseHostsRoute(a: [UInt8], b: [UInt8]) throws {
         var network = Network()
         for time in polls {
@@ -59,7 +67,10 @@ private let polls = stride(from: 0 as UInt64, through: 100, by: 20)
             network.receive(leaf, 3, routedFrame(1, 2, ttl: ttls[1]), times: Array(stride(from: 10, to: 90, by: 10)))
         }
         let links = ["ac": "a:swp1 c:swp1", "ad": "a:swp2 d:swp1", "bc": "b:swp1 c:swp2", "bd": "b:swp2 d:swp2"]
-        #expect(network.report(topology: try Topology(links: links)).survey.groups.map(\.members[0].location.node) == ["a", "b"])
+        #expect(
+            network.report(topology: try Topology(links: links)).survey.groups.map(\.members[0].location.node) == [
+                "a", "b",
+            ])
     }
 }
 
@@ -68,8 +79,10 @@ private let polls = stride(from: 0 as UInt64, through: 100, by: 20)
     @Test(
         arguments: [
             ([600, 580, 610, 590], nil), ([600, 100, 610, 590], .warning), ([600, 45, 610, 590], .critical),
-            ([600, 0, 610, 590], .critical), ([30, 30, 30, 30], .critical), ([150, 35, 150, 150], .critical), ([35], .critical),
-            ([600, 580, 0, 0, 0, 1, 0, 0], nil), ([600, 580, 60, 70, 600, 600, 0, 0], nil), ([600, 20, 0, 0, 0, 0, 0, 0], .critical),
+            ([600, 0, 610, 590], .critical), ([30, 30, 30, 30], .critical), ([150, 35, 150, 150], .critical),
+            ([35], .critical),
+            ([600, 580, 0, 0, 0, 1, 0, 0], nil), ([600, 580, 60, 70, 600, 600, 0, 0], nil),
+            ([600, 20, 0, 0, 0, 0, 0, 0], .critical),
         ] as [([UInt32], FabricProblem.Severity?)])
     func receivePower(microwatts: [UInt32], severity: FabricProblem.Severity?) {
         let module = Framed(10) { record in

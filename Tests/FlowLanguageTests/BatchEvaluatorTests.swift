@@ -10,28 +10,39 @@ import Testing
 
 struct BatchEvaluatorTests {
     private static let functions = [
-        "if:[first:stack:.:ip:ip6]:ip:ipsource:ip6source", "or:ip6source:ipsource", "or:[or:tcpsourceport:udpsourceport]:icmptype",
+        "if:[first:stack:.:ip:ip6]:ip:ipsource:ip6source", "or:ip6source:ipsource",
+        "or:[or:tcpsourceport:udpsourceport]:icmptype",
         "null:tcpdestinationport:none", "null:vlan:0", "if:stack:eth.ip.udp:udpsourceport:macsource",
-        "if:inputifindex:3:ipsource:ipdestination", "first:stack:.:vlan:udp", "first:stack:p:.tc:eth.i", "prefix:stack:.:2",
-        "suffix:ipsource:.:1", "range:tcpsourceport:0:1023", "range:[suffix:ipsource:.:1]:100", "bits:ipttl:3", "mask:ipsource:3",
+        "if:inputifindex:3:ipsource:ipdestination", "first:stack:.:vlan:udp", "first:stack:p:.tc:eth.i",
+        "prefix:stack:.:2",
+        "suffix:ipsource:.:1", "range:tcpsourceport:0:1023", "range:[suffix:ipsource:.:1]:100", "bits:ipttl:3",
+        "mask:ipsource:3",
         "mask:ip6destination:5", "group:ipsource:missing:sites", "group:ip6source:sites", "group:vlan:sites",
-        "group:[or:ipdestination:ip6destination]:sites:others", "or:[group:ipsource:sites]:ipsource", "map:ipprotocol:protocols",
-        "null:[group:ipdestination:sites]:elsewhere", "map:[group:ipsource:sites]:protocols", "eq:inputifindex:outputifindex",
-        "concat:-:direction:ipsource", "oui:macsource", "null:[link:inputifindex]", "uri:httpuri:path", "ipsource.1", "vlan.1",
+        "group:[or:ipdestination:ip6destination]:sites:others", "or:[group:ipsource:sites]:ipsource",
+        "map:ipprotocol:protocols",
+        "null:[group:ipdestination:sites]:elsewhere", "map:[group:ipsource:sites]:protocols",
+        "eq:inputifindex:outputifindex",
+        "concat:-:direction:ipsource", "oui:macsource", "null:[link:inputifindex]", "uri:httpuri:path", "ipsource.1",
+        "vlan.1",
         "usid:ip6source:0", "usid:srv6finalsegment",
         "null:icmptype:" + String(repeating: "x", count: 250), "null:icmpcode:" + String(repeating: "y", count: 600),
     ]
     private static let keys = [
-        "ipsource", "ip6source", "macsource", "stack", "direction", "vlan", "tcpflags", "bytes", "vlansource", "inputifindex", "nosuch",
+        "ipsource", "ip6source", "macsource", "stack", "direction", "vlan", "tcpflags", "bytes", "vlansource",
+        "inputifindex", "nosuch",
     ]
     private static let comparisons = [
-        "direction=ingress", "direction!=null", "group:ipsource:sites=lab", "group:ipsource:sites!=also", "group:ipsource:sites=null",
-        "first:stack:.:ip:ip6=ip", "tcpflags~....0..1.", "stack!~.*udp", "ipprotocol=6", "ipprotocol=6,null", "vlan=null",
-        "map:ipprotocol:protocols=transport", "if:[group:ipsource:sites]:also:ipttl:bytes~.*1", "suffix:ipsource:.:1=10",
+        "direction=ingress", "direction!=null", "group:ipsource:sites=lab", "group:ipsource:sites!=also",
+        "group:ipsource:sites=null",
+        "first:stack:.:ip:ip6=ip", "tcpflags~....0..1.", "stack!~.*udp", "ipprotocol=6", "ipprotocol=6,null",
+        "vlan=null",
+        "map:ipprotocol:protocols=transport", "if:[group:ipsource:sites]:also:ipttl:bytes~.*1",
+        "suffix:ipsource:.:1=10",
         "range:bytes:0:70=true", "vlansource=2", "inputifindex=0,3",
     ]
     private static let values = [
-        "bytes", "bps", "frames", "avg:ipttl", "p99:ipttl", "count:stack", "count:ipsource", "max:[suffix:stack:.:1]", "nosuch",
+        "bytes", "bps", "frames", "avg:ipttl", "p99:ipttl", "count:stack", "count:ipsource", "max:[suffix:stack:.:1]",
+        "nosuch",
     ]
 
     private let environment: FlowEnvironment
@@ -39,17 +50,22 @@ struct BatchEvaluatorTests {
     init() throws {
         var environment = testEnvironment
         environment.groups["sites"] = try AddressGroups([
-            ("lab", ["0.0.0.0/2", "192.0.2.0/25"]), ("also", ["0.0.0.0/2"]), ("a site with a long name", ["128.0.0.0/2"]), ("80", ["::/1"]),
+            ("lab", ["0.0.0.0/2", "192.0.2.0/25"]), ("also", ["0.0.0.0/2"]),
+            ("a site with a long name", ["128.0.0.0/2"]), ("80", ["::/1"]),
         ])
         environment.groups["others"] = try AddressGroups([("other", ["0.0.0.0/0"])])
-        environment.maps["protocols"] = ValueMap([("tcp", ["6"]), ("transport", ["6", "17", "lab"])], seed: environment.seed)
+        environment.maps["protocols"] = ValueMap(
+            [("tcp", ["6"]), ("transport", ["6", "17", "lab"])], seed: environment.seed)
         self.environment = environment
     }
 
     @Test("every key", arguments: [1, 2] as [UInt64])
     func everyKey(_ seed: UInt64) throws {
         let definitions = FlowKeys.all.flatMap { key in
-            [FlowDefinition(keys: [key.name], value: "count:agent"), FlowDefinition(keys: [key.name], value: "frames", dropped: true)]
+            [
+                FlowDefinition(keys: [key.name], value: "count:agent"),
+                FlowDefinition(keys: [key.name], value: "frames", dropped: true),
+            ]
         }
         #expect(try compare(definitions, batches: 6, seed: seed) > 5000)
     }
@@ -69,7 +85,9 @@ struct BatchEvaluatorTests {
 
     @Test func keysThatAreTruncated() throws {
         let long = "null:icmptype:" + String(repeating: "é", count: 125)
-        let definitions = (3...32).map { FlowDefinition(keys: Array(repeating: long, count: $0 - 1) + ["ipsource"], value: "bytes") }
+        let definitions = (3...32).map {
+            FlowDefinition(keys: Array(repeating: long, count: $0 - 1) + ["ipsource"], value: "bytes")
+        }
         #expect(try compare(definitions, batches: 2, seed: 5) > 100)
     }
 
@@ -84,17 +102,26 @@ struct BatchEvaluatorTests {
     }
 
     @Test func moreColumnsThanAPlanHolds() throws {
-        let definitions = (0..<3000).map { FlowDefinition(keys: ["range:bytes:\($0)"], value: "frames", filter: "ipttl!=\($0)") }
+        let definitions = (0..<3000).map {
+            FlowDefinition(keys: ["range:bytes:\($0)"], value: "frames", filter: "ipttl!=\($0)")
+        }
         #expect(try compare(definitions, batches: 1, seed: 7) > 3000)
     }
 
     /// - Returns: the number of hits.
     private func compare(_ definitions: [FlowDefinition], batches: Int, seed: UInt64) throws -> Int {
-        var random = SeededGenerator(seed: seed), hitCount = 0, commonCount = 0
+        var random = SeededGenerator(seed: seed)
+        var hitCount = 0
+        var commonCount = 0
         let flows = try definitions.map { try CompiledFlow($0, environment: environment) }
-        let rows = SampleRows(), hits = FlowHits(), evaluator = BatchEvaluator(flows, samples: rows), match = FlowMatch()
+        let rows = SampleRows()
+        let hits = FlowHits()
+        let evaluator = BatchEvaluator(flows, samples: rows)
+        let match = FlowMatch()
         for batch in 0..<batches {
-            let samples = (0..<(batch % 2 == 0 ? SampleRows.capacity : .random(in: 1...40, using: &random))).map { _ in sample(&random) }
+            let samples = (0..<(batch % 2 == 0 ? SampleRows.capacity : .random(in: 1...40, using: &random))).map { _ in
+                sample(&random)
+            }
             let references = samples.map { sample in
                 let facts = SampleFacts()
                 return (facts: facts, bytes: sample.fill(facts))
@@ -108,7 +135,9 @@ struct BatchEvaluatorTests {
                 evaluator.match(index, into: hits)
                 let found = (first..<hits.count).map { hit in
                     hits.fill(match, from: hit, of: flow)
-                    return Found(row: Int(hits.items[hit].row), match, scaledValue: hits.items[hit].value * Double(hits.items[hit].scale))
+                    return Found(
+                        row: Int(hits.items[hit].row), match,
+                        scaledValue: hits.items[hit].value * Double(hits.items[hit].scale))
                 }
                 let expected = references.enumerated().compactMap { row, sample in
                     flow.evaluate(sample.facts, in: sample.bytes.span.bytes, into: match)
@@ -134,9 +163,11 @@ struct BatchEvaluatorTests {
 
     /// - Returns: whether the sample was added as a common one, without its facts.
     private func append(_ sample: Sample, to rows: SampleRows) -> Bool {
-        let flow = sample.flow, isCompact = sample.discarded == nil && sample.named == nil && !flow.isACLTriggered
+        let flow = sample.flow
+        let isCompact = sample.discarded == nil && sample.named == nil && !flow.isACLTriggered
         let head = [
-            1, flow.dataSource.classNumber << 24 | flow.dataSource.index, flow.samplingRate, 0, 0, flow.input.value, flow.output.value,
+            1, flow.dataSource.classNumber << 24 | flow.dataSource.index, flow.samplingRate, 0, 0, flow.input.value,
+            flow.output.value,
         ]
         let body = sample.records.reduce(head.flatMap { be32(Int($0)) } + be32(sample.records.count)) {
             $0 + be32(Int($1.tag.rawValue)) + be32($1.body.count) + $1.body
@@ -147,8 +178,10 @@ struct BatchEvaluatorTests {
             (plain.flowSample.input, plain.flowSample.output) == (flow.input, flow.output),
             !rows.prepare(plain, at: 28, in: bytes.span.bytes).isEmpty
         {
-            let fast = rows.preparedFloodPacket(bytes.span.bytes.extracting(plain.packetRange)), facts = SampleFacts()
-            let datagram = sample.fill(facts), general = facts.floodPacket(in: datagram.span.bytes)
+            let fast = rows.preparedFloodPacket(bytes.span.bytes.extracting(plain.packetRange))
+            let facts = SampleFacts()
+            let datagram = sample.fill(facts)
+            let general = facts.floodPacket(in: datagram.span.bytes)
             #expect(fast != nil && fast == general, "the fast path of DDoS detection")
             rows.appendPrepared(in: bytes.span.bytes)
             return true
@@ -167,7 +200,8 @@ struct BatchEvaluatorTests {
         }
     }
 
-    /// Mostly common packets with random fields, some with records that contradict them; and samples of all other kinds.
+    /// Mostly common packets with random fields, some with records that contradict them; and samples of all other
+    /// kinds.
     private func sample(_ random: inout SeededGenerator) -> Sample {
         let other = KeyCatalogue.all.randomElement(using: &random)?.sample ?? Sample()
         guard !random.chance(4) else { return other }
@@ -175,7 +209,8 @@ struct BatchEvaluatorTests {
         if random.chance(2) { sample.records += other.records.filter { $0.tag != Tag(0, 1) } }
         let ports: [UInt32] = [0, 3, 7]
         sample.agent = IPAddress(v4: .random(in: 1...3, using: &random))
-        sample.flow.dataSource = DataSource(classNumber: random.chance(5) ? 2 : 0, index: ports[.random(in: 0..<3, using: &random)])
+        sample.flow.dataSource = DataSource(
+            classNumber: random.chance(5) ? 2 : 0, index: ports[.random(in: 0..<3, using: &random)])
         sample.flow.input = Interface(plain: ports[.random(in: 0..<3, using: &random)])
         sample.flow.output = Interface(plain: ports[.random(in: 0..<3, using: &random)])
         sample.flow.samplingRate = .random(in: 0...1000, using: &random)
@@ -183,14 +218,18 @@ struct BatchEvaluatorTests {
     }
 
     private func commonPacket(_ random: inout SeededGenerator) -> Octets {
-        let isTCP = random.chance(2), isIPv6 = random.chance(3), isTagged = random.chance(2)
+        let isTCP = random.chance(2)
+        let isIPv6 = random.chance(3)
+        let isTagged = random.chance(2)
         let payload =
             isTCP
             ? tcp(1, 2, zeros(.random(in: 0...40, using: &random)))
             : udp(1, 2, (0..<Int.random(in: 0...30, using: &random)).map { _ in .random(in: 0...20, using: &random) })
-        let packet = isIPv6 ? ipv6(isTCP ? 6 : 17, payload) : ipv4(isTCP ? 6 : 17, payload), type = isIPv6 ? 0x86DD : 0x0800
+        let packet = isIPv6 ? ipv6(isTCP ? 6 : 17, payload) : ipv4(isTCP ? 6 : 17, payload)
+        let type = isIPv6 ? 0x86DD : 0x0800
         var frame = isTagged ? ethernet(0x8100, vlan(1, type, packet)) : ethernet(type, packet)
-        let network = isTagged ? 18 : 14, transport = network + (isIPv6 ? 40 : 20)
+        let network = isTagged ? 18 : 14
+        let transport = network + (isIPv6 ? 40 : 20)
         // Everything but types and lengths.
         let offsets = [
             Array(0..<12), isTagged ? [14, 15] : [],

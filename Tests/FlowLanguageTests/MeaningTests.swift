@@ -27,25 +27,31 @@ struct MeaningTests {
             // Prefixes, with or without bits after the prefix.
             ("ipsource=192.0.2.0/24", true), ("ipsource=192.0.2.99/24", true), ("ipsource=192.0.3.0/24", false),
             ("ipsource=0.0.0.0/0", true),
-            ("ipsource!=192.0.2.0/24", false), ("ipsource=10.0.0.0/8,192.0.2.0/24", true), ("ipsource=192.0.2.10/32", true),
-            ("or:ip6source:ipsource=2001:db8::/32,192.0.0.0/16", true), ("if:[ipsource]:192.0.2.0/24:ipprotocol:vlan=6", true),
-            ("mask:ipsource:24=192.0.2.0", true), ("mask:ipsource:24=192.0.2.10/24", true), ("map:ipdestination:shared=null", true),
+            ("ipsource!=192.0.2.0/24", false), ("ipsource=10.0.0.0/8,192.0.2.0/24", true),
+            ("ipsource=192.0.2.10/32", true),
+            ("or:ip6source:ipsource=2001:db8::/32,192.0.0.0/16", true),
+            ("if:[ipsource]:192.0.2.0/24:ipprotocol:vlan=6", true),
+            ("mask:ipsource:24=192.0.2.0", true), ("mask:ipsource:24=192.0.2.10/24", true),
+            ("map:ipdestination:shared=null", true),
             // Names, and hexadecimal numbers.
             ("ipprotocol=tcp", true), ("ipprotocol=TCP", true), ("ipprotocol=udp", false), ("ipprotocol=17,tcp", true),
             ("ipprotocol=0x06", true),
             ("ethernetprotocol=0x0800", true), ("ethernetprotocol=0x800", true), ("ethernetprotocol=ip", true),
             ("ethernetprotocol=arp", false),
-            ("ethernetprotocol!=0x86dd,arp", true), ("null:ipprotocol:none=tcp", true), ("or:ipprotocol:ip6nexthdr=tcp", true),
+            ("ethernetprotocol!=0x86dd,arp", true), ("null:ipprotocol:none=tcp", true),
+            ("or:ipprotocol:ip6nexthdr=tcp", true),
             ("tcpdestinationport=0x1bb", true), ("ipdscp=be", true), ("ipdscpname=be", true), ("tcpflags=0x12", true),
             ("tcpflags=0x10", false),
             // Letters in the other case, and separators between digits.
             ("macsource~02:00:5e:.*", true), ("macsource~'(?i:02-00-5E).*'", true), ("macsource~0200[0-5]e.*", true),
             ("macsource=0200.5e00.5302", true),
-            ("oui:macsource=02:00:5e", true), ("direction=Ingress", true), ("isunicast=1", true), ("isbroadcast=No", true),
+            ("oui:macsource=02:00:5e", true), ("direction=Ingress", true), ("isunicast=1", true),
+            ("isbroadcast=No", true),
         ])
     func meanings(_ filter: String, _ isAccepted: Bool) throws {
         #expect(try packet.passes(filter, environment) == isAccepted)
-        #expect(try CompiledFlow(FlowDefinition(value: "bytes", filter: filter), environment: environment).warnings.isEmpty)
+        #expect(
+            try CompiledFlow(FlowDefinition(value: "bytes", filter: filter), environment: environment).warnings.isEmpty)
     }
 
     @Test(
@@ -63,14 +69,19 @@ struct MeaningTests {
     @Test(
         "several labels",
         arguments: [
-            ("group:ipsource:shared=site", true), ("group:ipsource:shared=protected", true), ("group:ipsource:shared=third", true),
-            ("group:ipsource:shared=other", false), ("group:ipsource:shared!=protected", false), ("group:ipsource:shared!=other", true),
+            ("group:ipsource:shared=site", true), ("group:ipsource:shared=protected", true),
+            ("group:ipsource:shared=third", true),
+            ("group:ipsource:shared=other", false), ("group:ipsource:shared!=protected", false),
+            ("group:ipsource:shared!=other", true),
             ("group:ipsource:shared~prot.*", true), ("null:[group:ipsource:shared]:none=third", true),
             ("group:ipsource:nosuch:shared=third", true),
             ("map:tcpdestinationport:shared=web", true), ("map:tcpdestinationport:shared=tls", true),
             ("map:tcpdestinationport:shared=lan", false),
             ("map:ipsource:shared=me", true), ("map:ipsource:shared=lan", false),
-            ("group:ipsource:shared=protected&map:tcpdestinationport:shared=tls&group:ipdestination:shared=other", true),
+            (
+                "group:ipsource:shared=protected&map:tcpdestinationport:shared=tls&group:ipdestination:shared=other",
+                true
+            ),
         ])
     func sharedLabels(_ filter: String, _ isAccepted: Bool) throws {
         let definition = FlowDefinition(

@@ -5,7 +5,8 @@ import Definitions
 import JSON
 
 private let destinations: [NotificationDefinition] = NotificationDefinition.Format.allCases.compactMap { format in
-    let address = format == .syslog || format == .ddosProtect ? "url:'udp://192.0.2.1'" : "url:'https://example.com/',key:'k'"
+    let address =
+        format == .syslog || format == .ddosProtect ? "url:'udp://192.0.2.1'" : "url:'https://example.com/',key:'k'"
     var warnings: [DefinitionWarning] = []
     return try? NotificationDefinition(
         json: RelaxedJSON.parse(Array("{format:'\(format.rawValue)',\(address)}".utf8), sizeMax: 1000), &warnings)

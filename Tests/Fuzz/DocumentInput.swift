@@ -2,8 +2,8 @@
 
 @testable import ClusterStore
 
-/// The input is the document's value and its chunks, separated by zero bytes. The first byte is odd for a value that is compressed
-/// here; otherwise all the rest is the value as it is stored.
+/// The input is the document's value and its chunks, separated by zero bytes. The first byte is odd for a value that is
+/// compressed here; otherwise all the rest is the value as it is stored.
 func fuzzStoredDocument(_ input: [UInt8]) {
     guard let flag = input.first else { return }
     var store = ReadOnlyStore(value: Array(input.dropFirst()))
@@ -12,7 +12,8 @@ func fuzzStoredDocument(_ input: [UInt8]) {
         store.value = gzip(parts[0])
         for part in parts.dropFirst() { store.chunks[DocumentFormat.hash(part)] = gzip(part) }
     }
-    let reader = DocumentReader("doc", in: store), hashes = Set(store.chunks.keys)
+    let reader = DocumentReader("doc", in: store)
+    let hashes = Set(store.chunks.keys)
     waitFor {
         guard let document = try? await reader.read() else { return }
         check(hashes.isSuperset(of: document.chunks.keys), "a document has only chunks that match their hashes")
@@ -30,10 +31,14 @@ private struct ReadOnlyStore: ClusterStore {
 
     /// A chunk that is missing has the content of the document's value, which does not match its hash.
     func read(_ key: String) -> StoredValue? {
-        StoredValue(bytes: DocumentFormat.hash(inChunkKey: key, of: "doc").flatMap { chunks[$0] } ?? value, revision: Revision("1"))
+        StoredValue(
+            bytes: DocumentFormat.hash(inChunkKey: key, of: "doc").flatMap { chunks[$0] } ?? value,
+            revision: Revision("1"))
     }
 
-    func write(_ key: String, _ value: [UInt8], expecting expected: Revision?) throws(StoreFault) -> Revision { throw .conflict(key) }
+    func write(_ key: String, _ value: [UInt8], expecting expected: Revision?) throws(StoreFault) -> Revision {
+        throw .conflict(key)
+    }
     func delete(_ key: String) throws(StoreFault) { throw .conflict(key) }
     func keys(withPrefix prefix: String) -> [String] { [] }
     func watch(_ key: String) -> AsyncStream<StoreUpdate> { AsyncStream { nil } }

@@ -5,7 +5,8 @@ import ShardEngine
 
 /// An accepted message is encoded again, and its datagrams and times are passed to a shard as a worker would pass them.
 func fuzzEnvelopeMessage(_ input: [UInt8]) {
-    let bytes = input.span.bytes, shardCount = 1024
+    let bytes = input.span.bytes
+    let shardCount = 1024
     var envelopes: [Envelope] = []
     guard let header = try? EnvelopeMessage.readHeader(bytes),
         (try? EnvelopeMessage.readEnvelopes(bytes, header, shardCount: shardCount, into: &envelopes)) != nil

@@ -1,5 +1,6 @@
-// The files of a history directory, and requests to a worker's history. Each target replaces one part of an intact directory, which
-// is then opened, queried and maintained. Checksums are computed here, because the fuzzer cannot guess them.
+// The files of a history directory, and requests to a worker's history. Each target replaces one part of an intact
+// directory, which is then opened, queried and maintained. Checksums are computed here, because the fuzzer cannot guess
+// them.
 
 import Bytes
 import DataFiles
@@ -14,11 +15,13 @@ import Wire
 @testable import History
 @testable import HistoryStorage
 
-/// The first byte selects the file, index or names, and its format; the rest is its content without version and checksum.
+/// The first byte selects the file, index or names, and its format; the rest is its content without version and
+/// checksum.
 func fuzzHistoryIndex(_ input: [UInt8]) {
     guard let kind = input.first else { return }
     var files = HistoryFiles.intact
-    files.contents[kind.isMultiple(of: 2) ? "index" : "names"] = versioned(Array(input.dropFirst()), format: 1 + kind / 2 % 2)
+    files.contents[kind.isMultiple(of: 2) ? "index" : "names"] = versioned(
+        Array(input.dropFirst()), format: 1 + kind / 2 % 2)
     files.use()
 }
 
@@ -27,7 +30,8 @@ func fuzzHistorySegment(_ input: [UInt8]) {
     guard let layer = input.first else { return }
     var bytes = Array(input.dropFirst())
     if bytes.count >= BatchHeader.byteCount, let frameCount = try? Int(bytes.span.bytes.uint32(at: 4)) {
-        let table = bytes.dropFirst(BatchHeader.byteCount).prefix(frameCount * (bytes[3] == UInt8(ascii: "1") ? 24 : 32))
+        let table = bytes.dropFirst(BatchHeader.byteCount).prefix(
+            frameCount * (bytes[3] == UInt8(ascii: "1") ? 24 : 32))
         bytes.replaceSubrange(12..<16, with: checksumBytes(Array(table)))
         bytes.replaceSubrange(32..<36, with: checksumBytes(Array(bytes[..<32])))
     }
@@ -36,20 +40,27 @@ func fuzzHistorySegment(_ input: [UInt8]) {
 
 /// The first byte is the layer, the rest the entries of a block. They are compacted as that layer requires.
 func fuzzHistoryEntries(_ input: [UInt8]) {
-    guard let layer = input.first.map({ Int($0) % Layer.count }), let chunk = chunk(of: Array(input.dropFirst()), layer: layer) else {
+    guard let layer = input.first.map({ Int($0) % Layer.count }),
+        let chunk = chunk(of: Array(input.dropFirst()), layer: layer)
+    else {
         return
     }
     HistoryFiles(segment: BatchHeader.batch(of: chunk), layer: layer).use()
 }
 
-/// Eight changes of three bytes each (position, bits), then the input of `fuzzHistoryEntries`. The changes apply to the frame before
-/// its compression, because zstd would reject nearly all others.
+/// Eight changes of three bytes each (position, bits), then the input of `fuzzHistoryEntries`. The changes apply to the
+/// frame before its compression, because zstd would reject nearly all others.
 func fuzzHistoryFrame(_ input: [UInt8]) {
-    guard input.count > 24, var chunk = chunk(of: Array(input.dropFirst(25)), layer: Int(input[24]) % Layer.count) else { return }
-    let reader = ColumnReader(), writer = ColumnWriter(), frame = chunk.frames[0].bytes
+    guard input.count > 24, var chunk = chunk(of: Array(input.dropFirst(25)), layer: Int(input[24]) % Layer.count)
+    else { return }
+    let reader = ColumnReader()
+    let writer = ColumnWriter()
+    let frame = chunk.frames[0].bytes
     check((try? reader.begin(frame.span.bytes)) != nil, "a frame can be read")
     var head = reader.head.array
-    for at in stride(from: 0, to: 24, by: 3) { head[(Int(input[at]) << 8 | Int(input[at + 1])) % head.count] ^= input[at + 2] }
+    for at in stride(from: 0, to: 24, by: 3) {
+        head[(Int(input[at]) << 8 | Int(input[at + 1])) % head.count] ^= input[at + 2]
+    }
     writer.write(bytes: head.span.bytes)
     // The long columns follow the compressed head.
     let headBytes = frame[..<4].reversed().reduce(0) { (size: Int, byte: UInt8) -> Int in size << 8 | Int(byte) }
@@ -60,7 +71,9 @@ func fuzzHistoryFrame(_ input: [UInt8]) {
 func fuzzHistoryRequest(_ input: [UInt8]) {
     guard let message = try? AnyHistoryRequest(wireBytes: input) else { return }
     check((try? AnyHistoryRequest(wireBytes: message.wireBytes)) != nil, "a request can be written and read again")
-    func respond(to request: some HistoryRequest, _ store: HistoryStore) { _ = try? StoreHost(store: store).respondNow(to: request) }
+    func respond(to request: some HistoryRequest, _ store: HistoryStore) {
+        _ = try? StoreHost(store: store).respondNow(to: request)
+    }
     HistoryFiles.intact.open { respond(to: message.request, $0) }
 }
 
@@ -76,7 +89,8 @@ private struct HistoryFiles {
         var entry: [UInt8] = []
         let payload = [UInt8](repeating: 0, count: 24) + flowDatagram
         for word in [UInt64(recorded.lowerBound), 0, agent.low, UInt64(payload.count)] { entry.append(bigEndian: word) }
-        return HistoryFiles(segment: chunk(of: entry + payload, layer: layer).map(BatchHeader.batch) ?? [], layer: layer)
+        return HistoryFiles(
+            segment: chunk(of: entry + payload, layer: layer).map(BatchHeader.batch) ?? [], layer: layer)
     }()
 
     /// The finer layers are missing, so that queries read this one.
@@ -85,7 +99,9 @@ private struct HistoryFiles {
         index.until = recorded.upperBound
         index.metadata.holdings.begin(0, .original)
         index.metadata.holdings.end(0, seen: recorded)
-        for form in DatagramForm.allCases where layer == form.pinned { index.metadata[pins: form][agent] = Intervals(recorded) }
+        for form in DatagramForm.allCases where layer == form.pinned {
+            index.metadata[pins: form][agent] = Intervals(recorded)
+        }
         for other in 0..<Layer.count
         where other < layer - (Layer.isPinned(layer) ? 1 : 0) || Layer.isOriginal(layer) && !Layer.isOriginal(other) {
             index.missing[other] = Intervals(0..<recorded.upperBound)
@@ -111,7 +127,8 @@ private struct HistoryFiles {
             try write()
             let store = HistoryStore(bytesMax: 1 << 20, writers: 1)
             let logger = Logger(label: "fuzz") { _ in SwiftLogNoOpLogHandler() }
-            let writer = try SegmentWriter(path: scratchPath, bytesMax: 1 << 20, writesPayload: true, store: store, logger: logger)
+            let writer = try SegmentWriter(
+                path: scratchPath, bytesMax: 1 << 20, writesPayload: true, store: store, logger: logger)
             store.setShardCount(1)
             store.beginHolding([0], .original)
             body(store)
@@ -120,7 +137,9 @@ private struct HistoryFiles {
             recorder.clock.note(processed: .max)
             HistoryMaintenance(store).run()
             writer.flush()
-            let written = try VersionedFile("index", in: DataDirectory(path: scratchPath, shared: true)).map { try SegmentIndex($0) }
+            let written = try VersionedFile("index", in: DataDirectory(path: scratchPath, shared: true)).map {
+                try SegmentIndex($0)
+            }
             check(written != nil && !writer.hasFailed, "the history continues")
         } catch {
             check(false, "damage does not prevent the start, and the next index is intact: \(error)")
@@ -143,11 +162,14 @@ private func query(_ coordinator: HistoryCoordinator) async {
         flows.step = 1200 * second
         for flow in try await coordinator.flows(flows).flows { check(flow.total.isFinite, "a total is a number") }
         // A sum that reads only headers decodes only some columns.
-        flows.definition.keys = ["macdestination", "stack", "null:ipsource:none", "null:ip6destination:none", "null:tcpflags:none"]
+        flows.definition.keys = [
+            "macdestination", "stack", "null:ipsource:none", "null:ip6destination:none", "null:tcpflags:none",
+        ]
         flows.mode = .sum
         for flow in try await coordinator.flows(flows).flows { check(flow.total.isFinite, "a sum is a number") }
         let terms = try ["ifinoctets", "sum:ifinoctets"].map { try HistoryMetricsQuery.Term($0) }
-        _ = try await coordinator.metrics(HistoryMetricsQuery(terms, agents: .all, interval: recorded, step: 1200 * second))
+        _ = try await coordinator.metrics(
+            HistoryMetricsQuery(terms, agents: .all, interval: recorded, step: 1200 * second))
         _ = try await coordinator.datagrams(of: .all, in: recorded, needsPayload: false).next()
     } catch {
         check(false, "damage is a gap, not an error: \(error)")
@@ -158,10 +180,14 @@ private func query(_ coordinator: HistoryCoordinator) async {
 private struct StoreHost: HistoryHost {
     let store: HistoryStore
 
-    func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response { try respondNow(to: request) }
+    func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response {
+        try respondNow(to: request)
+    }
 
     func respondNow<Request: HistoryRequest>(to request: Request) throws -> Request.Response {
-        let context = ScanContext(store: store, environment: FlowEnvironment(seed: 1), topology: .empty, routes: nil) { false }
+        let context = ScanContext(store: store, environment: FlowEnvironment(seed: 1), topology: .empty, routes: nil) {
+            false
+        }
         return try Request.Response(wireBytes: try request.respond(context).wireBytes)
     }
 }

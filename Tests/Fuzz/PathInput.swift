@@ -1,4 +1,5 @@
-// Request targets. The route that a target reaches decides the permission, so it must be the route of the target decoded once.
+// Request targets. The route that a target reaches decides the permission, so it must be the route of the target
+// decoded once.
 
 @testable import HTTPRouter
 @testable import Transport
@@ -28,7 +29,9 @@ private func reference(_ path: String) -> [String]? {
     }
     guard !decoded.contains(nil) else { return nil }
     let parts = decoded.dropFirst().compactMap { $0 }
-    if parts.count == 4, parts[..<2] == ["bgp", "route"], parts[3] == "json" { return ["/bgp/route/{name}/json", parts[2]] }
+    if parts.count == 4, parts[..<2] == ["bgp", "route"], parts[3] == "json" {
+        return ["/bgp/route/{name}/json", parts[2]]
+    }
     if parts.count == 3, parts[0] == "group", parts[2] == "json" { return ["/group/{name}/json", parts[1]] }
     if parts.count >= 4, parts[0] == "app", parts[2] == "html" { return ["/app/{app}/html/{path*}", parts[1]] }
     return parts == ["group", "json"] ? ["/group/json"] : []

@@ -9,9 +9,12 @@ import SFlow
 
 /// The first line is the tenant's definition, the rest a datagram.
 func fuzzTenant(_ input: [UInt8]) {
-    let text = Array(input.prefix { $0 != UInt8(ascii: "\n") }), datagram = Array(input.dropFirst(text.count + 1))
+    let text = Array(input.prefix { $0 != UInt8(ascii: "\n") })
+    let datagram = Array(input.dropFirst(text.count + 1))
     var warnings: [DefinitionWarning] = []
-    guard let json = try? RelaxedJSON.parse(text, sizeMax: 1 << 20), let tenant = try? TenantDefinition(json: json, &warnings) else {
+    guard let json = try? RelaxedJSON.parse(text, sizeMax: 1 << 20),
+        let tenant = try? TenantDefinition(json: json, &warnings)
+    else {
         return
     }
     check((try? TenantDefinition(json: tenant.json, &warnings)) == tenant, "a stored tenant is read unchanged")
@@ -26,7 +29,8 @@ func fuzzTenant(_ input: [UInt8]) {
     guard let rebuilt = read(bytes.span.bytes) else { return check(false, "a tenant gets a valid datagram") }
     check(rebuilt.header.agent == original.header.agent, "it has the same agent")
     check(rebuilt.samples.map(\.source) == selected.map(\.source), "it has the selected samples")
-    check(rebuilt.samples.allSatisfy { filter.selects($0, of: rebuilt.header.agent) }, "it has nothing of other tenants")
+    check(
+        rebuilt.samples.allSatisfy { filter.selects($0, of: rebuilt.header.agent) }, "it has nothing of other tenants")
 }
 
 private func read(_ datagram: RawSpan) -> (header: DatagramHeader, samples: [SampleSummary])? {

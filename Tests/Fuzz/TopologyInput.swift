@@ -9,7 +9,9 @@ import TopologyImport
 func fuzzTopologyFile(_ input: [UInt8]) {
     guard let selector = input.first else { return }
     let formats = [nil] + TopologyFile.Format.allCases
-    guard let file = try? TopologyFile(Array(input.dropFirst()), format: formats[Int(selector) % formats.count], node: "leaf1"),
+    guard
+        let file = try? TopologyFile(
+            Array(input.dropFirst()), format: formats[Int(selector) % formats.count], node: "leaf1"),
         let document = try? file.document(addingTo: .empty, excluding: { $0 == "server1" })
     else { return }
     var warnings: [DefinitionWarning] = []

@@ -26,6 +26,8 @@ import Testing
 
     @Test func noneOfAJobThatIsRarelySampledOrSlowed() {
         #expect(Retransmissions.trailingBins(of: bursts(150, of: 1, everySeconds: 4)) == 0)
-        #expect(Retransmissions.trailingBins(of: bursts(100, of: 4, everySeconds: 2) + bursts(10, of: 4, everySeconds: 20)) == 0)
+        #expect(
+            Retransmissions.trailingBins(of: bursts(100, of: 4, everySeconds: 2) + bursts(10, of: 4, everySeconds: 20))
+                == 0)
     }
 }

@@ -7,18 +7,24 @@ import Testing
 
 /// Three minutes of bursts at eight agents, which send full datagrams at once and the others once per second.
 /// - Parameter bursts: parts of a step, each with the same number of samples.
-private func steps(_ period: (_ time: Double) -> Double, bursts: [Range<Double>], hasTimestamps: Bool, samples: Int = 60) -> StepTimes {
-    var random = SeededGenerator(seed: 1), times = [[Double]](repeating: [], count: 8), start = 0.0
+private func steps(
+    _ period: (_ time: Double) -> Double, bursts: [Range<Double>], hasTimestamps: Bool, samples: Int = 60
+) -> StepTimes {
+    var random = SeededGenerator(seed: 1)
+    var times = [[Double]](repeating: [], count: 8)
+    var start = 0.0
     while start < 180 {
         let length = period(start) * .random(in: 0.98...1.02, using: &random)
         for sample in 0..<samples {
-            times[.random(in: 0..<8, using: &random)].append(start + length * .random(in: bursts[sample % bursts.count], using: &random))
+            times[.random(in: 0..<8, using: &random)].append(
+                start + length * .random(in: bursts[sample % bursts.count], using: &random))
         }
         start += length
     }
     var counts = [Int](repeating: 0, count: 180 * binsPerSecond)
     for agent in times {
-        var timer = Double.random(in: 0..<1, using: &random), waiting = 0
+        var timer = Double.random(in: 0..<1, using: &random)
+        var waiting = 0
         func flush(at time: Double) {
             if time < 180 { counts[Int(time * Double(binsPerSecond))] += waiting }
             waiting = 0
@@ -35,7 +41,9 @@ private func steps(_ period: (_ time: Double) -> Double, bursts: [Range<Double>]
     return StepTimes(BurstSeries(bytes: counts.map(Double.init), samples: counts, hasTimestamps: hasTimestamps))
 }
 
-private func isNear(_ found: Double?, _ expected: Double) -> Bool { found.map { abs($0 / expected - 1) < 0.05 } ?? false }
+private func isNear(_ found: Double?, _ expected: Double) -> Bool {
+    found.map { abs($0 / expected - 1) < 0.05 } ?? false
+}
 
 @Suite struct StepTimesTests {
     @Test(arguments: [0.7, 1.3, 3.3, 12], [false, true]) func oneBurst(period: Double, hasTimestamps: Bool) {
@@ -43,7 +51,10 @@ private func isNear(_ found: Double?, _ expected: Double) -> Bool { found.map { 
     }
 
     @Test(arguments: [3.3, 8], [false, true]) func unequalBurstsAreOneStep(period: Double, hasTimestamps: Bool) {
-        #expect(isNear(steps({ _ in period }, bursts: [0..<0.1, 0..<0.1, 0.45..<0.5], hasTimestamps: hasTimestamps).seconds, period))
+        #expect(
+            isNear(
+                steps({ _ in period }, bursts: [0..<0.1, 0..<0.1, 0.45..<0.5], hasTimestamps: hasTimestamps).seconds,
+                period))
     }
 
     @Test(arguments: [1.35, 2], [false, true]) func slowdown(factor: Double, hasTimestamps: Bool) {
@@ -55,5 +66,7 @@ private func isNear(_ found: Double?, _ expected: Double) -> Bool { found.map { 
         #expect(steps({ _ in 3 }, bursts: [0..<1], hasTimestamps: false, samples: samples).seconds == nil)
     }
 
-    @Test func tooFewSamples() { #expect(steps({ _ in 5 }, bursts: [0..<0.1], hasTimestamps: true, samples: 2).seconds == nil) }
+    @Test func tooFewSamples() {
+        #expect(steps({ _ in 5 }, bursts: [0..<0.1], hasTimestamps: true, samples: 2).seconds == nil)
+    }
 }

@@ -7,7 +7,8 @@ import Testing
 
 struct SuspectMemoryTests {
     private let flap = FabricProblem(.linkFlapping, .warning, at: .job("a"), variant: "a", start: 0, "", evidence: [:])
-    private let chronic = FabricProblem(.ecmpImbalance, .warning, at: .job("b"), variant: "b", start: 0, "", evidence: [:])
+    private let chronic = FabricProblem(
+        .ecmpImbalance, .warning, at: .job("b"), variant: "b", start: 0, "", evidence: [:])
 
     @Test func outlastsAnySilenceAndOtherProblems() {
         var memory = SuspectMemory()

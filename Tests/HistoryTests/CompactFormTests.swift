@@ -16,16 +16,22 @@ private let secret = Octets("password".utf8)
 
 /// A packet of one of a few flows, with a random length.
 private func packet(_ random: inout SeededGenerator) -> Octets {
-    let payload = secret + random.bytes(.random(in: 0...3, using: &random)), inner = ipv4(6, tcp(443, 51000, options: secret, payload))
+    let payload = secret + random.bytes(.random(in: 0...3, using: &random))
+    let inner = ipv4(6, tcp(443, 51000, options: secret, payload))
     let write = Octets([Octets(bth(10)[..<8]), random.bytes(4), secret, be32(1), be32(4096), payload].joined())
     let overIP: [(UInt8, Octets)] = [
         (6, tcp(1, 2, payload)), (6, tcp(1, 2)), (17, udp(1, 2, payload)), (17, udp(1, 53, dns(["password"]))),
         (1, icmp(3, 3, zeros(4) + inner)),
-        (17, udp(1, 4789, vxlan(7, ethernet(0x0800, inner)))), (17, udp(1, 6081, geneve(7, 0x0800, options: secret, inner))),
-        (17, udp(1, 2152, gtp(flags: 0x30, inner))), (47, gre(0xB000, 0x0800, fields: be32(1) + be32(2) + be32(3), inner)),
+        (17, udp(1, 4789, vxlan(7, ethernet(0x0800, inner)))),
+        (17, udp(1, 6081, geneve(7, 0x0800, options: secret, inner))),
+        (17, udp(1, 2152, gtp(flags: 0x30, inner))),
+        (47, gre(0xB000, 0x0800, fields: be32(1) + be32(2) + be32(3), inner)),
         (17, udp(1, 4791, write)),
         (17, uetWrite(sequence: .random(in: 0...3, using: &random), memoryKey: secret, payload)),
-        (17, uet(type: .random(in: 0...15, using: &random), next: .random(in: 0...7, using: &random), random.bytes(80))),
+        (
+            17,
+            uet(type: .random(in: 0...15, using: &random), next: .random(in: 0...7, using: &random), random.bytes(80))
+        ),
         (17, udp(1, 2, payload, length: 18)), (17, udp(1, 4791, bth(17, be32(0x6000_0009)))),
         (17, udp(1, 4791, bth(17, be32(9)))),
         (50, be32(5) + be32(6) + payload), (132, be32(0x0001_0002) + zeros(12) + payload),
@@ -45,20 +51,26 @@ private func packet(_ random: inout SeededGenerator) -> Octets {
 
 private func sample(_ number: UInt32, _ random: inout SeededGenerator) -> Framed {
     func any(_ values: UInt32...) -> UInt32 { values[.random(in: values.indices, using: &random)] }
-    let whole = packet(&random), captured = Array(whole.prefix(random.chance(8) ? .random(in: 0...70, using: &random) : 256))
+    let whole = packet(&random)
+    let captured = Array(whole.prefix(random.chance(8) ? .random(in: 0...70, using: &random) : 256))
     let length = random.chance(10) ? any(0, 20, 70_000) : UInt32(whole.count + 4)
     var records: [Framed] = []
     if random.chance(2) { records.append(Framed(1001) { for word in [any(1, 2), 0, 3, 0] { $0.u32(word) } }) }
-    if random.chance(20) { records.append(Framed(3) { for word in [any(60, 90), 6, 1, 2, 3, 4, 2, 0] { $0.u32(word) } }) }
+    if random.chance(20) {
+        records.append(Framed(3) { for word in [any(60, 90), 6, 1, 2, 3, 4, 2, 0] { $0.u32(word) } })
+    }
     let header = Framed(1) { record in
         for word in [1, length, any(4, 8), UInt32(captured.count)] { record.u32(word) }
         record.fixed(captured)
     }
     if !random.chance(20) { records.insert(header, at: random.chance(2) ? 0 : records.count) }
-    let isDiscard = random.chance(10), input = any(0, 1, 2, 0x3FFF_FFFF), output = any(0, 1, 2, 0x4000_0101, 0x8000_0002, 0xC000_0001)
+    let isDiscard = random.chance(10)
+    let input = any(0, 1, 2, 0x3FFF_FFFF)
+    let output = any(0, 1, 2, 0x4000_0101, 0x8000_0002, 0xC000_0001)
     let fields =
         isDiscard
-        ? [0, any(1, 2), 0, input, 0, any(1, 256)] : [any(1, 2, 0x0200_0001), any(0, 10, 20), 10 * number, any(0, 5), input, output]
+        ? [0, any(1, 2), 0, input, 0, any(1, 256)]
+        : [any(1, 2, 0x0200_0001), any(0, 10, 20), 10 * number, any(0, 5), input, output]
     let framed = Framed(isDiscard ? 5 : 1) { sample in
         for word in [number] + fields + [UInt32(records.count)] { sample.u32(word) }
         for record in records { sample.framed(record.tag, record.body) }
@@ -77,13 +89,17 @@ extension RecordedHistory {
         for number in 1...UInt32(120) {
             let agent = random.chance(2) ? IPAddress(v4: 1) : IPAddress(v6High: 1, low: 2)
             let samples = (0..<UInt32(6)).map { sample(6 * number + $0, &random) }
-            ingest(Datagram(agent: agent, sequence: number, uptime: number, samples).bytes, at: start + Int64(number) * 1_234_567_891)
+            ingest(
+                Datagram(agent: agent, sequence: number, uptime: number, samples).bytes,
+                at: start + Int64(number) * 1_234_567_891)
         }
     }
 
     fileprivate func expectSameResultsAfterCompaction(keys: [String]) async throws {
         var queries = keys.map { HistoryFlowsQuery(keys: $0) }
-        queries += ["reason", "inputifindex", "ipsource"].map { HistoryFlowsQuery(keys: $0, value: "frames", dropped: true, mode: .ports) }
+        queries += ["reason", "inputifindex", "ipsource"].map {
+            HistoryFlowsQuery(keys: $0, value: "frames", dropped: true, mode: .ports)
+        }
         queries += ["bps", "requests", "last:bytes", "avg:ipbytes", "count:bytes", "p90:bytes", "p50:vlansource"].map {
             HistoryFlowsQuery(value: $0)
         }
@@ -124,10 +140,13 @@ extension RecordedHistory {
     @Test(arguments: Shared.simulated(and: ["ecmp", "hsflowd", "../rdma/verbs", "../rdma/uet", "../field/pseudowire"]))
     func everyKeyOfACapture(name: String) async throws {
         let history = RecordedHistory()
-        var reader = try DatagramReader(path: Shared.capture("\(name).pcap")), count: Int64 = 0
+        var reader = try DatagramReader(path: Shared.capture("\(name).pcap"))
+        var count: Int64 = 0
         while count < 100, let datagram = try reader.next() {
             count += 1
-            reader.withPayload(of: datagram) { history.ingest($0.withUnsafeBytes { Array($0) }, at: start + count * second) }
+            reader.withPayload(of: datagram) {
+                history.ingest($0.withUnsafeBytes { Array($0) }, at: start + count * second)
+            }
         }
         try await history.expectSameResultsAfterCompaction(keys: Array(history.shard.arrivalsOfKeys.keys))
     }
@@ -141,14 +160,17 @@ extension RecordedHistory {
     }
 
     @Test func portCountersAreLossless() {
-        let history = RecordedHistory(), maintenance = HistoryMaintenance(history.store)
-        var random = SeededGenerator(seed: 3), octets: UInt64 = 0
+        let history = RecordedHistory()
+        let maintenance = HistoryMaintenance(history.store)
+        var random = SeededGenerator(seed: 3)
+        var octets: UInt64 = 0
         for number in 1...UInt32(560) {
             octets += .random(in: 0...1 << 30, using: &random)
-            let port = 1 + number % 7,
-                record = Framed.interface(port, speed: UInt64(port % 3) << 33, inOctets: octets, outOctets: octets / 3)
+            let port = 1 + number % 7
+            let record = Framed.interface(port, speed: UInt64(port % 3) << 33, inOctets: octets, outOctets: octets / 3)
             let sample = Framed.counters(number, DataSource(classNumber: 0, index: port), [record])
-            history.ingest(Datagram(sequence: number, uptime: 1000 * number, [sample]).bytes, at: start + Int64(number) * second)
+            history.ingest(
+                Datagram(sequence: number, uptime: 1000 * number, [sample]).bytes, at: start + Int64(number) * second)
         }
         maintenance.run()
         let expected = history.payloads(of: Layer.ports)

@@ -11,7 +11,8 @@ import Testing
 @testable import History
 @testable import HistoryStorage
 
-/// A directory with two batches, each of 100 datagrams with one sample of 1 in 1,000. It is removed with the last reference.
+/// A directory with two batches, each of 100 datagrams with one sample of 1 in 1,000. It is removed with the last
+/// reference.
 private final class Directory {
     let path = "/tmp/weir-history-\(UInt64.random(in: 0 ... .max))"
 
@@ -29,8 +30,10 @@ private final class Directory {
     }
 
     func open() throws -> (RecordedHistory, SegmentWriter) {
-        let history = RecordedHistory(), logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
-        let writer = try SegmentWriter(path: path, bytesMax: 1 << 30, writesPayload: false, store: history.store, logger: logger)
+        let history = RecordedHistory()
+        let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+        let writer = try SegmentWriter(
+            path: path, bytesMax: 1 << 30, writesPayload: false, store: history.store, logger: logger)
         history.store.beginHolding([0], .original)
         return (history, writer)
     }
@@ -39,12 +42,15 @@ private final class Directory {
     func record(_ numbers: ClosedRange<UInt32>, in history: RecordedHistory) {
         for number in numbers {
             let sample = Framed.packet(number, DataSource(classNumber: 0, index: 1), from: 1, to: 2)
-            history.ingest(Datagram(sequence: number, uptime: 1000 * number, [sample]).bytes, at: start + Int64(number) * second)
+            history.ingest(
+                Datagram(sequence: number, uptime: 1000 * number, [sample]).bytes, at: start + Int64(number) * second)
         }
     }
 
     /// What a restarted process reports for the recorded time.
-    func restarted(recording numbers: ClosedRange<UInt32>? = nil) async throws -> (datagrams: Double, gaps: [Range<Int64>]) {
+    func restarted(recording numbers: ClosedRange<UInt32>? = nil) async throws -> (
+        datagrams: Double, gaps: [Range<Int64>]
+    ) {
         let (history, _) = try open()
         if let numbers { record(numbers, in: history) }
         var query = HistoryFlowsQuery(value: "frames")
@@ -62,7 +68,8 @@ private final class Directory {
 
     /// The segment with three quarters of the datagrams.
     func largestSegment() throws -> String {
-        let index = try SegmentIndex(try #require(try VersionedFile("index", in: DataDirectory(path: path, shared: true))))
+        let index = try SegmentIndex(
+            try #require(try VersionedFile("index", in: DataDirectory(path: path, shared: true))))
         return try #require(index.segments.joined().max { $0.extent.bytes < $1.extent.bytes }).name
     }
 }
@@ -87,7 +94,8 @@ enum Damage: CaseIterable {
     }
 
     @Test func aMomentBeforeADowntimeIsNoPoint() async throws {
-        let directory = try Directory(), (history, _) = try directory.open()
+        let directory = try Directory()
+        let (history, _) = try directory.open()
         directory.record(211...212, in: history)
         var query = HistoryFlowsQuery(value: "frames")
         (query.interval, query.step) = (start + 199 * second..<start + 202 * second, second)
@@ -122,7 +130,8 @@ enum Damage: CaseIterable {
     }
 
     @Test func aLaterFormatIsRefusedAndLeftAlone() throws {
-        let directory = try Directory(), names = Set(fileNames(in: directory.path))
+        let directory = try Directory()
+        let names = Set(fileNames(in: directory.path))
         try directory.change("index") { bytes in
             bytes = [VersionedFile.version + 1] + bytes.dropFirst().dropLast(4)
             bytes.append(bigEndian: checksum(bytes))

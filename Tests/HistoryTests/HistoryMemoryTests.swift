@@ -10,7 +10,8 @@ import Testing
 
     private func record(_ numbers: Range<Int>, with recorder: Recorder) {
         for number in numbers {
-            recorder.append(Entry(arrival: start + Int64(number), agent: IPAddress(v4: 1), payloadBytes: 800), to: 0) { output in
+            recorder.append(Entry(arrival: start + Int64(number), agent: IPAddress(v4: 1), payloadBytes: 800), to: 0) {
+                output in
                 for _ in 0..<100 { output.put(UInt64(number)) }
             }
         }
@@ -41,12 +42,14 @@ import Testing
     }
 
     @Test func aScanReadsBlocksThatWereEvictedMeanwhile() {
-        let store = HistoryStore(bytesMax: 1 << 20, writers: 1), recorder = Recorder(store)
+        let store = HistoryStore(bytesMax: 1 << 20, writers: 1)
+        let recorder = Recorder(store)
         record(0..<900, with: recorder)
         let snapshot = HistorySnapshot(store)
         record(900..<5000, with: recorder)
         var found: [UInt64?] = []
-        _ = snapshot.read([.init(layer: 0, interval: start..<start + 900)], agents: nil, isCancelled: { false }) { _, payload, _ in
+        _ = snapshot.read([.init(layer: 0, interval: start..<start + 900)], agents: nil, isCancelled: { false }) {
+            _, payload, _ in
             found.append(try? payload.uint64(at: 792))
         }
         #expect(found == (0..<900).map { $0 })
@@ -54,7 +57,8 @@ import Testing
     }
 
     @Test func aSlowDiskRetainsNoEvictedBlocks() {
-        let store = HistoryStore(bytesMax: 1 << 20, writers: 1), recorder = Recorder(store)
+        let store = HistoryStore(bytesMax: 1 << 20, writers: 1)
+        let recorder = Recorder(store)
         record(0..<900, with: recorder)
         let unsaved = store.unsaved(withOriginals: true).layers[0].blocks
         #expect(!unsaved.isEmpty && unsaved.allSatisfy { $0.content != nil })

@@ -8,12 +8,15 @@ import Testing
 
 @testable import History
 
-private func interval(_ seconds: Range<Int64>) -> Range<Int64> { start + seconds.lowerBound * second..<start + seconds.upperBound * second }
+private func interval(_ seconds: Range<Int64>) -> Range<Int64> {
+    start + seconds.lowerBound * second..<start + seconds.upperBound * second
+}
 
 extension RecordedHistory {
     /// A poll of a port with 1 MB/s, and a packet sample whose source is the agent's address.
     fileprivate func report(agent: UInt32, at time: UInt32) {
-        let port = DataSource(classNumber: 0, index: 1), number = time + 1
+        let port = DataSource(classNumber: 0, index: 1)
+        let number = time + 1
         let samples = [
             Framed.counters(number, port, [Framed.interface(1, status: 3, inOctets: 1_000_000 * UInt64(time))]),
             Framed.packet(number, port, from: agent, to: 9, frameBytes: 1000),
@@ -26,7 +29,8 @@ extension RecordedHistory {
 @Suite struct Outages {
     private static let outage = interval(41..<82)
 
-    /// Agents 1 and 2 report every 10 s. These lose their datagrams during the outage, whose end is noticed a little late.
+    /// Agents 1 and 2 report every 10 s. These lose their datagrams during the outage, whose end is noticed a little
+    /// late.
     private func coordinator(losing: Set<UInt32>, outages: [Range<Int64>] = [outage]) -> HistoryCoordinator {
         let history = RecordedHistory()
         for time in stride(from: UInt32(0), through: 120, by: 10) {
@@ -50,7 +54,8 @@ extension RecordedHistory {
 
     private func metrics(_ term: String, _ coordinator: HistoryCoordinator) async throws -> HistoryMetrics {
         try await coordinator.metrics(
-            HistoryMetricsQuery([try HistoryMetricsQuery.Term(term)], agents: .all, interval: interval(30..<100), step: 10 * second))
+            HistoryMetricsQuery(
+                [try HistoryMetricsQuery.Term(term)], agents: .all, interval: interval(30..<100), step: 10 * second))
     }
 
     @Test func lostFlowsAreNotZeroAndThoseThatArrivedArePartial() async throws {
@@ -60,12 +65,14 @@ extension RecordedHistory {
     }
 
     @Test func otherTimesAreComplete() async throws {
-        let (result, isComplete) = try await flows(coordinator(losing: [], outages: [interval(5..<30), interval(100..<110)]))
+        let (result, isComplete) = try await flows(
+            coordinator(losing: [], outages: [interval(5..<30), interval(100..<110)]))
         #expect(result.gaps.isEmpty && isComplete == true)
     }
 
     @Test func portsThatWereNotPolledHaveAGap() async throws {
-        let result = try await metrics("ifinoctets", coordinator(losing: [1])), expected: [Double?] = [1e6, 1e6, nil, nil, nil, 1e6, 1e6]
+        let result = try await metrics("ifinoctets", coordinator(losing: [1]))
+        let expected: [Double?] = [1e6, 1e6, nil, nil, nil, 1e6, 1e6]
         #expect(result.series.map(\.points) == [expected, Array(repeating: 1e6, count: 7)])
         #expect(result.series.first?.maxima == expected && result.series.first?.mean == 1e6)
         #expect(result.gaps.map(\.interval) == [Outages.outage])
@@ -74,8 +81,13 @@ extension RecordedHistory {
 
     @Test func aggregatesHaveAGapIfNoPortWasPolled() async throws {
         #expect(
-            try await metrics("sum:ifinoctets", coordinator(losing: [1, 2])).series.map(\.points) == [[2e6, 2e6, nil, nil, nil, 2e6, 2e6]])
-        #expect(try await metrics("sum:ifinoctets", coordinator(losing: [1])).series.map(\.points) == [Array(repeating: 2e6, count: 7)])
+            try await metrics("sum:ifinoctets", coordinator(losing: [1, 2])).series.map(\.points) == [
+                [2e6, 2e6, nil, nil, nil, 2e6, 2e6]
+            ])
+        #expect(
+            try await metrics("sum:ifinoctets", coordinator(losing: [1])).series.map(\.points) == [
+                Array(repeating: 2e6, count: 7)
+            ])
     }
 
     @Test func aCurrentOutageEndsAtThePresent() async throws {
@@ -84,7 +96,8 @@ extension RecordedHistory {
     }
 
     @Test func rollupsIncludePollsThatAreTwoMinutesLate() async throws {
-        let history = RecordedHistory(), maintenance = HistoryMaintenance(history.store)
+        let history = RecordedHistory()
+        let maintenance = HistoryMaintenance(history.store)
         // A rollup's step ends at 400 s.
         for time in stride(from: UInt32(0), through: 700, by: 10) {
             history.report(agent: 1, at: time)
@@ -92,13 +105,15 @@ extension RecordedHistory {
             maintenance.run()
         }
         let coordinator = RecordedHistory.coordinator([history], now: start + 700 * second)
-        let plan = try await coordinator.plan(SurveyRequest(agents: .all, interval: interval(100..<400), reading: .ports), isExact: true)
+        let plan = try await coordinator.plan(
+            SurveyRequest(agents: .all, interval: interval(100..<400), reading: .ports), isExact: true)
         let steps = try Steps(interval(100..<390), step: nil)
         var seconds = 0.0
         let report = try await plan.scan { selection in
             var rollups = selection
             rollups.level = 1
-            return PortsRequest(selection: rollups, steps: steps, terms: [PortTerm(metric: 0, ifIndex: nil)], ports: nil)
+            return PortsRequest(
+                selection: rollups, steps: steps, terms: [PortTerm(metric: 0, ifIndex: nil)], ports: nil)
         } merge: {
             seconds += $0.points[0].seconds.value
         }

@@ -41,21 +41,25 @@ private struct PinnedTraffic {
                 to: .random(in: 1...1 << 30, using: &random), frameBytes: 100)
         }
         let uptime = UInt32((arrival - start) / 1_000_000)
-        history.ingest(Datagram(agent: IPAddress(v4: agent), sequence: sequence, uptime: uptime, samples).bytes, at: arrival)
+        history.ingest(
+            Datagram(agent: IPAddress(v4: agent), sequence: sequence, uptime: uptime, samples).bytes, at: arrival)
     }
 
     func pin(_ agent: IPAddress, _ interval: Range<Int64>) async {
         await RecordedHistory.coordinator([history]).pin([agent: Intervals(interval)])
     }
 
-    func expectOnlyComplete(_ agent: IPAddress, _ interval: Range<Int64>, keys: String = "ipttl", lateCount: Int64 = 0) async throws {
+    func expectOnlyComplete(_ agent: IPAddress, _ interval: Range<Int64>, keys: String = "ipttl", lateCount: Int64 = 0)
+        async throws
+    {
         var query = HistoryFlowsQuery(keys: keys, value: "frames")
         (query.interval, query.isExact) = (interval, true)
         #expect(try await history.flows(query).oneIn > 1)
         query.agents = .listed(addresses: [agent, IPAddress(v4: 20)], names: [])
         #expect(try await history.flows(query).oneIn > 1)
         query.agents = .listed(addresses: [agent], names: [])
-        let pinned = try await history.flows(query), packets = Double((Int64(interval.count) / second * 25 + lateCount) * 4 * 1000)
+        let pinned = try await history.flows(query)
+        let packets = Double((Int64(interval.count) / second * 25 + lateCount) * 4 * 1000)
         let comment: Comment = "\(keys) from second \((interval.lowerBound - start) / second)"
         #expect(pinned.oneIn == 1, comment)
         #expect(pinned.totals.values.reduce(0, +) == packets, comment)
@@ -63,12 +67,15 @@ private struct PinnedTraffic {
 }
 
 @Suite struct Pins {
-    /// From the start until long after the first eviction. The complete tier reaches less far back than a pin may otherwise wait.
+    /// From the start until long after the first eviction. The complete tier reaches less far back than a pin may
+    /// otherwise wait.
     @Test(arguments: seeds(2)) func aNewPinEverySecond(seed: UInt64) async throws {
-        var traffic = PinnedTraffic(seed: seed), pins: [(agent: IPAddress, interval: Range<Int64>)] = []
+        var traffic = PinnedTraffic(seed: seed)
+        var pins: [(agent: IPAddress, interval: Range<Int64>)] = []
         traffic.run(seconds: 5, groups: 3)
         for _ in 0..<20 {
-            let agent = IPAddress(v4: .random(in: 1...16, using: &traffic.random)), first = traffic.now - 4 * second
+            let agent = IPAddress(v4: .random(in: 1...16, using: &traffic.random))
+            let first = traffic.now - 4 * second
             pins.append((agent, first..<first + second))
             await traffic.pin(agent, first..<first + second)
             traffic.run(seconds: 1, groups: 3)
@@ -79,7 +86,8 @@ private struct PinnedTraffic {
 
     @Test(arguments: [20, 22, 24]) func aFloodShortensTheReach(quietSeconds: Int) async throws {
         var traffic = PinnedTraffic(seed: 1)
-        let agent = IPAddress(v4: 1), interval = start + 12 * second..<start + 28 * second
+        let agent = IPAddress(v4: 1)
+        let interval = start + 12 * second..<start + 28 * second
         await traffic.pin(agent, interval)
         traffic.run(seconds: quietSeconds, groups: 1)
         traffic.run(seconds: 14, groups: 4)
@@ -88,39 +96,51 @@ private struct PinnedTraffic {
 
     /// The originals reach back a little less than the three seconds for which late datagrams are awaited.
     @Test func aTotalThatIsCompleteIncludesLateDatagrams() async throws {
-        var traffic = PinnedTraffic(seed: 1), query = HistoryFlowsQuery(keys: "ipid", value: "frames")
-        let agent = IPAddress(v4: 1), interval = start + 5 * second..<start + 6 * second
+        var traffic = PinnedTraffic(seed: 1)
+        var query = HistoryFlowsQuery(keys: "ipid", value: "frames")
+        let agent = IPAddress(v4: 1)
+        let interval = start + 5 * second..<start + 6 * second
         await traffic.pin(agent, interval)
         traffic.run(seconds: 8, groups: 1)
         traffic.send(from: 1, at: interval.upperBound - second / 10)
         traffic.run(seconds: 6, groups: 1)
         (query.agents, query.interval, query.isExact) = (.listed(addresses: [agent], names: []), interval, true)
-        let result = try await traffic.history.flows(query), total = result.totals.values.reduce(0, +)
+        let result = try await traffic.history.flows(query)
+        let total = result.totals.values.reduce(0, +)
         #expect(total > 0 && (result.oneIn > 1 || total == 26 * 4 * 1000), "\(total) at 1 in \(result.oneIn)")
     }
 
-    /// Each second, datagrams arrive for times that have been copied, and for times that have not. Each must count exactly once.
+    /// Each second, datagrams arrive for times that have been copied, and for times that have not. Each must count
+    /// exactly once.
     @Test func lateDatagramsAreAddedToPins() async throws {
         var traffic = PinnedTraffic(seed: 1)
-        let agent = IPAddress(v4: 1), interval = start + 4 * second..<start + 5 * second
+        let agent = IPAddress(v4: 1)
+        let interval = start + 4 * second..<start + 5 * second
         for _ in 0..<4096 { traffic.send(from: 100, at: start) }
         traffic.run(seconds: 3, groups: 1, busyAgent: 100)
         await traffic.pin(agent, interval)
         traffic.run(seconds: 2, groups: 1, busyAgent: 100)
         for _ in 0..<25 {
-            for arrival in [interval.lowerBound - 1, .random(in: interval, using: &traffic.random), interval.upperBound] {
+            for arrival in [
+                interval.lowerBound - 1, .random(in: interval, using: &traffic.random), interval.upperBound,
+            ] {
                 for agent: UInt32 in [1, 2] { traffic.send(from: agent, at: arrival) }
             }
             traffic.run(seconds: 1, groups: 1, busyAgent: 100)
         }
         // The first key needs the originals.
-        for keys in ["ipid", "ipttl"] { try await traffic.expectOnlyComplete(agent, interval, keys: keys, lateCount: 25) }
+        for keys in ["ipid", "ipttl"] {
+            try await traffic.expectOnlyComplete(agent, interval, keys: keys, lateCount: 25)
+        }
     }
 
     /// Most quarters of a second have no datagram left, and a late one is not downsampled.
     @Test func aPinOfDownsampledTimesNeverAppearsComplete() async throws {
-        var traffic = PinnedTraffic(seed: 1), query = HistoryFlowsQuery(keys: "ipid", value: "frames"), emptyCount = 0
-        let agent = IPAddress(v4: 1), windows = (0..<8).map { start + 12 * second + $0 * second / 4 }.map { $0..<$0 + second / 4 }
+        var traffic = PinnedTraffic(seed: 1)
+        var query = HistoryFlowsQuery(keys: "ipid", value: "frames")
+        var emptyCount = 0
+        let agent = IPAddress(v4: 1)
+        let windows = (0..<8).map { start + 12 * second + $0 * second / 4 }.map { $0..<$0 + second / 4 }
         traffic.run(seconds: 24, groups: 1)
         await traffic.pin(agent, start + 12 * second..<start + 14 * second)
         traffic.run(seconds: 1, groups: 1)
@@ -141,7 +161,9 @@ private struct PinnedTraffic {
 
     /// The quiet agent is exempt from downsampling, and in some intervals its datagram is the only one left.
     @Test func aQuietAgentDoesNotHideDownsampling() async throws {
-        var traffic = PinnedTraffic(seed: 1), query = HistoryFlowsQuery(keys: "ipid", value: "frames"), windows: [Range<Int64>] = []
+        var traffic = PinnedTraffic(seed: 1)
+        var query = HistoryFlowsQuery(keys: "ipid", value: "frames")
+        var windows: [Range<Int64>] = []
         for _ in 0..<8 {
             traffic.send(from: 99, at: traffic.now)
             windows.append(traffic.now..<traffic.now + second / 400)
@@ -156,7 +178,8 @@ private struct PinnedTraffic {
             let quiet = try await traffic.history.flows(query)
             for agents in [AgentSelector.all, .listed(addresses: [IPAddress(v4: 1), IPAddress(v4: 99)], names: [])] {
                 query.agents = agents
-                let both = try await traffic.history.flows(query), total = both.totals.values.reduce(0, +)
+                let both = try await traffic.history.flows(query)
+                let total = both.totals.values.reduce(0, +)
                 #expect(both.oneIn > 1 || total == 8_000, "\(agents)")
                 if quiet.oneIn == 1, total == 4_000 { aloneCount += 1 }
             }
@@ -165,7 +188,8 @@ private struct PinnedTraffic {
     }
 
     @Test func levelsAreStoredSinceFormat3() throws {
-        var metadata = HistoryMetadata(), levels = PinLevels()
+        var metadata = HistoryMetadata()
+        var levels = PinLevels()
         let agent = IPAddress(v4: 1)
         func restored(format: Int, droppingLast count: Int = 0) throws -> HistoryMetadata {
             var writer = WireWriter()

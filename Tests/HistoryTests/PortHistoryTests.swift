@@ -9,19 +9,23 @@ import Testing
 @testable import History
 
 extension RecordedHistory {
-    /// Port p receives p MB/s and is polled every 20 s, at its own time. Port 1 has 100 MB/s from 600 to 620 s; port 2 is down from
-    /// 900 s on.
+    /// Port p receives p MB/s and is polled every 20 s, at its own time. Port 1 has 100 MB/s from 600 to 620 s; port 2
+    /// is down from 900 s on.
     fileprivate init(seconds: UInt32, ports: UInt32, bytesMax: Int = 64 << 20) {
         self.init(bytesMax: bytesMax)
         let maintenance = HistoryMaintenance(store)
         var number: UInt32 = 0
         for round in 0...seconds / 20 {
             for port in 1...ports {
-                let time = 20 * round + port - 1, megabytes = port * time + (port == 1 && time > 600 ? 99 * 20 : 0)
-                let record = Framed.interface(port, status: port == 2 && time > 901 ? 1 : 3, inOctets: 1_000_000 * UInt64(megabytes))
+                let time = 20 * round + port - 1
+                let megabytes = port * time + (port == 1 && time > 600 ? 99 * 20 : 0)
+                let record = Framed.interface(
+                    port, status: port == 2 && time > 901 ? 1 : 3, inOctets: 1_000_000 * UInt64(megabytes))
                 let sample = Framed.counters(round + 1, DataSource(classNumber: 0, index: port), [record])
                 number += 1
-                ingest(Datagram(sequence: number, uptime: 1000 * time + 1, [sample]).bytes, at: start + Int64(time) * second)
+                ingest(
+                    Datagram(sequence: number, uptime: 1000 * time + 1, [sample]).bytes,
+                    at: start + Int64(time) * second)
             }
             maintenance.run()
         }
@@ -54,17 +58,22 @@ extension RecordedHistory {
     @Test func ranking() async throws {
         let history = history()
         #expect(try await history.metrics("ifinutilization", count: 3).series.map(\.port?.ifIndex) == [10, 9, 8])
-        #expect(try await history.metrics("ifinutilization", count: 2, ranking: .max).series.map(\.port?.ifIndex) == [1, 10])
+        #expect(
+            try await history.metrics("ifinutilization", count: 2, ranking: .max).series.map(\.port?.ifIndex) == [
+                1, 10,
+            ])
         #expect(try await history.metrics("ifoperstatus", count: 1, ranking: .min).series.map(\.port?.ifIndex) == [2])
     }
 
     @Test func status() async throws {
-        #expect(try await history().metrics("2.ifoperstatus", in: 801..<1001, step: 100).series.map(\.points) == [[1, 0]])
+        #expect(
+            try await history().metrics("2.ifoperstatus", in: 801..<1001, step: 100).series.map(\.points) == [[1, 0]])
     }
 
     @Test func aggregatesHoldUpToTheLastPoll() async throws {
         let series = try await history()
-            .metrics("sum:ifinoctets", "max:ifinoctets", "min:ifinoctets", "avg:ifinoctets", in: 1100..<1209, step: 5).series
+            .metrics("sum:ifinoctets", "max:ifinoctets", "min:ifinoctets", "avg:ifinoctets", in: 1100..<1209, step: 5)
+            .series
         #expect(series.map { Set($0.points.prefix(20)) } == [[55e6], [10e6], [1e6], [5.5e6]])
         #expect(series.first?.points.dropFirst(20) == [55e6, 55e6], "while only some ports have been polled")
     }
@@ -84,7 +93,8 @@ extension RecordedHistory {
         #expect(result.resolution == 300 * second && history.store.bytes <= 128 << 10)
         #expect(result.series[0].maxima == [100e6, 1e6, 1e6, 1e6, 1e6, 1e6, 1e6])
         #expect(isNear(result.series[0].points[0] ?? 0, 2.98e6, within: 1e-3))
-        #expect(result.series[1].points.allSatisfy { isNear($0 ?? 0, 5e6, within: 1e-6) }, "without holes between tiers")
+        #expect(
+            result.series[1].points.allSatisfy { isNear($0 ?? 0, 5e6, within: 1e-6) }, "without holes between tiers")
         let sums = try #require(try await history.metrics("sum:ifinoctets", in: 1500..<7100).series.first).points
         #expect(sums.allSatisfy { isNear($0 ?? 0, 210e6, within: 1e-5) }, "no poll counts twice where the tiers meet")
     }

@@ -1,5 +1,5 @@
-// Queries that decode only some columns of compact frames give the same results as the original datagrams. All samples here have a
-// header and a plausible length, because one that does not makes its whole frame take the general path.
+// Queries that decode only some columns of compact frames give the same results as the original datagrams. All samples
+// here have a header and a plausible length, because one that does not makes its whole frame take the general path.
 
 import Bytes
 import DatagramBuilding
@@ -16,8 +16,12 @@ import Testing
 /// Headers with one of the eight shapes, or without a shape but of the same length.
 private func packet(shape: Int, isOther: Bool, _ random: inout SeededGenerator) -> Octets {
     func any(_ values: Int...) -> Int { values[.random(in: values.indices, using: &random)] }
-    let isUDP = shape & 1 != 0, isIPv6 = shape & 2 != 0, isTagged = shape & 4 != 0, port = any(1000, 1001, 2024)
-    var number: UInt8 = isUDP ? 17 : 6, body: Octets
+    let isUDP = shape & 1 != 0
+    let isIPv6 = shape & 2 != 0
+    let isTagged = shape & 4 != 0
+    let port = any(1000, 1001, 2024)
+    var number: UInt8 = isUDP ? 17 : 6
+    var body: Octets
     if isUDP {
         // Some ports suggest a layer that is missing, and a length of 4 is malformed.
         body = udp(port, any(2, 53, 4789, 4791), length: any(8, 8, 0, 4, 100))
@@ -32,19 +36,24 @@ private func packet(shape: Int, isOther: Bool, _ random: inout SeededGenerator) 
     if isIPv6 {
         network = ipv6(number, body, trafficClass: any(0, 0xB9), flowLabel: any(5, 0xF0005))
     } else {
-        network = ipv4(number, body, tos: UInt8(any(0, 0xB9)), flagsAndOffset: any(0x2000, 0x4000), totalLength: any(0, 20 + body.count))
+        network = ipv4(
+            number, body, tos: UInt8(any(0, 0xB9)), flagsAndOffset: any(0x2000, 0x4000),
+            totalLength: any(0, 20 + body.count))
     }
     // The TTL, and the first or last byte of an address.
     network[isIPv6 ? 7 : 8] = UInt8(any(1, 64))
     let changed = isIPv6 ? any(8, 23, 24, 39) : any(12, 15, 16, 19)
     network[changed] ^= 0x10
     let type = isIPv6 ? 0x86DD : 0x0800
-    var frame = isTagged ? ethernet(0x8100, vlan(any(3, 259), priority: any(0, 5), type, network)) : ethernet(type, network)
+    var frame =
+        isTagged ? ethernet(0x8100, vlan(any(3, 259), priority: any(0, 5), type, network)) : ethernet(type, network)
     frame[any(0, 5, 6, 11)] ^= 0x10
     return frame
 }
 
-private func sample(_ number: UInt32, _ packet: Octets, length: UInt32, rate: UInt32 = 10, isDiscard: Bool = false) -> Framed {
+private func sample(_ number: UInt32, _ packet: Octets, length: UInt32, rate: UInt32 = 10, isDiscard: Bool = false)
+    -> Framed
+{
     let header = Framed(1) { record in
         for word in [1, length, 4, UInt32(packet.count)] { record.u32(word) }
         record.fixed(packet)
@@ -64,7 +73,8 @@ private struct HistoryPair {
 
     init() {
         let all = Array(0..<8)
-        // Long columns with and without other packets, short ones likewise, and a frame for the general path in between.
+        // Long columns with and without other packets, short ones likewise, and a frame for the general path in
+        // between.
         add(datagrams: 150, shapes: [1])
         add(datagrams: 150, shapes: [5], withOthers: true)
         add(datagrams: 20, shapes: all)
@@ -72,20 +82,28 @@ private struct HistoryPair {
         add(datagrams: 20, shapes: all, withOthers: true)
     }
 
-    private mutating func add(datagrams: Int, shapes: [Int], withOthers: Bool = false, lengths: ClosedRange<UInt32> = 255...256) {
+    private mutating func add(
+        datagrams: Int, shapes: [Int], withOthers: Bool = false, lengths: ClosedRange<UInt32> = 255...256
+    ) {
         for _ in 0..<datagrams {
             number += 1
-            var samples: [Framed] = [], last: Octets = []
+            var samples: [Framed] = []
+            var last: Octets = []
             for index in 0..<UInt32(8) {
-                let sequence: UInt32 = 8 * number + index, isOther = random.chance(4), isDiscard = random.chance(16)
+                let sequence: UInt32 = 8 * number + index
+                let isOther = random.chance(4)
+                let isDiscard = random.chance(16)
                 // Every fourth packet repeats the one before it.
                 if index % 4 != 3 {
-                    last = packet(shape: shapes[Int(number + index) % shapes.count], isOther: withOthers && isOther, &random)
+                    last = packet(
+                        shape: shapes[Int(number + index) % shapes.count], isOther: withOthers && isOther, &random)
                 }
                 let length = UInt32.random(in: lengths, using: &random)
-                samples.append(sample(sequence, last, length: length, rate: number % 2 == 0 ? 10 : 70_000, isDiscard: isDiscard))
+                samples.append(
+                    sample(sequence, last, length: length, rate: number % 2 == 0 ? 10 : 70_000, isDiscard: isDiscard))
             }
-            let bytes = Datagram(agent: IPAddress(v4: 1 + number % 2), sequence: number, uptime: 1000 * number, samples).bytes
+            let bytes = Datagram(agent: IPAddress(v4: 1 + number % 2), sequence: number, uptime: 1000 * number, samples)
+                .bytes
             for history in [original, compact] { history.ingest(bytes, at: start + Int64(number) * second) }
         }
         compact.store.compact()
@@ -96,8 +114,10 @@ private struct HistoryPair {
         #expect(original.store.usage.sampleBytes == 0 && compact.store.usage.sampleBytes > 0)
         var count = 0
         for query in queries {
-            let expected = try await original.flows(query), found = try await compact.flows(query)
-            let isEqual = "\(found)" == "\(expected)", filter = query.definition.filter ?? ""
+            let expected = try await original.flows(query)
+            let found = try await compact.flows(query)
+            let isEqual = "\(found)" == "\(expected)"
+            let filter = query.definition.filter ?? ""
             #expect(isEqual, "\(query.definition.keys) \(query.definition.value) \(filter)")
             if !expected.flows.isEmpty { count += 1 }
         }
@@ -107,10 +127,14 @@ private struct HistoryPair {
 
 @Suite struct ProjectedQueries {
     @Test func framesHaveAllShapesAndBothKindsOfColumn() throws {
-        let flow = try CompiledFlow(FlowDefinition(keys: ["ipsource"], value: "bytes"), environment: FlowEnvironment(seed: 1))
+        let flow = try CompiledFlow(
+            FlowDefinition(keys: ["ipsource"], value: "bytes"), environment: FlowEnvironment(seed: 1))
         let projection = try #require(HeaderProjection(flow))
-        let frame = ProjectedFrame(projection), pair = HistoryPair()
-        var shapes: Set<UInt8?> = [], headerCounts: [Int] = [], generalCount = 0
+        let frame = ProjectedFrame(projection)
+        let pair = HistoryPair()
+        var shapes: Set<UInt8?> = []
+        var headerCounts: [Int] = []
+        var generalCount = 0
         let consumer = HistorySnapshot.FrameConsumer(records: FlowLayoutSet()) { _, sampleCount, reader, _ in
             try frame.readSamples(from: reader, count: sampleCount)
             try frame.readHeaders(from: reader) { table in
@@ -122,7 +146,9 @@ private struct HistoryPair {
             generalCount += 1
         }
         let parts = DatagramForm.compact.layers.map { HistorySnapshot.Part(layer: $0, interval: 0..<historyTimeMax) }
-        let unreadable = HistorySnapshot(pair.compact.store).read(parts, agents: nil, isCancelled: { false }, frames: consumer) { _, _, _ in
+        let unreadable = HistorySnapshot(pair.compact.store).read(
+            parts, agents: nil, isCancelled: { false }, frames: consumer
+        ) { _, _, _ in
         }
         let longCount = headerCounts.count { $0 >= ColumnWriter.longColumnRows }
         #expect(unreadable.isEmpty && generalCount > 0)
@@ -136,9 +162,13 @@ private struct HistoryPair {
     }
 
     @Test func valuesFiltersAndSeries() async throws {
-        let values = ["frames", "bps", "avg:bytes", "avg:ipttl", "count:ipdestination", "count:bytes", "p90:bytes", "last:ipttl"]
+        let values = [
+            "frames", "bps", "avg:bytes", "avg:ipttl", "count:ipdestination", "count:bytes", "p90:bytes", "last:ipttl",
+        ]
         var queries = values.map { HistoryFlowsQuery(value: $0) }
-        for filter in ["tcpdestinationport=443", "vlan=259&ipttl=64", "udpsourceport=1000|tcpsourceport=2024", "bytes=256"] {
+        for filter in [
+            "tcpdestinationport=443", "vlan=259&ipttl=64", "udpsourceport=1000|tcpsourceport=2024", "bytes=256",
+        ] {
             var query = HistoryFlowsQuery()
             query.definition.keys = ["macdestination", "null:ip6source:none", "stack"]
             query.definition.filter = filter
@@ -147,7 +177,8 @@ private struct HistoryPair {
         let series = queries.map { (totals: HistoryFlowsQuery) -> HistoryFlowsQuery in
             var query = totals
             // Both ends are inside frames.
-            let from: Int64 = start + 130 * second, to: Int64 = start + 330 * second
+            let from: Int64 = start + 130 * second
+            let to: Int64 = start + 330 * second
             query.interval = from..<to
             query.step = 50 * second
             query.count = 2
@@ -163,10 +194,12 @@ private struct HistoryPair {
         for number in 1...UInt32(600) {
             let isLarge = number <= 20
             let samples = (0..<UInt32(32)).map { (index: UInt32) -> Framed in
-                let sequence: UInt32 = 32 * number + index, port = isLarge ? 1 : Int(sequence)
+                let sequence: UInt32 = 32 * number + index
+                let port = isLarge ? 1 : Int(sequence)
                 return sample(sequence, ethernet(0x0800, ipv4(6, tcp(port, 2))), length: isLarge ? 1500 : 100)
             }
-            history.ingest(Datagram(sequence: number, uptime: 1000 * number, samples).bytes, at: start + Int64(number) * second)
+            history.ingest(
+                Datagram(sequence: number, uptime: 1000 * number, samples).bytes, at: start + Int64(number) * second)
             if number == 20 || number == 600 { history.store.compact() }
         }
         for value in ["bytes", "avg:bytes", "p90:bytes"] {

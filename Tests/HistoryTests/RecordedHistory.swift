@@ -17,7 +17,9 @@ struct RecordedHistory {
         let store: HistoryStore
 
         func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response {
-            let context = ScanContext(store: store, environment: FlowEnvironment(seed: 1), topology: .empty, routes: nil) { false }
+            let context = ScanContext(
+                store: store, environment: FlowEnvironment(seed: 1), topology: .empty, routes: nil
+            ) { false }
             return try Request.Response(wireBytes: try Request(wireBytes: request.wireBytes).respond(context).wireBytes)
         }
     }
@@ -44,12 +46,16 @@ struct RecordedHistory {
         return HistoryCoordinator(hosts: { hosts }, now: { now })
     }
 
-    func flows(_ query: HistoryFlowsQuery) async throws -> HistoryFlows { try await RecordedHistory.coordinator([self]).flows(query) }
+    func flows(_ query: HistoryFlowsQuery) async throws -> HistoryFlows {
+        try await RecordedHistory.coordinator([self]).flows(query)
+    }
 }
 
 extension HistoryFlowsQuery {
     init(keys: String = "ipsource", value: String = "bytes", dropped: Bool = false, mode: Mode = .sum) {
-        self.init(FlowDefinition(keys: [keys], value: value, dropped: dropped), agents: .all, interval: start..<start + 1000 * second)
+        self.init(
+            FlowDefinition(keys: [keys], value: value, dropped: dropped), agents: .all,
+            interval: start..<start + 1000 * second)
         (self.mode, count) = (mode, 1000)
     }
 }

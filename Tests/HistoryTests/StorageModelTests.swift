@@ -1,5 +1,6 @@
-// Random sequences of writes, crashes, failing writes, damage, expiry and clock steps against a model. Every datagram is returned
-// once, accounted for by downsampling, or inside a reported gap; and without damage, what was flushed is in no gap.
+// Random sequences of writes, crashes, failing writes, damage, expiry and clock steps against a model. Every datagram
+// is returned once, accounted for by downsampling, or inside a reported gap; and without damage, what was flushed is in
+// no gap.
 
 import Bytes
 import DataFiles
@@ -26,7 +27,8 @@ private final class Simulation {
     private let writesPayload: Bool, diskMax: Int
     private var process: (history: RecordedHistory, writer: SegmentWriter)?
     private var now = start, number: UInt32 = 0
-    /// By arrival. The clock has ticks of one second, and each has one datagram. A clock that returns adds another; a crash may lose it.
+    /// By arrival. The clock has ticks of one second, and each has one datagram. A clock that returns adds another; a
+    /// crash may lose it.
     private var sent: [Int64: [Sent]] = [:]
     private var unflushed: [Int64] = []
     private var log: [String] = []
@@ -48,7 +50,9 @@ private final class Simulation {
     }
 
     private func files() throws -> [String: [UInt8]] {
-        try fileNames(in: path).reduce(into: [:]) { $0[$1] = try Descriptor.file(path: "\(path)/\($1)").readAll(sizeMax: 1 << 24) }
+        try fileNames(in: path).reduce(into: [:]) {
+            $0[$1] = try Descriptor.file(path: "\(path)/\($1)").readAll(sizeMax: 1 << 24)
+        }
     }
 
     /// Continues in a copy of the files: a task of the last query may still hold the lock of the directory.
@@ -58,9 +62,12 @@ private final class Simulation {
         rmdir(path)
         let directory = try DataDirectory(path: path, shared: true)
         for (name, bytes) in contents { try directory.create(name).writeAll(bytes) }
-        let history = RecordedHistory(bytesMax: 128 << 10), logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+        let history = RecordedHistory(bytesMax: 128 << 10)
+        let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         process = (
-            history, try SegmentWriter(path: path, bytesMax: diskMax, writesPayload: writesPayload, store: history.store, logger: logger)
+            history,
+            try SegmentWriter(
+                path: path, bytesMax: diskMax, writesPayload: writesPayload, store: history.store, logger: logger)
         )
         history.store.beginHoldingAll()
         unflushed = []
@@ -71,7 +78,9 @@ private final class Simulation {
         for _ in 0..<Int.random(in: 1...60, using: &random) {
             (now, number) = (now + second, number + 1)
             let samples = (0..<3).map { _ in
-                Framed.packet(number, DataSource(classNumber: 0, index: 1), from: .random(in: 0 ... .max, using: &random), to: number)
+                Framed.packet(
+                    number, DataSource(classNumber: 0, index: 1), from: .random(in: 0 ... .max, using: &random),
+                    to: number)
             }
             let bytes = Datagram(agent: IPAddress(v4: 1 + number % 3), sequence: number, uptime: number, samples).bytes
             let header = try DatagramHeader(bytes.span.bytes, udpSource: IPAddress(v4: 1))
@@ -85,12 +94,16 @@ private final class Simulation {
     private func flush(_ writer: SegmentWriter, isLast: Bool = false) {
         writer.flush(isLast: isLast)
         guard !writer.hasFailed else { return }
-        for time in unflushed { if let last = sent[time]?.indices.last { sent[time]?[last].isDurable = diskMax == 1 << 30 } }
+        for time in unflushed {
+            if let last = sent[time]?.indices.last { sent[time]?[last].isDurable = diskMax == 1 << 30 }
+        }
         unflushed = []
     }
 
     private func allowGaps(in times: Range<Int64>) {
-        for time in sent.keys where times.contains(time) { sent[time] = sent[time]?.map { Sent(number: $0.number, rank: $0.rank) } }
+        for time in sent.keys where times.contains(time) {
+            sent[time] = sent[time]?.map { Sent(number: $0.number, rank: $0.rank) }
+        }
         unflushed.removeAll(where: times.contains)
     }
 
@@ -99,8 +112,11 @@ private final class Simulation {
         var contents = try files()
         writer.flush()
         let hasIndex = random.chance(2)
-        for (name, bytes) in try files().sorted(by: { $0.key < $1.key }) where name.hasSuffix(".segment") || hasIndex && name == "index" {
-            contents[name] = hasIndex ? bytes : Array(bytes.prefix(.random(in: (contents[name]?.count ?? 0)...bytes.count, using: &random)))
+        for (name, bytes) in try files().sorted(by: { $0.key < $1.key })
+        where name.hasSuffix(".segment") || hasIndex && name == "index" {
+            contents[name] =
+                hasIndex
+                ? bytes : Array(bytes.prefix(.random(in: (contents[name]?.count ?? 0)...bytes.count, using: &random)))
         }
         try restart(with: contents)
     }
@@ -130,7 +146,8 @@ private final class Simulation {
     }
 
     func step() throws {
-        let (history, writer) = try #require(process), action = Int.random(in: 0..<20, using: &random)
+        let (history, writer) = try #require(process)
+        let action = Int.random(in: 0..<20, using: &random)
         try write(history)
         log.append("\(action) at \((now - start) / second)")
         switch action {
@@ -165,30 +182,44 @@ private final class Simulation {
     func verify(needsPayload: Bool) async throws -> Int {
         let history = try #require(process).history
         try write(history)
-        let coordinator = RecordedHistory.coordinator([history], now: now), status = try await coordinator.status()
+        let coordinator = RecordedHistory.coordinator([history], now: now)
+        let status = try await coordinator.status()
         let pages = try await coordinator.datagrams(of: .all, in: 1..<now + 1, needsPayload: needsPayload)
-        var found: [Int64: Int] = [:], faults: [String] = []
+        var found: [Int64: Int] = [:]
+        var faults: [String] = []
         while let page = try await pages.next() {
             for datagram in page {
-                let bytes = datagram.bytes, number = try bytes.span.bytes.uint32(at: 16)
-                if found.updateValue(datagram.weight, forKey: datagram.arrival) != nil { faults.append("\(number) is returned twice") }
-                if sent[datagram.arrival]?.contains(where: { $0.number == number }) != true { faults.append("\(number) has a wrong time") }
+                let bytes = datagram.bytes
+                let number = try bytes.span.bytes.uint32(at: 16)
+                if found.updateValue(datagram.weight, forKey: datagram.arrival) != nil {
+                    faults.append("\(number) is returned twice")
+                }
+                if sent[datagram.arrival]?.contains(where: { $0.number == number }) != true {
+                    faults.append("\(number) has a wrong time")
+                }
             }
         }
         let gaps = await pages.gaps.reduce(into: Intervals()) { $0.insert($1.interval) }
         for (time, versions) in sent where time <= now {
             let oneIn = (needsPayload ? status.payloadTiers : status.tiers).first { $0.value.contains(time) }?.key ?? 1
             if gaps.contains(time) {
-                if versions.last?.isDurable == true, writesPayload || !needsPayload { faults.append("\((time - start) / second) is lost") }
+                if versions.last?.isDurable == true, writesPayload || !needsPayload {
+                    faults.append("\((time - start) / second) is lost")
+                }
             } else if let weight = found[time] {
-                if weight != oneIn { faults.append("\((time - start) / second) has the weight \(weight) instead of \(oneIn)") }
+                if weight != oneIn {
+                    faults.append("\((time - start) / second) has the weight \(weight) instead of \(oneIn)")
+                }
             } else if versions.allSatisfy({ 1 << (2 * $0.rank) >= oneIn }) {
                 faults.append("\((time - start) / second) is missing without a gap")
             }
         }
         for range in Intervals(1..<now + 1).subtracting(gaps).ranges {
-            let ticks = stride(from: (range.lowerBound + second - 1) / second * second, to: range.upperBound, by: Int(second))
-            if let time = ticks.first(where: { sent[$0] == nil }) { faults.append("\((time - start) / second) is a false zero") }
+            let ticks = stride(
+                from: (range.lowerBound + second - 1) / second * second, to: range.upperBound, by: Int(second))
+            if let time = ticks.first(where: { sent[$0] == nil }) {
+                faults.append("\((time - start) / second) is a false zero")
+            }
         }
         try #require(faults.prefix(5) == [], "needsPayload \(needsPayload), after \(log)")
         return found.count
@@ -249,11 +280,14 @@ extension Simulation {
     }
 
     @Test func aDatagramBeforeAStepBackIsDetectedClaimsNoTime() async throws {
-        let history = RecordedHistory(), early = start - 86_400 * second
+        let history = RecordedHistory()
+        let early = start - 86_400 * second
         history.ingest(Datagram(sequence: 1, uptime: 1).bytes, at: start)
         history.ingest(Datagram(sequence: 2, uptime: 2).bytes, at: early)
         for time in [early + second, start + 5 * second] { history.recorder.clock.note(announced: time) }
-        #expect(try await RecordedHistory.coordinator([history]).status().gaps.first?.interval == early + second + 1..<start)
+        #expect(
+            try await RecordedHistory.coordinator([history]).status().gaps.first?.interval == early + second + 1..<start
+        )
     }
 
     @Test func retentionContinuesAfterAClockThatWasAhead() {

@@ -1,4 +1,5 @@
-// The sFlow agent of a switch, and the path on which its datagrams are lost or delayed. The layouts are those of sFlow version 5.
+// The sFlow agent of a switch, and the path on which its datagrams are lost or delayed. The layouts are those of sFlow
+// version 5.
 
 import SeededRandom
 
@@ -10,7 +11,11 @@ struct LostPoll {
 
 final class Agent {
     private struct Timer {
-        enum Content { case counters([Int]), host, frames([Int]) }
+        enum Content {
+            case counters([Int])
+            case host
+            case frames([Int])
+        }
 
         let content: Content
         let interval: Double
@@ -25,7 +30,8 @@ final class Agent {
     private var timers: [Timer] = []
     /// The events during which it does not send, in order.
     private var silences: [FabricEvent]
-    /// No datagram is lost around these short interruptions: nothing could tell the sum from a silent switch. Nor are the first two polls, from which Weir learns the interval.
+    /// No datagram is lost around these short interruptions: nothing could tell the sum from a silent switch. Nor are
+    /// the first two polls, from which Weir learns the interval.
     private let losslessPeriods: [ClosedRange<Double>]
     private var delayed: [(arrival: Double, bytes: [UInt8])] = []
     private var sequence: UInt32 = 0, started = -1e6, booted = -1e6
@@ -40,7 +46,9 @@ final class Agent {
         random = SeededGenerator(seed: scenario.seed ^ (node + 1) << 48)
         silences = scenario.events.filter { $0.kind.isOfSwitch && $0.target == node }.sorted { $0.start < $1.start }
         let margin = 2 * settings.pollingInterval
-        let unnoticeable = scenario.collectorEvents.filter { $0.kind == .pathOutage || $0.kind == .ingestDown && $0.end - $0.start <= 5 }
+        let unnoticeable = scenario.collectorEvents.filter {
+            $0.kind == .pathOutage || $0.kind == .ingestDown && $0.end - $0.start <= 5
+        }
         losslessPeriods =
             silences.filter { $0.kind == .agentRestart }.map { $0.start - margin...$0.end + margin }
             + unnoticeable.map { $0.start - margin...$0.end + margin } + [0...margin]
@@ -51,10 +59,14 @@ final class Agent {
             Timer(content: .counters($0), interval: settings.pollingInterval)
         }
         timers.append(Timer(content: .host, interval: settings.pollingInterval))
-        let host = fabric.quirks.contains(.routingHosts) ? settings.ports.filter { fabric.ports[$0].name.hasPrefix("host") }.prefix(1) : []
+        let host =
+            fabric.quirks.contains(.routingHosts)
+            ? settings.ports.filter { fabric.ports[$0].name.hasPrefix("host") }.prefix(1) : []
         let sampled = settings.ports.filter { fabric.ports[$0].speed == Fabric.uplinkSpeed } + host
         let interval = fabric.samplesTraffic ? 3.0 : 30
-        timers += groups(sampled, of: 8).map { Timer(content: .frames($0), interval: fabric.ports.count > 1_000 ? 600 : interval) }
+        timers += groups(sampled, of: 8).map {
+            Timer(content: .frames($0), interval: fabric.ports.count > 1_000 ? 600 : interval)
+        }
         start(at: 0)
     }
 
@@ -74,7 +86,9 @@ final class Agent {
             var index = 0
             for other in timers.indices where timers[other].next < timers[index].next { index = other }
             let time = timers[index].next
-            while let first = delayed.first, first.arrival < min(time, end) { deliver(delayed.removeFirst().bytes, first.arrival) }
+            while let first = delayed.first, first.arrival < min(time, end) {
+                deliver(delayed.removeFirst().bytes, first.arrival)
+            }
             if let silence = silences.first, time >= silence.start, end > silence.start {
                 guard end > silence.end else { return }
                 silences.removeFirst()
@@ -87,13 +101,18 @@ final class Agent {
             timers[index].next += timers[index].interval
             guard write(&timers[index], at: time) else { continue }
             // Two polls in a row are never lost: that is the definition of a silent switch.
-            let isLost = random.number(0...1) < settings.loss && !timers[index].wasLost && !losslessPeriods.contains { $0 ~= time }
+            let isLost =
+                random.number(0...1) < settings.loss && !timers[index].wasLost
+                && !losslessPeriods.contains { $0 ~= time }
             timers[index].wasLost = isLost
             if isLost {
-                if case .counters(let ports) = timers[index].content { lostPolls.append(LostPoll(time: time, ports: ports)) }
+                if case .counters(let ports) = timers[index].content {
+                    lostPolls.append(LostPoll(time: time, ports: ports))
+                }
             } else if settings.delayMax > 0, random.chance(5) {
                 let arrival = time + random.number(0...settings.delayMax)
-                delayed.insert((arrival, writer.bytes), at: delayed.firstIndex { $0.arrival > arrival } ?? delayed.count)
+                delayed.insert(
+                    (arrival, writer.bytes), at: delayed.firstIndex { $0.arrival > arrival } ?? delayed.count)
             } else {
                 deliver(writer.bytes, time)
             }
@@ -104,7 +123,9 @@ final class Agent {
     private func write(_ timer: inout Timer, at time: Double) -> Bool {
         var ports = [0]
         if case .counters(let polled) = timer.content { ports = polled }
-        if case .frames(let sampled) = timer.content { ports = sampled.filter { network.read($0, at: time).status == .up } }
+        if case .frames(let sampled) = timer.content {
+            ports = sampled.filter { network.read($0, at: time).status == .up }
+        }
         guard !ports.isEmpty else { return false }
         timer.sequence += 1
         sequence += 1
@@ -113,13 +134,16 @@ final class Agent {
         var sampleCount = ports.count
         if case .frames = timer.content, capturesPackets { sampleCount *= 2 }
         writer.add(sequence, UInt32(truncatingIfNeeded: Int((time - started) * 1_000)), UInt32(sampleCount))
-        let cache = settings.cacheInterval, readTime = cache > 0 ? max(booted, (time / cache).rounded(.down) * cache) : time
+        let cache = settings.cacheInterval
+        let readTime = cache > 0 ? max(booted, (time / cache).rounded(.down) * cache) : time
         for port in ports {
             switch timer.content {
             case .counters: writeCounters(of: port, network.read(port, at: readTime), sequence: timer.sequence)
             case .frames:
                 let peer = network.read(port, at: time).peer
-                writeFrame(at: port, peer: peer, isSent: false, sequence: capturesPackets ? 2 * timer.sequence - 1 : timer.sequence)
+                writeFrame(
+                    at: port, peer: peer, isSent: false,
+                    sequence: capturesPackets ? 2 * timer.sequence - 1 : timer.sequence)
                 if capturesPackets { writeFrame(at: port, peer: peer, isSent: true, sequence: 2 * timer.sequence) }
             case .host: writeHost(sequence: timer.sequence)
             }
@@ -130,7 +154,8 @@ final class Agent {
     // MARK: Samples
 
     private func writeCounters(of index: Int, _ reading: PortReading, sequence: UInt32) {
-        let port = fabric.ports[index], hasOptics = fabric.reportsOpticsAndPFC && port.speed == Fabric.uplinkSpeed
+        let port = fabric.ports[index]
+        let hasOptics = fabric.reportsOpticsAndPFC && port.speed == Fabric.uplinkSpeed
         func total(_ counter: Int) -> UInt64 { UInt64(reading.totals[counter]) }
         func wrapped(_ counter: Int) -> UInt32 { UInt32(truncatingIfNeeded: total(counter)) }
         let sample = writer.begin(2)
@@ -160,12 +185,16 @@ final class Agent {
         if hasOptics {
             writeOptics(of: port, lanesLit: [reading.status == .up, reading.status == .up && !reading.hasDarkLane])
             writer.record(11) { record in
-                record.add(wrapped(PortReading.pausesSent), wrapped(PortReading.pausesReceived), wrapped(PortReading.pausesReceived) &* 100)
+                record.add(
+                    wrapped(PortReading.pausesSent), wrapped(PortReading.pausesReceived),
+                    wrapped(PortReading.pausesReceived) &* 100)
                 record.add(0, 0)
             }
         }
         // Host sFlow reports the whole module for each leg.
-        if hasDarkLanes { writeOptics(of: port, lanesLit: [reading.status == .up, reading.status == .up, false, false]) }
+        if hasDarkLanes {
+            writeOptics(of: port, lanesLit: [reading.status == .up, reading.status == .up, false, false])
+        }
         writer.end(sample)
     }
 
@@ -200,22 +229,29 @@ final class Agent {
             guard let own = index.map({ fabric.ports[$0] }) else { return [2, 0, 1, UInt8(node), 0, 0] }
             return [2, 0, 0, UInt8(own.node), 0, own.isLAGMember ? 0 : UInt8(own.ifIndex)]
         }
-        let sender = isSent ? port : peer, ifIndex = fabric.ports[port].ifIndex
+        let sender = isSent ? port : peer
+        let ifIndex = fabric.ports[port].ifIndex
         var frame: [UInt8]
         if let sender, !fabric.samplesTraffic || fabric.ports[port].isStandby {
-            let name = Array(fabric.ports[sender].name.utf8), system = Array(fabric.switches[fabric.ports[sender].node].name.utf8)
-            let fields: [(type: UInt8, value: [UInt8])] = [(1, [4] + mac(sender)), (2, [5] + name), (3, [0, 120]), (5, system), (0, [])]
+            let name = Array(fabric.ports[sender].name.utf8)
+            let system = Array(fabric.switches[fabric.ports[sender].node].name.utf8)
+            let fields: [(type: UInt8, value: [UInt8])] = [
+                (1, [4] + mac(sender)), (2, [5] + name), (3, [0, 120]), (5, system), (0, []),
+            ]
             frame = [1, 0x80, 0xC2, 0, 0, 0x0E] + mac(sender) + [0x88, 0xCC]
             for field in fields { frame += [field.type << 1, UInt8(field.value.count)] + field.value }
         } else {
-            // An address of its own lies beyond each port. The ports exchange packets with their neighbors in the switch.
-            let beyond: [UInt8] = [10, 1, 0, UInt8(truncatingIfNeeded: ifIndex)], other: [UInt8] = [10, 1, 0, ((beyond[3] &- 1) ^ 1) &+ 1]
+            // An address of its own lies beyond each port. The ports exchange packets with their neighbors in the
+            // switch.
+            let beyond: [UInt8] = [10, 1, 0, UInt8(truncatingIfNeeded: ifIndex)]
+            let other: [UInt8] = [10, 1, 0, ((beyond[3] &- 1) ^ 1) &+ 1]
             frame = mac(isSent ? peer : port) + mac(sender)
             frame += [8, 0, 0x45, 0, 4, 208, 0, 0, 0, 0, sender == nil ? 63 : 62, 17, 0, 0]
             frame += isSent ? other + beyond : beyond + other
             frame += [15, 160, 19, 136, 4, 188, 0, 0]
         }
-        let sample = writer.begin(1), device: UInt32 = 0x3FFF_FFFF
+        let sample = writer.begin(1)
+        let device: UInt32 = 0x3FFF_FFFF
         writer.add(sequence, ifIndex, 1_000, sequence &* 1_000)
         writer.add(0, isSent ? device : ifIndex, isSent ? ifIndex : capturesPackets ? device : 0, 1)
         writer.record(1) { record in

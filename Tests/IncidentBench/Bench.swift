@@ -20,15 +20,21 @@ struct Bench {
         let numbers = arguments.dropFirst().first?.split(separator: "..<").map { Int($0) } ?? []
         var bench = Bench()
         switch (arguments.first, numbers.first ?? nil, numbers.last ?? nil) {
-        case ("--seeds", let first?, let end?) where first < end: for seed in first..<end { try bench.run(seed, isTraced: false) }
+        case ("--seeds", let first?, let end?) where first < end:
+            for seed in first..<end { try bench.run(seed, isTraced: false) }
         case ("--seed", let seed?, _): try bench.run(seed, isTraced: arguments.contains("--trace"))
-        case ("--gpu-seeds", let first?, let end?) where first < end: for seed in first..<end { try bench.runGPU(seed, isTraced: false) }
+        case ("--gpu-seeds", let first?, let end?) where first < end:
+            for seed in first..<end { try bench.runGPU(seed, isTraced: false) }
         case ("--gpu-seed", let seed?, _): try bench.runGPU(seed, isTraced: arguments.contains("--trace"))
         case ("--week", _, _): try bench.runHealthy(days: 7)
         case ("--days", let days?, _): try bench.runHealthy(days: days)
         default:
             print(
-                "Usage: incident-bench --seeds A..<B | --seed N [--trace] | --gpu-seeds A..<B | --gpu-seed N [--trace] | --week | --days N")
+                """
+                Usage: incident-bench --seeds A..<B | --seed N [--trace] | --gpu-seeds A..<B | --gpu-seed N [--trace] \
+                | --week | --days N
+                """
+            )
             exit(2)
         }
         bench.printTable()
@@ -36,7 +42,8 @@ struct Bench {
     }
 
     private mutating func run(_ seed: Int, isTraced: Bool) throws {
-        let scenario = Scenario(seed: seed), simulation = try Simulation(scenario)
+        let scenario = Scenario(seed: seed)
+        let simulation = try Simulation(scenario)
         if isTraced {
             for line in scenario.lines { print(line) }
             simulation.observe = Bench.tracer()
@@ -44,7 +51,8 @@ struct Bench {
         let judge = simulation.runToEnd()
         if isTraced {
             for poll in simulation.lostPolls {
-                print("lost at \(Int(poll.time)):", poll.ports.map(scenario.fabric.name(ofPort:)).joined(separator: ", "))
+                print(
+                    "lost at \(Int(poll.time)):", poll.ports.map(scenario.fabric.name(ofPort:)).joined(separator: ", "))
             }
         }
         add(judge, of: simulation, seed: seed)
@@ -53,7 +61,8 @@ struct Bench {
     private mutating func runGPU(_ seed: Int, isTraced: Bool) throws {
         let scenario = try GPUScenario(seed: seed)
         if isTraced { print(scenario) }
-        let run = try GPURun(scenario, trace: isTraced ? Bench.tracer() : nil), judge = GPUJudge(run)
+        let run = try GPURun(scenario, trace: isTraced ? Bench.tracer() : nil)
+        let judge = GPUJudge(run)
         for finding in judge.findings { print("GPU seed \(seed): \(finding.kind.rawValue): \(finding.text)") }
         fflush(nil)
         findingCount += judge.findings.count
@@ -64,12 +73,15 @@ struct Bench {
         count("pages", judge.pages.count)
         count("step times compared", judge.stepCount)
         count("step times null", judge.nullStepCount)
-        for kind in Finding.Kind.allCases where kind != .notEscalated { count(kind.rawValue, judge.findings.count { $0.kind == kind }) }
+        for kind in Finding.Kind.allCases where kind != .notEscalated {
+            count(kind.rawValue, judge.findings.count { $0.kind == kind })
+        }
         timesToPage += judge.timesToPage
     }
 
     private mutating func runHealthy(days: Int) throws {
-        let scenario = Scenario(days: days), simulation = try Simulation(scenario, step: scenario.fabric.longestInterval)
+        let scenario = Scenario(days: days)
+        let simulation = try Simulation(scenario, step: scenario.fabric.longestInterval)
         simulation.run(until: Double(days) * 86_400)
         count("ports", scenario.fabric.ports.count)
         count("planned events", scenario.events.count + scenario.collectorEvents.count)
@@ -81,11 +93,13 @@ struct Bench {
 
     /// Prints the problems that appear and disappear, and the messages.
     private static func tracer() -> (Collector) -> Void {
-        var known: [String] = [], messageCount = 0
+        var known: [String] = []
+        var messageCount = 0
         return { collector in
             let problems = (collector.leader?.problems ?? []).map {
                 "\($0.kind.rawValue) \($0.location) \($0.severity.rawValue)\($0.isSymptom ? " (symptom)" : "")"
-                    + ($0.job.map { " suspects \($0.suspects)" } ?? "") + ($0.origin.map { " origin \($0.location)" } ?? "")
+                    + ($0.job.map { " suspects \($0.suspects)" } ?? "")
+                    + ($0.origin.map { " origin \($0.location)" } ?? "")
             }
             for problem in known where !problems.contains(problem) { print("\(Int(collector.time))   - \(problem)") }
             for problem in problems where !known.contains(problem) { print("\(Int(collector.time))   + \(problem)") }
@@ -96,7 +110,11 @@ struct Bench {
     }
 
     private mutating func count(_ name: String, _ value: Int) {
-        if let index = counts.firstIndex(where: { $0.name == name }) { counts[index].value += value } else { counts.append((name, value)) }
+        if let index = counts.firstIndex(where: { $0.name == name }) {
+            counts[index].value += value
+        } else {
+            counts.append((name, value))
+        }
     }
 
     private mutating func add(_ judge: Judge, of simulation: Simulation, seed: Int) {
@@ -111,7 +129,9 @@ struct Bench {
         count("detectable", judge.expectations.count(where: \.isDetectable))
         count("ambiguous (not judged)", judge.expectations.count(where: \.isAmbiguous))
         count("pages", judge.pageCount)
-        for kind in Finding.Kind.allCases where kind != .wrongJob { count(kind.rawValue, judge.findings.count { $0.kind == kind }) }
+        for kind in Finding.Kind.allCases where kind != .wrongJob {
+            count(kind.rawValue, judge.findings.count { $0.kind == kind })
+        }
         count("exact repetitions", collector.receiver.messages.count(where: \.isRepetition))
         count("store bytes written", collector.store.bytesWritten)
         timesToPage += judge.timesToPage.map(\.seconds)
@@ -124,12 +144,14 @@ struct Bench {
         func percentiles(_ values: [Double]) -> String {
             let sorted = values.sorted()
             return sorted.isEmpty
-                ? "-" : [50, 90, 99, 100].map { "\(Int(sorted[(sorted.count - 1) * $0 / 100]))" }.joined(separator: " / ")
+                ? "-"
+                : [50, 90, 99, 100].map { "\(Int(sorted[(sorted.count - 1) * $0 / 100]))" }.joined(separator: " / ")
         }
         let rows =
             counts.map { ($0.name, "\($0.value)") } + [
                 ("time to page p50/p90/p99/max, s", percentiles(timesToPage)),
-                ("undisturbed, % of 2 polls + 10 s", percentiles(undisturbed)), ("CPU seconds", "\(clock() / 1_000_000)"),
+                ("undisturbed, % of 2 polls + 10 s", percentiles(undisturbed)),
+                ("CPU seconds", "\(clock() / 1_000_000)"),
             ]
         for (name, value) in rows { print(name + String(repeating: " ", count: 34 - name.count) + value) }
     }

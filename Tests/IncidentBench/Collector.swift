@@ -1,4 +1,5 @@
-// Weir as a single server, or as a cluster of two ingest nodes, two workers and two coordinators, with the faults of its processes.
+// Weir as a single server, or as a cluster of two ingest nodes, two workers and two coordinators, with the faults of
+// its processes.
 
 import Bytes
 import Clocks
@@ -45,11 +46,13 @@ final class Collector: @unchecked Sendable {
     private var queued: [(node: Int, bytes: [UInt8], arrival: Int64)] = []
     private var received: UInt64 = 0, dropped: UInt64 = 0
     private var warmingUntil = 0.0
-    /// To save CPU time, jobs run at their own intervals only during and after a fault of Weir, and after a new problem.
+    /// To save CPU time, jobs run at their own intervals only during and after a fault of Weir, and after a new
+    /// problem.
     private var nextRun = 0.0, attentiveUntil = 0.0
     private var knownProblems: Set<String> = []
 
-    /// A paused server's socket buffer overflows after this time. A cluster without its store loses its leader after this time.
+    /// A paused server's socket buffer overflows after this time. A cluster without its store loses its leader after
+    /// this time.
     static let bufferSeconds = 2.0, leaseSeconds = 10.0
 
     /// - Parameter isStepped: whether each job runs once per step, however long that is.
@@ -84,7 +87,9 @@ final class Collector: @unchecked Sendable {
         guard scenario.isCluster else { return status }
         // Ingest nodes take a moment to find a new leader, and the leader takes 3 to 5 seconds to miss one.
         status.ingestNodes = (0..<2).filter { time >= termStart + Double(1 + $0) }.map { node in
-            let isMissed = event.map { $0.kind == .ingestDown && $0.node == node && time >= $0.start + Double(3 + scenario.seed % 3) }
+            let isMissed = event.map {
+                $0.kind == .ingestDown && $0.node == node && time >= $0.start + Double(3 + scenario.seed % 3)
+            }
             return CollectorStatus.IngestNode(name: "ingest-\(node)", isReceiving: isMissed != true)
         }
         return status
@@ -96,16 +101,23 @@ final class Collector: @unchecked Sendable {
         if let event, event.includes(switch: node) {
             switch event.kind {
             case .kill, .restart, .pathOutage, .ingestDown, .workerKill: return
-            case .pauseWithDrops where arrival > event.start + Collector.bufferSeconds: return dropped += 1
+            case .pauseWithDrops where arrival > event.start + Collector.bufferSeconds:
+                dropped += 1
+                return
             case .pause, .pauseWithDrops, .workerPause: return queued.append((node, bytes, stamp))
             case .clockStep, .storeOutage, .leaderKill, .leaderChange: break
             }
         }
-        if queued.isEmpty || event != nil { ingest(bytes, from: node, arrival: stamp) } else { queued.append((node, bytes, stamp)) }
+        if queued.isEmpty || event != nil {
+            ingest(bytes, from: node, arrival: stamp)
+        } else {
+            queued.append((node, bytes, stamp))
+        }
     }
 
     private func ingest(_ bytes: [UInt8], from node: Int, arrival: Int64) {
-        let index = node / 2 % workers.count, shard = workers[index].shard
+        let index = node / 2 % workers.count
+        let shard = workers[index].shard
         received += 1
         workers[index].ingest(bytes, udpSource: IPAddress(v4: 0x0A00_0001 + UInt32(node)), arrival: arrival)
         if shard.hasReports, let leader { leader.events.accept(shard.takeOutbox(), of: index) }
@@ -127,14 +139,18 @@ final class Collector: @unchecked Sendable {
         while nextChange <= time {
             if let ended = event.take() { end(ended) } else { begin(scenario.collectorEvents[nextEvent]) }
         }
-        if let event, event.kind == .storeOutage, scenario.isCluster, time >= event.start + Collector.leaseSeconds { leader?.term = nil }
+        if let event, event.kind == .storeOutage, scenario.isCluster, time >= event.start + Collector.leaseSeconds {
+            leader?.term = nil
+        }
         guard !isPaused else { return }
         if queued.isEmpty { for worker in workers { worker.advance(to: now) } }
-        guard isStepped || time >= nextRun || event.map({ time < $0.start + 30 }) == true || time < attentiveUntil else { return }
+        guard isStepped || time >= nextRun || event.map({ time < $0.start + 30 }) == true || time < attentiveUntil
+        else { return }
         nextRun = time + scenario.jobInterval
         standby?.run(at: time, now: now)
         leader?.run(at: time, now: now)
-        guard scenario.jobInterval > 1, let problems = leader?.problems.filter({ !$0.isSymptom }).map({ $0.id + $0.severity.rawValue })
+        guard scenario.jobInterval > 1,
+            let problems = leader?.problems.filter({ !$0.isSymptom }).map({ $0.id + $0.severity.rawValue })
         else { return }
         if !Set(problems).isSubset(of: knownProblems) { attentiveUntil = max(attentiveUntil, time + 5) }
         knownProblems = Set(problems)
@@ -146,7 +162,8 @@ final class Collector: @unchecked Sendable {
     }
 
     private func readClock() {
-        now = clock.now(steady: Int64(time * 1e9), machine: 1_700_000_000_000_000_000 + Int64((time + clockError) * 1e9))
+        now = clock.now(
+            steady: Int64(time * 1e9), machine: 1_700_000_000_000_000_000 + Int64((time + clockError) * 1e9))
     }
 
     private func startAll() {

@@ -32,7 +32,8 @@ final class Coordinator: @unchecked Sendable {
 
     init(in collector: Collector, isStepped: Bool) {
         self.isStepped = isStepped
-        let logger = Logger(label: "bench") { _ in SwiftLogNoOpLogHandler() }, leader = LeaderStatus { self.term }
+        let logger = Logger(label: "bench") { _ in SwiftLogNoOpLogHandler() }
+        let leader = LeaderStatus { self.term }
         let clock = JobClock(
             now: { collector.now }, elapsed: { .seconds(Int(collector.time)) },
             sleep: { [timers] in await timers.sleep(until: collector.time + Double($0.nanoseconds) / 1e9) }
@@ -40,14 +41,18 @@ final class Coordinator: @unchecked Sendable {
         dataClock.advance(to: collector.now)
         var queries = QueryCoordinator(hosts: { collector.hosts }, clock: dataClock, catalogue: .standard)
         queries.definitions = { collector.definitions }
-        if collector.scenario.hasHistory { queries.history = HistoryCoordinator(hosts: { collector.workers }, now: { collector.now }) }
+        if collector.scenario.hasHistory {
+            queries.history = HistoryCoordinator(hosts: { collector.workers }, now: { collector.now })
+        }
         let reversed = collector.scenario.isPFCReversed ? [AddressPrefix("10.0.0.0/16")].compactMap(\.self) : []
         let records = collector.store.backend { self.isAlive && self.term != nil }
         let monitor = FabricMonitor(
             queries: queries, records: records, leader: leader, collector: { collector.status }, logger: logger,
             pfcReversed: reversed)
         let thresholds = FabricThresholds(queries: queries, events: events, leader: leader) { _ in }
-        let sources = AlertSources(queries: queries, events: events, fabricThresholds: thresholds, fabricMonitor: monitor) { ([], true) }
+        let sources = AlertSources(
+            queries: queries, events: events, fabricThresholds: thresholds, fabricMonitor: monitor
+        ) { ([], true) }
         let transport: Notifier.Transport = { [self] message, _ in
             guard isAlive else { return DeliveryError(description: "the process has ended") }
             let reply = collector.receiver.receive(message.text, at: collector.time)
@@ -55,11 +60,14 @@ final class Coordinator: @unchecked Sendable {
             return reply.error
         }
         let alerts = AlertService(
-            sources, records: records, notifier: Notifier(transport, clock: clock, logger: logger), leader: leader, clock: clock,
+            sources, records: records, notifier: Notifier(transport, clock: clock, logger: logger), leader: leader,
+            clock: clock,
             logger: logger)
         queries.history.outages = { [weak alerts] in alerts?.outages ?? [] }
         self.monitor = monitor
-        if collector.scenario.hasHistory { gpuJobs = GPUJobMonitor(queries: queries, fabric: monitor, workloads: CurrentWorkloads()) }
+        if collector.scenario.hasHistory {
+            gpuJobs = GPUJobMonitor(queries: queries, fabric: monitor, workloads: CurrentWorkloads())
+        }
         supervisor = Supervisor(clock: clock, leader: leader, isStepping: isStepped, logger: logger)
         supervisor?.start([monitor.job, gpuJobs?.job, alerts.job].compactMap(\.self))
     }

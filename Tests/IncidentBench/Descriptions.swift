@@ -1,6 +1,8 @@
 // Events and messages as lines of a trace.
 
-private func period(_ start: Double, _ end: Double) -> String { "\(Int(start))..\(end.isFinite ? String(Int(end)) : "")" }
+private func period(_ start: Double, _ end: Double) -> String {
+    "\(Int(start))..\(end.isFinite ? String(Int(end)) : "")"
+}
 
 extension Scenario {
     func describe(_ event: FabricEvent) -> String {
@@ -19,7 +21,8 @@ extension Scenario {
     var lines: [String] {
         let switches = fabric.switches.enumerated().map { node, agent in
             "\(agent.name): polling \(Int(agent.pollingInterval)) s, \(agent.portsPerDatagram) ports per datagram, "
-                + "cache \(Int(agent.cacheInterval * 1_000)) ms, loss \(agent.loss), delay \(agent.delayMax)\(fabric.isBusy(node) ? ", busy" : "")"
+                + "cache \(Int(agent.cacheInterval * 1_000)) ms, loss \(agent.loss), delay "
+                + "\(agent.delayMax)\(fabric.isBusy(node) ? ", busy" : "")"
         }
         let traits = [
             isCluster ? "cluster" : "server", fabric.samplesTraffic ? "sampled traffic" : "LLDP",
@@ -33,5 +36,7 @@ extension Scenario {
 }
 
 extension Message: CustomStringConvertible {
-    var description: String { "\(Int(time)) \(isFiring ? "firing" : "resolved") \(name) \(severity) \(id.suffix(4)): \(summary)" }
+    var description: String {
+        "\(Int(time)) \(isFiring ? "firing" : "resolved") \(name) \(severity) \(id.suffix(4)): \(summary)"
+    }
 }

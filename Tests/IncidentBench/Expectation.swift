@@ -51,12 +51,14 @@ struct Expectations {
         scenario.collectorEvents.filter { nodes.contains(where: $0.includes) }.compactMap { event in
             if event.kind == .clockStep, abs(event.step) < 600 { return nil }
             guard event.kind == .storeOutage else { return (event.start, event.end) }
-            return scenario.isCluster && event.end > event.start + Collector.leaseSeconds ? (event.start, event.end) : nil
+            return scenario.isCluster && event.end > event.start + Collector.leaseSeconds
+                ? (event.start, event.end) : nil
         }
     }
 
     /// When something that takes `need` seconds of observation is complete, if each interruption makes it start again.
-    private func finish(_ need: Double, from start: Double, despite interruptions: [Period], interval: Double) -> Double {
+    private func finish(_ need: Double, from start: Double, despite interruptions: [Period], interval: Double) -> Double
+    {
         interruptions.sorted { $0.start < $1.start }.reduce(start + need) { due, gap in
             gap.start <= due && gap.end > start - 2 * interval - Expectations.negotiation
                 ? max(due, max(start, gap.end) + need + interval + Expectations.negotiation) : due
@@ -67,22 +69,30 @@ struct Expectations {
     private func delivery(of due: Double, since start: Double) -> Double {
         scenario.receiverEvents.reduce(due) { due, event in
             guard event.start <= due, event.end + Expectations.receiverReturn > start else { return due }
-            let retry = outages(affecting: Array(fabric.switches.indices)).filter { $0.start <= event.end + Expectations.receiverReturn }
-            return max(due + event.seconds, (retry.map(\.end) + [event.end]).max().map { $0 + Expectations.receiverReturn } ?? 0)
+            let retry = outages(affecting: Array(fabric.switches.indices)).filter {
+                $0.start <= event.end + Expectations.receiverReturn
+            }
+            return max(
+                due + event.seconds,
+                (retry.map(\.end) + [event.end]).max().map { $0 + Expectations.receiverReturn } ?? 0)
         }
     }
 
     // MARK: Fabric
 
-    private func place(_ port: Int) -> Expectation.Place { .init(node: fabric.ports[port].node, ifIndex: fabric.ports[port].ifIndex) }
+    private func place(_ port: Int) -> Expectation.Place {
+        .init(node: fabric.ports[port].node, ifIndex: fabric.ports[port].ifIndex)
+    }
 
     /// The ports of cables, with their LAGs.
     private func places(of cables: [Int]) -> [Expectation.Place] {
         cables.flatMap { cable in
-            let ports = fabric.cables[cable].ports, nodes = fabric.nodes(of: cable)
+            let ports = fabric.cables[cable].ports
+            let nodes = fabric.nodes(of: cable)
             guard fabric.ports[ports[0]].isLAGMember else { return ports.map(place) }
             return ports.map(place) + [
-                .init(node: nodes[0], ifIndex: Fabric.lagIndex), .init(node: nodes[1], ifIndex: Fabric.lagIndex + UInt32(nodes[0])),
+                .init(node: nodes[0], ifIndex: Fabric.lagIndex),
+                .init(node: nodes[1], ifIndex: Fabric.lagIndex + UInt32(nodes[0])),
             ]
         }
     }
@@ -95,17 +105,24 @@ struct Expectations {
     /// The uplinks that take over the traffic of the failed ones. Only those of busy leaves are congested by that.
     private func detours(around event: FabricEvent) -> [Expectation.Place] {
         guard event.kind.takesLinksDown else { return [] }
-        let leaves = cables(of: event).filter { fabric.cables[$0].spinePort != nil }.map(fabric.leaf).filter(fabric.isBusy)
-        let uplinks = fabric.cables.indices.filter { fabric.cables[$0].spinePort != nil && leaves.contains(fabric.leaf(of: $0)) }
+        let leaves = cables(of: event).filter { fabric.cables[$0].spinePort != nil }.map(fabric.leaf).filter(
+            fabric.isBusy)
+        let uplinks = fabric.cables.indices.filter {
+            fabric.cables[$0].spinePort != nil && leaves.contains(fabric.leaf(of: $0))
+        }
         return places(
             of: uplinks
-                + scenario.events.filter { $0.kind == .recabling }.map(cables).filter { $0.contains(where: uplinks.contains) }.joined())
+                + scenario.events.filter { $0.kind == .recabling }.map(cables).filter {
+                    $0.contains(where: uplinks.contains)
+                }.joined())
     }
 
     private func expectations(for event: FabricEvent) -> [Expectation] {
-        let cables = cables(of: event), title = scenario.describe(event)
+        let cables = cables(of: event)
+        let title = scenario.describe(event)
         func expect(_ names: [String], at places: [Expectation.Place]) -> Expectation {
-            var expectation = Expectation(title: title, start: event.start, end: event.end, names: names, places: places)
+            var expectation = Expectation(
+                title: title, start: event.start, end: event.end, names: names, places: places)
             expectation.effects = detours(around: event)
             setDeadlines(of: &expectation, event)
             return expectation
@@ -115,23 +132,29 @@ struct Expectations {
         case .shutdown:
             // Congestion that maintenance causes is real, but it is not judged.
             var congestion = Expectation(
-                title: title, start: event.start, end: event.lastEffect, names: Expectations.congestion, places: detours(around: event))
+                title: title, start: event.start, end: event.lastEffect, names: Expectations.congestion,
+                places: detours(around: event))
             congestion.isAmbiguous = true
             var hidden = Expectation(
-                title: title, start: event.start, end: event.lastEffect, names: ["link_down"], places: places(of: cables))
+                title: title, start: event.start, end: event.lastEffect, names: ["link_down"],
+                places: places(of: cables))
             hidden.isAmbiguous = true
             return (congestion.places.isEmpty ? [] : [congestion]) + (isHidden(shutdown: event) ? [hidden] : [])
         case .recabling:
             // Weir may still believe in the old cabling when one of these switches fails.
-            var moved = Expectation(title: title, start: event.start, end: .infinity, names: ["link_down"], places: places(of: cables))
+            var moved = Expectation(
+                title: title, start: event.start, end: .infinity, names: ["link_down"], places: places(of: cables))
             moved.isAmbiguous = true
-            let fails = scenario.events.contains { $0.kind == .switchDown && cables.flatMap(fabric.nodes).contains($0.target) }
+            let fails = scenario.events.contains {
+                $0.kind == .switchDown && cables.flatMap(fabric.nodes).contains($0.target)
+            }
             var miscabling = expect(["miscabling"], at: moved.places)
             miscabling.isAmbiguous = fails
             return (fabric.isTopologyConfigured ? [miscabling] : []) + (fails ? [moved] : [])
         case .switchSilent, .switchDown: return [expect(["switch_silent"], at: [.init(node: event.target)])]
         case .linkDown, .hostPortDown: return [expect(["link_down"], at: fabric.cables[event.target].ports.map(place))]
-        case .linkFlap: return [expect(["link_down", "link_flapping"], at: fabric.cables[event.target].ports.map(place))]
+        case .linkFlap:
+            return [expect(["link_down", "link_flapping"], at: fabric.cables[event.target].ports.map(place))]
         case .errors: return [expect(["errors"], at: [place(event.port)])]
         case .discards: return [expect(["discards"], at: [place(event.port)])]
         case .darkLane: return [expect(["optical_power"], at: [place(event.port)])]
@@ -139,14 +162,16 @@ struct Expectations {
         case .pfc: return [expect(["pfc_pause"], at: places(of: cables))]
         case .broadcastStorm: return [expect(["storm"], at: [place(event.port)])]
         case .saturation, .ecmpImbalance, .lagImbalance:
-            let threshold = fabric.cables[event.target].spinePort == nil ? [expect(["busy"], at: [place(event.port)])] : []
+            let threshold =
+                fabric.cables[event.target].spinePort == nil ? [expect(["busy"], at: [place(event.port)])] : []
             return [expect(["saturation", "ecmp_imbalance", "lag_imbalance"], at: places(of: cables))] + threshold
         }
     }
 
     /// Whether an outage of the path that is too short to notice may have swallowed all polls that show it.
     private func isHidden(shutdown: FabricEvent) -> Bool {
-        let agent = fabric.switches[fabric.ports[shutdown.port].node], interval = agent.pollingInterval
+        let agent = fabric.switches[fabric.ports[shutdown.port].node]
+        let interval = agent.pollingInterval
         return scenario.collectorEvents.contains {
             $0.kind == .pathOutage && $0.end - $0.start < 2.5 * interval
                 && max($0.start - shutdown.start, shutdown.end - $0.end) < interval + agent.cacheInterval
@@ -155,7 +180,8 @@ struct Expectations {
 
     /// Seconds of undisturbed observation that a fault needs to show, and its repair.
     private func needs(_ event: FabricEvent, interval: Double, nodes: [Int]) -> (page: Double, resolve: Double) {
-        let isCached = nodes.contains { fabric.switches[$0].cacheInterval > 0 }, usual = 6 * interval + 60
+        let isCached = nodes.contains { fabric.switches[$0].cacheInterval > 0 }
+        let usual = 6 * interval + 60
         switch event.kind {
         case .switchSilent, .switchDown:
             // Only a datagram from another switch proves that Weir could have heard this one.
@@ -173,21 +199,29 @@ struct Expectations {
     }
 
     private func setDeadlines(of expectation: inout Expectation, _ event: FabricEvent) {
-        let own = event.kind.isOfSwitch ? [] : cables(of: event), ports = own.flatMap { fabric.cables[$0].ports }
-        let nodes = event.kind.isOfSwitch ? [event.target] : own.flatMap(fabric.nodes), switches = nodes.map { fabric.switches[$0] }
-        let interval = switches.map(\.pollingInterval).max() ?? 0, needs = needs(event, interval: interval, nodes: nodes)
+        let own = event.kind.isOfSwitch ? [] : cables(of: event)
+        let ports = own.flatMap { fabric.cables[$0].ports }
+        let nodes = event.kind.isOfSwitch ? [event.target] : own.flatMap(fabric.nodes)
+        let switches = nodes.map { fabric.switches[$0] }
+        let interval = switches.map(\.pollingInterval).max() ?? 0
+        let needs = needs(event, interval: interval, nodes: nodes)
         // The age of the agent's cache and the delay of its datagram are not Weir's time.
         let allowance = (switches.map { $0.cacheInterval + $0.delayMax }.max() ?? 0) + Expectations.processing
         var gaps = outages(affecting: event.kind.isOfSwitch ? Array(fabric.switches.indices) : nodes)
         if event.kind == .recabling {
-            gaps += scenario.events.filter { $0.kind == .shutdown && own.contains($0.target) }.map { ($0.start, $0.lastEffect) }
+            gaps += scenario.events.filter { $0.kind == .shutdown && own.contains($0.target) }.map {
+                ($0.start, $0.lastEffect)
+            }
         }
-        for other in scenario.events where other.kind.isOfSwitch && !event.kind.isOfSwitch && nodes.contains(other.target) {
+        for other in scenario.events
+        where other.kind.isOfSwitch && !event.kind.isOfSwitch && nodes.contains(other.target) {
             // An agent that returns from silence has a new uptime, as after a reboot.
             // If it returns during an outage, Weir cannot tell for how long it has been booting.
-            let heard = outages(affecting: [other.target]).filter { $0.start <= other.end }.map(\.end).reduce(other.end, max)
+            let heard = outages(affecting: [other.target]).filter { $0.start <= other.end }.map(\.end).reduce(
+                other.end, max)
             // Nor whether only the agent has restarted, because the counters to compare with have expired.
-            gaps.append((other.start, heard + (other.kind == .agentRestart && heard == other.end ? 0 : Expectations.boot)))
+            gaps.append(
+                (other.start, heard + (other.kind == .agentRestart && heard == other.end ? 0 : Expectations.boot)))
         }
         // A change of the traffic hides loss for a window.
         if event.kind == .silentLoss {
@@ -196,15 +230,20 @@ struct Expectations {
             }
         }
         // Congestion may be the effect of another link's failure, which a lost poll would hide.
-        let isCongestion = [.saturation, .discards, .pfc, .ecmpImbalance, .lagImbalance].contains(event.kind) && nodes.count == 2
-        let nearby = isCongestion ? ports + switches.flatMap(\.ports).filter { fabric.ports[$0].speed == Fabric.uplinkSpeed } : ports
+        let isCongestion =
+            [.saturation, .discards, .pfc, .ecmpImbalance, .lagImbalance].contains(event.kind) && nodes.count == 2
+        let nearby =
+            isCongestion
+            ? ports + switches.flatMap(\.ports).filter { fabric.ports[$0].speed == Fabric.uplinkSpeed } : ports
         let lost = lostPolls.filter { $0.ports.contains(where: ports.contains) }.map(\.time)
-        let lostNearby = lostPolls.filter { $0.ports.contains(where: nearby.contains) && !$0.ports.contains(where: ports.contains) }
+        let lostNearby = lostPolls.filter {
+            $0.ports.contains(where: nearby.contains) && !$0.ports.contains(where: ports.contains)
+        }
         func due(_ need: Double, from start: Double) -> Double {
             guard start.isFinite else { return .infinity }
             var need = need + allowance
-            for time in lost.sorted() where time > start - interval && time <= finish(need, from: start, despite: gaps, interval: interval)
-            {
+            for time in lost.sorted()
+            where time > start - interval && time <= finish(need, from: start, despite: gaps, interval: interval) {
                 need += event.kind == .linkFlap ? 2 * event.delay : interval
             }
             let end = finish(need, from: start, despite: gaps, interval: interval)
@@ -214,10 +253,12 @@ struct Expectations {
         expectation.pollingInterval = interval
         expectation.due = due(needs.page, from: event.start)
         expectation.pageDeadline = delivery(of: expectation.due, since: event.start)
-        expectation.isUndisturbed = expectation.pageDeadline == event.start + (needs.page + allowance) && needs.page == 2 * interval
+        expectation.isUndisturbed =
+            expectation.pageDeadline == event.start + (needs.page + allowance) && needs.page == 2 * interval
         // The congestion of several members of a LAG is one incident.
         let isInLAG = event.kind == .saturation && fabric.ports[event.port].isLAGMember
-        let repair = scenario.events.filter { isInLAG && $0.kind == .lagImbalance }.map(\.end).reduce(event.lastEffect, max)
+        let repair = scenario.events.filter { isInLAG && $0.kind == .lagImbalance }.map(\.end).reduce(
+            event.lastEffect, max)
         expectation.resolveDeadline = delivery(of: due(needs.resolve, from: repair), since: event.start)
         let escalated = max(expectation.due, due(needs.page, from: event.escalation))
         if escalated <= event.end { expectation.criticalDeadline = delivery(of: escalated, since: event.start) }
@@ -244,9 +285,13 @@ struct Expectations {
             return zip(times, times.dropFirst()).contains { $1 - $0 < 1.5 * interval }
         case .saturation, .discards, .pfc, .ecmpImbalance, .lagImbalance, .broadcastStorm:
             // Traffic stops while its switch is down.
-            if scenario.events.contains(where: { $0.kind == .switchDown && nodes.contains($0.target) && overlaps($0) }) { return true }
+            if scenario.events.contains(where: { $0.kind == .switchDown && nodes.contains($0.target) && overlaps($0) })
+            {
+                return true
+            }
             guard nodes.count == 2 else { return false }
-            // Congestion next to a failed link may be its effect. An imbalance needs the other members and the host ports.
+            // Congestion next to a failed link may be its effect. An imbalance needs the other members and the host
+            // ports.
             let rivals = scenario.events.filter { other in
                 [.ecmpImbalance, .lagImbalance].contains(event.kind) && other.target != event.target
                     && [.saturation, .ecmpImbalance, .lagImbalance, .hostPortDown, .shutdown].contains(other.kind)
@@ -260,18 +305,23 @@ struct Expectations {
     // MARK: Weir
 
     private func expectation(for event: CollectorEvent) -> Expectation? {
-        guard [.pauseWithDrops, .kill, .restart, .pathOutage, .ingestDown, .workerKill, .workerPause].contains(event.kind) else {
+        guard
+            [.pauseWithDrops, .kill, .restart, .pathOutage, .ingestDown, .workerKill, .workerPause].contains(event.kind)
+        else {
             return nil
         }
         var expectation = Expectation(
-            title: scenario.describe(event), start: event.start, end: event.end, names: ["collector_down"], places: [.init()])
-        // Up to 5 seconds to notice a process, or the silence limit to notice the path; then the 15 seconds that restarts may take.
+            title: scenario.describe(event), start: event.start, end: event.end, names: ["collector_down"],
+            places: [.init()])
+        // Up to 5 seconds to notice a process, or the silence limit to notice the path; then the 15 seconds that
+        // restarts may take.
         let notice = event.kind == .pathOutage ? max(10, 2.5 * fabric.longestInterval) : 5
         if ![.pauseWithDrops, .kill, .restart].contains(event.kind) {
             expectation.due = event.start + notice + 15 + Expectations.processing
         }
         expectation.pageDeadline = delivery(of: expectation.due, since: event.start)
-        let gaps = outages(affecting: Array(fabric.switches.indices)), interval = fabric.longestInterval
+        let gaps = outages(affecting: Array(fabric.switches.indices))
+        let interval = fabric.longestInterval
         expectation.resolveDeadline = delivery(
             of: finish(3 * interval + 60, from: event.end, despite: gaps, interval: interval), since: event.start)
         return expectation

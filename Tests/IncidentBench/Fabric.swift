@@ -1,4 +1,5 @@
-// The switches, ports and cables of a leaf-spine fabric, and the habits of their agents. All times in this target are seconds.
+// The switches, ports and cables of a leaf-spine fabric, and the habits of their agents. All times in this target are
+// seconds.
 
 import SeededRandom
 
@@ -13,11 +14,13 @@ extension SeededGenerator {
 struct Fabric {
     /// What real networks have, and must cause no page and hide no fault.
     enum Quirk: String, CaseIterable {
-        /// A second cable from a leaf to a spine that spanning tree blocks, and a LAG member that LACP keeps on standby.
+        /// A second cable from a leaf to a spine that spanning tree blocks, and a LAG member that LACP keeps on
+        /// standby.
         case blockedUplink, standbyMember
         /// A spare port has a module without a fibre, and host ports are legs of breakouts with unused lanes.
         case darkLanes
-        /// Every other agent captures packets at each interface, so that no sample has both an input and an output port.
+        /// Every other agent captures packets at each interface, so that no sample has both an input and an output
+        /// port.
         case linuxRouters
         /// A host of each leaf forwards the packets of its containers.
         case routingHosts
@@ -76,12 +79,17 @@ struct Fabric {
         samplesTraffic = random.chance(2)
         reportsOpticsAndPFC = !random.chance(3)
         isTopologyConfigured = random.chance(4)
-        let intervals = [5.0, 5, 5, 5, 10, 10, 10, 20, 20, 20, 30, 60], interval = random.pick(intervals), isMixed = random.chance(4)
-        let isCached = random.chance(2), loss = random.pick([0, 0, 0.01, 0.05]), isLate = random.chance(2)
+        let intervals = [5.0, 5, 5, 5, 10, 10, 10, 20, 20, 20, 30, 60]
+        let interval = random.pick(intervals)
+        let isMixed = random.chance(4)
+        let isCached = random.chance(2)
+        let loss = random.pick([0, 0, 0.01, 0.05])
+        let isLate = random.chance(2)
         let leafCount = random.pick([2, 2, 3, 3, 4])
         for node in 0..<spineCount + leafCount {
             let own = isMixed ? min(interval, random.pick(intervals)) : interval
-            addSwitch(own, isCached: isCached, loss: loss, isLate: isLate, portsPerDatagram: random.pick([1, 3, 8]), &random)
+            addSwitch(
+                own, isCached: isCached, loss: loss, isLate: isLate, portsPerDatagram: random.pick([1, 3, 8]), &random)
             guard node >= spineCount else { continue }
             let isFirst = node == spineCount
             addLeaf(node, hasLAG: isFirst && !random.chance(3), hostCount: isFirst ? 4 : 2, mayBeBusy: true, &random)
@@ -96,7 +104,9 @@ struct Fabric {
         reportsOpticsAndPFC = true
         isTopologyConfigured = false
         for node in 0..<spineCount + 200 {
-            addSwitch(180, isCached: random.chance(2), loss: random.pick([0, 0.01]), isLate: true, portsPerDatagram: 8, &random)
+            addSwitch(
+                180, isCached: random.chance(2), loss: random.pick([0, 0.01]), isLate: true, portsPerDatagram: 8,
+                &random)
             guard node >= spineCount else { continue }
             let hasLAG = node % 10 == 0
             addLeaf(node, hasLAG: hasLAG, hostCount: hasLAG ? 28 : 30, mayBeBusy: false, &random)
@@ -129,23 +139,31 @@ struct Fabric {
     func isBusy(_ leaf: Int) -> Bool { switches[leaf].utilization.up == Fabric.highUtilization }
 
     private mutating func addSwitch(
-        _ interval: Double, isCached: Bool, loss: Double, isLate: Bool, portsPerDatagram: Int, _ random: inout SeededGenerator
+        _ interval: Double, isCached: Bool, loss: Double, isLate: Bool, portsPerDatagram: Int,
+        _ random: inout SeededGenerator
     ) {
         let node = switches.count
         switches.append(
             Switch(
-                name: node < spineCount ? "spine\(node + 1)" : "leaf\(node - spineCount + 1)", pollingInterval: interval,
+                name: node < spineCount ? "spine\(node + 1)" : "leaf\(node - spineCount + 1)",
+                pollingInterval: interval,
                 cacheInterval: isCached ? random.number(0.5...min(4, interval / 4)) : 0, loss: loss,
                 delayMax: isLate ? min(4, max(1, interval / 8)) : 0, portsPerDatagram: portsPerDatagram))
     }
 
-    private mutating func addLeaf(_ leaf: Int, hasLAG: Bool, hostCount: Int, mayBeBusy: Bool, _ random: inout SeededGenerator) {
-        let range = 0.05...(hasLAG ? 0.15 : 0.25), isBusy = mayBeBusy && !hasLAG && random.chance(4)
+    private mutating func addLeaf(
+        _ leaf: Int, hasLAG: Bool, hostCount: Int, mayBeBusy: Bool, _ random: inout SeededGenerator
+    ) {
+        let range = 0.05...(hasLAG ? 0.15 : 0.25)
+        let isBusy = mayBeBusy && !hasLAG && random.chance(4)
         switches[leaf].utilization = (isBusy ? Fabric.highUtilization : random.number(range), random.number(range))
         for spine in (hasLAG ? [0] : []) + Array(0..<spineCount) {
             let cable = Cable(
-                leafPort: addPort(leaf, "swp", speed: Fabric.uplinkSpeed), spinePort: addPort(spine, "swp", speed: Fabric.uplinkSpeed))
-            if hasLAG, spine == 0 { for (port, partner) in zip(cable.ports, [spine, leaf]) { ports[port].lagPartner = partner } }
+                leafPort: addPort(leaf, "swp", speed: Fabric.uplinkSpeed),
+                spinePort: addPort(spine, "swp", speed: Fabric.uplinkSpeed))
+            if hasLAG, spine == 0 {
+                for (port, partner) in zip(cable.ports, [spine, leaf]) { ports[port].lagPartner = partner }
+            }
             cables.append(cable)
         }
         for _ in 0..<hostCount { cables.append(Cable(leafPort: addPort(leaf, "host", speed: 25e9), spinePort: nil)) }
@@ -180,7 +198,9 @@ struct Fabric {
             return "\(switches[node].name):{agent:'\(address(of: node))',ports:{\(members.joined(separator: ","))}}"
         }
         let links = cables.enumerated().filter { $0.element.spinePort != nil }.map { index, cable in
-            let ends = zip(1..., cable.ports).map { "node\($0):'\(switches[ports[$1].node].name)',port\($0):'\(ports[$1].name)'" }
+            let ends = zip(1..., cable.ports).map {
+                "node\($0):'\(switches[ports[$1].node].name)',port\($0):'\(ports[$1].name)'"
+            }
             return "link\(index):{\(ends.joined(separator: ","))}"
         }
         return "{nodes:{\(nodes.joined(separator: ","))},links:{\(links.joined(separator: ","))}}"

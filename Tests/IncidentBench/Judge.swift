@@ -2,8 +2,14 @@
 
 struct Finding {
     enum Kind: String, CaseIterable {
-        case falsePage = "false pages", wrongBlame = "wrong blame", missed, duplicate = "duplicates", earlyResolved = "early resolved"
-        case late = "late pages", notEscalated = "not escalated", neverResolved = "never resolved after repair"
+        case falsePage = "false pages"
+        case wrongBlame = "wrong blame"
+        case missed
+        case duplicate = "duplicates"
+        case earlyResolved = "early resolved"
+        case late = "late pages"
+        case notEscalated = "not escalated"
+        case neverResolved = "never resolved after repair"
         case wrongJob = "wrong job reports"
     }
 
@@ -31,15 +37,19 @@ struct Judge {
     private var pages: [Page] = []
 
     /// - Parameter trueTime: converts a time of Weir's clock, as of a true time.
-    init(_ scenario: Scenario, lostPolls: [LostPoll], messages: [Message], until end: Double, trueTime: (Double, _ asOf: Double) -> Double)
-    {
+    init(
+        _ scenario: Scenario, lostPolls: [LostPoll], messages: [Message], until end: Double,
+        trueTime: (Double, _ asOf: Double) -> Double
+    ) {
         fabric = scenario.fabric
         expectations = Expectations(scenario, lostPolls: lostPolls).all
         for message in messages { follow(message, claimedStart: trueTime(message.start, message.time)) }
         for index in expectations.indices where !expectations[index].isAmbiguous { check(index, until: end) }
     }
 
-    private mutating func report(_ kind: Finding.Kind, _ text: String) { findings.append(Finding(kind: kind, text: text)) }
+    private mutating func report(_ kind: Finding.Kind, _ text: String) {
+        findings.append(Finding(kind: kind, text: text))
+    }
 
     /// Like PagerDuty: a `firing` is a new page unless its ID is open.
     private mutating func follow(_ message: Message, claimedStart: Double) {
@@ -57,44 +67,57 @@ struct Judge {
     }
 
     private func place(_ condition: Message.Condition) -> Expectation.Place {
-        .init(node: fabric.switches.indices.first { fabric.address(of: $0) == condition.agent }, ifIndex: condition.ifIndex)
+        .init(
+            node: fabric.switches.indices.first { fabric.address(of: $0) == condition.agent },
+            ifIndex: condition.ifIndex)
     }
 
     /// The first condition says what a page is about. The others count if they are further causes of the same kind.
     private mutating func causes(of message: Message, claimedStart: Double) -> [Int] {
         let current = expectations.indices.filter { index in
             let expectation = expectations[index]
-            return expectation.start <= message.time && claimedStart <= expectation.end + 3 * fabric.longestInterval + 60
+            return expectation.start <= message.time
+                && claimedStart <= expectation.end + 3 * fabric.longestInterval + 60
         }
         func cause(at place: Expectation.Place) -> Int? {
             func distance(_ index: Int) -> Double {
                 max(0, expectations[index].start - claimedStart, claimedStart - expectations[index].end)
             }
-            return current.filter { expectations[$0].names.contains(message.name) && expectations[$0].places.contains(place) }
-                .min { distance($0) < distance($1) }
+            return current.filter {
+                expectations[$0].names.contains(message.name) && expectations[$0].places.contains(place)
+            }
+            .min { distance($0) < distance($1) }
         }
         let places = message.conditions.filter { $0.hasDirection == message.conditions[0].hasDirection }.map(place)
         guard let headline = places.first else {
             report(.falsePage, "no location: \(message)")
             return []
         }
-        if let node = headline.node, message.name == "switch_silent", message.conditions[0].node != fabric.switches[node].name {
+        if let node = headline.node, message.name == "switch_silent",
+            message.conditions[0].node != fabric.switches[node].name
+        {
             report(.wrongBlame, "without the switch's name: \(message)")
         }
         if cause(at: headline) != nil { return Array(Set(places.compactMap(cause))).sorted() }
-        let congesting = current.filter { Expectations.congestion.contains(message.name) && expectations[$0].effects.contains(headline) }
+        let congesting = current.filter {
+            Expectations.congestion.contains(message.name) && expectations[$0].effects.contains(headline)
+        }
         if congesting.contains(where: { !expectations[$0].isDetectable }) { return [] }
         if let index = congesting.first {
             report(.duplicate, "an effect of \(expectations[index].title): \(message)")
         } else {
-            let isDuringFault = current.contains { expectations[$0].end + 3 * fabric.longestInterval + 20 >= message.time }
+            let isDuringFault = current.contains {
+                expectations[$0].end + 3 * fabric.longestInterval + 20 >= message.time
+            }
             report(isDuringFault ? .wrongBlame : .falsePage, "\(message)")
         }
         return []
     }
 
     private mutating func check(_ index: Int, until end: Double) {
-        let expectation = expectations[index], own = pages.filter { $0.causes.contains(index) }, title = expectation.title
+        let expectation = expectations[index]
+        let own = pages.filter { $0.causes.contains(index) }
+        let title = expectation.title
         for page in own.dropFirst() { report(.duplicate, "\(title): \(page.first)") }
         for page in own {
             if let resolved = page.resolved {
@@ -102,13 +125,17 @@ struct Judge {
                 continue
             }
             // A page about several causes lasts as long as any of them.
-            let deadline = page.causes.map { expectations[$0].isAmbiguous ? .infinity : expectations[$0].resolveDeadline }.max() ?? 0
+            let deadline =
+                page.causes.map { expectations[$0].isAmbiguous ? .infinity : expectations[$0].resolveDeadline }.max()
+                ?? 0
             if isOver(deadline, at: end) { report(.neverResolved, "\(title): due at \(Int(deadline))") }
         }
         guard expectation.isDetectable else { return }
         guard let page = own.first else {
             // Wait a little longer, to tell a late page from none.
-            if isOver(expectation.pageDeadline + 120, at: end) { report(.missed, "\(title): due at \(Int(expectation.pageDeadline))") }
+            if isOver(expectation.pageDeadline + 120, at: end) {
+                report(.missed, "\(title): due at \(Int(expectation.pageDeadline))")
+            }
             return
         }
         timesToPage.append((page.first.time - expectation.start, expectation))

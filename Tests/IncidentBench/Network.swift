@@ -4,7 +4,11 @@ import SeededRandom
 
 struct PortReading {
     /// The values of ifStatus.
-    enum Status: UInt32 { case disabled = 0, down = 1, up = 3 }
+    enum Status: UInt32 {
+        case disabled = 0
+        case down = 1
+        case up = 3
+    }
     /// Indices of `totals` and `rates`. All count packets.
     static let received = 0, sent = 1, errors = 2, discards = 3, broadcasts = 4, pausesSent = 5, pausesReceived = 6
 
@@ -38,7 +42,12 @@ final class Network {
         var random = SeededGenerator(seed: scenario.seed ^ 0x1111_0000_0000)
         // Some 32-bit counters wrap soon.
         history = scenario.fabric.ports.map { _ in
-            [PortReading(totals: [random.time(1e6...5e9), random.time(1e6...5e9), random.time(0...99), random.time(0...99), 0, 0, 0, 0])]
+            [
+                PortReading(totals: [
+                    random.time(1e6...5e9), random.time(1e6...5e9), random.time(0...99), random.time(0...99), 0, 0, 0,
+                    0,
+                ])
+            ]
         }
         loads = scenario.fabric.switches.map { _ in 1 }
         self.random = random
@@ -53,7 +62,8 @@ final class Network {
     }
 
     func update() {
-        let now = nextChange, fabric = fabric
+        let now = nextChange
+        let fabric = fabric
         if now >= nextLoadChange {
             // The load falls to a third in the course of a day.
             let daily = 1 - 4 * abs(now / 86_400 - (now / 86_400).rounded()) / 3
@@ -62,12 +72,15 @@ final class Network {
         }
         nextChange = scenario.events.reduce(nextLoadChange) { min($0, $1.nextChange(after: now)) }
         var ports = fabric.ports.indices.map { port in
-            PortReading(time: now, totals: read(port, at: now).totals, status: fabric.ports[port].isDisabled ? .disabled : .down)
+            PortReading(
+                time: now, totals: read(port, at: now).totals, status: fabric.ports[port].isDisabled ? .disabled : .down
+            )
         }
         let active = scenario.events.filter { $0.start <= now && now < $0.lastEffect }
         var cables = fabric.cables
         for event in active where event.kind == .recabling {
-            let first = cables[event.target], second = cables[event.otherCable]
+            let first = cables[event.target]
+            let second = cables[event.otherCable]
             cables[event.target] = Fabric.Cable(leafPort: first.leafPort, spinePort: second.spinePort)
             cables[event.otherCable] = Fabric.Cable(leafPort: second.leafPort, spinePort: first.spinePort)
         }
@@ -76,19 +89,25 @@ final class Network {
         for event in active where now < event.end { apply(event, to: &ports, at: now) }
         for port in ports.indices {
             // What is sent arrives, unless a fault has subtracted it.
-            if let peer = ports[port].peer { ports[port].rates[PortReading.received] += ports[peer].rates[PortReading.sent] }
+            if let peer = ports[port].peer {
+                ports[port].rates[PortReading.received] += ports[peer].rates[PortReading.sent]
+            }
             if history[port].count > 1, history[port][1].time < now - 10 { history[port].removeFirst() }
             history[port].append(ports[port])
         }
     }
 
-    private func setStatus(_ ports: inout [PortReading], _ cables: [Fabric.Cable], _ active: [FabricEvent], at now: Double) {
+    private func setStatus(
+        _ ports: inout [PortReading], _ cables: [Fabric.Cable], _ active: [FabricEvent], at now: Double
+    ) {
         var isDown = cables.map { _ in false }
         for event in active where event.kind.takesLinksDown {
             if event.kind == .switchDown {
                 // Its links come up one after the other.
                 for cable in cables.indices where fabric.nodes(of: cable).contains(event.target) {
-                    if now < event.end + (cable % 2 == 0 ? event.delay : (event.delay / 2).rounded()) { isDown[cable] = true }
+                    if now < event.end + (cable % 2 == 0 ? event.delay : (event.delay / 2).rounded()) {
+                        isDown[cable] = true
+                    }
                 }
             } else if event.kind != .linkFlap || Int((now - event.start) / event.delay) % 2 == 0 {
                 isDown[event.target] = true
@@ -116,7 +135,9 @@ final class Network {
             if ports[cable.leafPort].status == .up { uplinks[fabric.ports[cable.leafPort].node].up += 1 }
         }
         for cable in cables where ports[cable.leafPort].status == .up {
-            let port = cable.leafPort, leaf = fabric.ports[port].node, usual = fabric.switches[leaf].utilization
+            let port = cable.leafPort
+            let leaf = fabric.ports[port].node
+            let usual = fabric.switches[leaf].utilization
             if let spinePort = cable.spinePort {
                 let factor = loads[leaf] * uplinks[leaf].all / uplinks[leaf].up
                 ports[port].rates[PortReading.sent] = packets(factor * usual.up, on: port)
@@ -133,7 +154,8 @@ final class Network {
     }
 
     private func apply(_ event: FabricEvent, to ports: inout [PortReading], at now: Double) {
-        let port = event.port, peer = ports[port].peer
+        let port = event.port
+        let peer = ports[port].peer
         if event.kind == .switchDown { for port in fabric.switches[event.target].ports { ports[port].totals = .zero } }
         if event.kind == .shutdown { ports[port].status = .disabled }
         guard ports[port].status == .up else { return }
@@ -162,7 +184,9 @@ extension FabricEvent {
 
     fileprivate func nextChange(after now: Double) -> Double {
         guard start <= now else { return start }
-        guard now < end else { return [end + (delay / 2).rounded(), lastEffect].first { $0 > now && $0 <= lastEffect } ?? .infinity }
+        guard now < end else {
+            return [end + (delay / 2).rounded(), lastEffect].first { $0 > now && $0 <= lastEffect } ?? .infinity
+        }
         if kind == .linkFlap { return min(end, start + delay * (((now - start) / delay).rounded(.down) + 1)) }
         return escalation > now ? min(end, escalation) : end
     }

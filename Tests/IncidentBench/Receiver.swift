@@ -28,25 +28,31 @@ final class Receiver {
     init(_ events: [ReceiverEvent]) { self.events = events }
 
     func receive(_ text: String, at time: Double) -> (error: DeliveryError?, delay: Double) {
-        let event = events.first { $0.start <= time && time < $0.end }, seconds = event?.seconds ?? 0
+        let event = events.first { $0.start <= time && time < $0.end }
+        let seconds = event?.seconds ?? 0
         if event?.kind == .outage { return (DeliveryError(description: "connection refused"), 0) }
-        if event?.kind == .rateLimit { return (DeliveryError(description: "HTTP status 429", retryAfterSeconds: Int(seconds)), 0) }
+        if event?.kind == .rateLimit {
+            return (DeliveryError(description: "HTTP status 429", retryAfterSeconds: Int(seconds)), 0)
+        }
         let body = try? RelaxedJSON.parse(Array(text.utf8), sizeMax: 1 << 20).object
         func string(_ value: JSONValue?) -> String? { if case .string(let string)? = value { string } else { nil } }
-        var conditions: [Message.Condition] = [], start = 0.0
+        var conditions: [Message.Condition] = []
+        var start = 0.0
         if case .number(let milliseconds)? = body?["start"] { start = milliseconds / 1_000 }
         if case .array(let listed)? = body?["conditions"] {
             conditions = listed.map { $0.object?["labels"]?.object }.map { labels in
                 Message.Condition(
                     agent: string(labels?["agent"]), node: string(labels?["node"]),
-                    ifIndex: string(labels?["dataSource"]).flatMap { UInt32($0) }, hasDirection: labels?["direction"] != nil)
+                    ifIndex: string(labels?["dataSource"]).flatMap { UInt32($0) },
+                    hasDirection: labels?["direction"] != nil)
             }
         }
         messages.append(
             Message(
                 time: time, isFiring: string(body?["status"]) != "resolved", id: string(body?["id"]) ?? "",
                 name: string(body?["name"]) ?? "",
-                severity: string(body?["severity"]) ?? "", summary: string(body?["summary"]) ?? "", start: start, conditions: conditions,
+                severity: string(body?["severity"]) ?? "", summary: string(body?["summary"]) ?? "", start: start,
+                conditions: conditions,
                 isRepetition: !texts.insert(text).inserted))
         return (event?.kind == .timeout ? DeliveryError(description: "timeout") : nil, seconds)
     }

@@ -2,7 +2,8 @@
 
 /// The concurrency runtime passes each job of the global executor to this function, if there is one.
 @_silgen_name("swift_task_enqueueGlobal_hook")
-nonisolated(unsafe) private var enqueueHook: (@convention(c) (_ job: UnsafeRawPointer, _ original: UnsafeRawPointer) -> Void)?
+nonisolated(unsafe) private var enqueueHook:
+    (@convention(c) (_ job: UnsafeRawPointer, _ original: UnsafeRawPointer) -> Void)?
 
 enum RunQueue {
     nonisolated(unsafe) private static var jobs: [UnownedJob] = []
@@ -36,12 +37,16 @@ final class Timers: @unchecked Sendable {
         await withTaskCancellationHandler {
             await withUnsafeContinuation { sleepers.append((id, end, $0)) }
         } onCancel: {
-            if let index = sleepers.firstIndex(where: { $0.id == id }) { sleepers.remove(at: index).continuation.resume() }
+            if let index = sleepers.firstIndex(where: { $0.id == id }) {
+                sleepers.remove(at: index).continuation.resume()
+            }
         }
     }
 
     func wake(at time: Double) {
-        while let index = sleepers.firstIndex(where: { $0.end <= time }) { sleepers.remove(at: index).continuation.resume() }
+        while let index = sleepers.firstIndex(where: { $0.end <= time }) {
+            sleepers.remove(at: index).continuation.resume()
+        }
         RunQueue.drain()
     }
 }

@@ -4,7 +4,8 @@ import SeededRandom
 
 struct FabricEvent {
     enum Kind: String, CaseIterable {
-        case linkDown, linkFlap, switchSilent, switchDown, saturation, errors, discards, pfc, darkLane, silentLoss, ecmpImbalance
+        case linkDown, linkFlap, switchSilent, switchDown, saturation, errors, discards, pfc, darkLane, silentLoss,
+            ecmpImbalance
         case lagImbalance, hostPortDown, broadcastStorm
         /// These are no faults. A recabling swaps the spine's ends of two cables.
         case shutdown, agentRestart, recabling
@@ -45,7 +46,8 @@ struct CollectorEvent {
     var step = 0.0
 
     func includes(switch index: Int) -> Bool {
-        kind == .ingestDown ? index % 2 == node : kind == .workerKill || kind == .workerPause ? index / 2 % 2 == node : true
+        kind == .ingestDown
+            ? index % 2 == node : kind == .workerKill || kind == .workerPause ? index / 2 % 2 == node : true
     }
 }
 
@@ -76,13 +78,15 @@ struct Scenario: CollectorScenario {
     init(seed: Int) {
         self.seed = seed
         random = SeededGenerator(seed: seed)
-        var fabric = Fabric(&random), quirks = SeededGenerator(seed: seed ^ 0x2222_0000_0000)
+        var fabric = Fabric(&random)
+        var quirks = SeededGenerator(seed: seed ^ 0x2222_0000_0000)
         fabric.add(Fabric.Quirk.allCases.filter { _ in quirks.chance(6) })
         self.fabric = fabric
         usedCables = Set(fabric.cables.indices.filter(fabric.isStandby))
         isCluster = random.chance(2)
         // Weir first learns the healthy fabric.
-        let interval = fabric.longestInterval, first = 4 * interval + 20
+        let interval = fabric.longestInterval
+        let first = 4 * interval + 20
         var start = first
         for index in 0..<random.pick([0, 1, 1, 1, 2, 2, 2, 3, 3, 4]) {
             if index == 0 || !random.chance(3) { start = random.time(first...first + 4 * interval + 60) }
@@ -97,11 +101,13 @@ struct Scenario: CollectorScenario {
             let kind = random.pick([ReceiverEvent.Kind.outage, .outage, .rateLimit, .slow, .timeout])
             start = random.time(first...first + 6 * interval + 60)
             let seconds = random.time(kind == .rateLimit ? 1...60 : 2...9)
-            receiverEvents.append(ReceiverEvent(kind: kind, start: start, end: start + random.time(10...180), seconds: seconds))
+            receiverEvents.append(
+                ReceiverEvent(kind: kind, start: start, end: start + random.time(10...180), seconds: seconds))
         }
     }
 
-    /// A healthy fabric with maintenance, restarts of agents, noise below the limits, and a daily restart or failover of Weir.
+    /// A healthy fabric with maintenance, restarts of agents, noise below the limits, and a daily restart or failover
+    /// of Weir.
     init(days: Int) {
         seed = 0
         random = SeededGenerator(seed: seed)
@@ -113,7 +119,8 @@ struct Scenario: CollectorScenario {
                 plant(kind, at: start + random.time(0...600))
             }
             guard hour % 24 == 12 else { continue }
-            collectorEvents.append(CollectorEvent(kind: hour % 48 == 12 ? .restart : .leaderKill, start: start, end: start + 10, node: 0))
+            collectorEvents.append(
+                CollectorEvent(kind: hour % 48 == 12 ? .restart : .leaderKill, start: start, end: start + 10, node: 0))
         }
     }
 
@@ -121,9 +128,12 @@ struct Scenario: CollectorScenario {
 
     private mutating func plant(_ kind: FabricEvent.Kind, at start: Double) {
         let interval = fabric.longestInterval
-        let usual = kind == .silentLoss ? 200 + 12 * interval : kind == .linkFlap ? 8 * interval + 20 : 4 * interval + 20
+        let usual =
+            kind == .silentLoss ? 200 + 12 * interval : kind == .linkFlap ? 8 * interval + 20 : 4 * interval + 20
         let duration = random.chance(4) ? .infinity : random.time(random.chance(6) ? 3...usual : usual...2 * usual + 60)
-        if kind.isOfSwitch { return plantInSwitch(kind, start..<start + (kind == .agentRestart ? random.time(0.5...2) : duration)) }
+        if kind.isOfSwitch {
+            return plantInSwitch(kind, start..<start + (kind == .agentRestart ? random.time(0.5...2) : duration))
+        }
         if kind == .recabling { return plantRecabling(at: start) }
         let candidates = fabric.cables.indices.filter { !usedCables.contains($0) && isPossible(kind, on: $0) }
         guard !candidates.isEmpty else { return }
@@ -132,22 +142,30 @@ struct Scenario: CollectorScenario {
         // A line card takes several ports with it.
         let isLineCard = kind == .hostPortDown && random.chance(3)
         for cable in isLineCard ? candidates.filter({ fabric.leaf(of: $0) == fabric.leaf(of: cable) }) : [cable] {
-            let state = (random.number(1.25...1.4) * (fabric.nodes(of: cable).map { fabric.switches[$0].pollingInterval }.max() ?? 0))
+            let state =
+                (random.number(1.25...1.4)
+                * (fabric.nodes(of: cable).map { fabric.switches[$0].pollingInterval }.max() ?? 0))
                 .rounded()
             // Flapping ends when the link comes up for the last time.
             let length = kind == .linkFlap ? state * (2 * (duration / state / 2).rounded(.down) + 1) : duration
             var event = FabricEvent(kind: kind, start: start, end: start + length, target: cable)
-            event.port = kind == .ecmpImbalance ? fabric.cables[cable].leafPort : random.pick(fabric.cables[cable].ports)
+            event.port =
+                kind == .ecmpImbalance ? fabric.cables[cable].leafPort : random.pick(fabric.cables[cable].ports)
             event.delay = state
-            event.share = kind == .silentLoss ? random.number(0.4...0.6) : random.pick([kind == .errors ? 2e-5 : 1e-3, 0.02])
-            if kind == .errors, event.share < 0.001, random.chance(2) { event.escalation = start + random.time(1...usual) }
+            event.share =
+                kind == .silentLoss ? random.number(0.4...0.6) : random.pick([kind == .errors ? 2e-5 : 1e-3, 0.02])
+            if kind == .errors, event.share < 0.001, random.chance(2) {
+                event.escalation = start + random.time(1...usual)
+            }
             usedCables.insert(cable)
             events.append(event)
         }
     }
 
     private func isPossible(_ kind: FabricEvent.Kind, on index: Int) -> Bool {
-        let cable = fabric.cables[index], isUplink = cable.spinePort != nil, isMember = fabric.ports[cable.leafPort].isLAGMember
+        let cable = fabric.cables[index]
+        let isUplink = cable.spinePort != nil
+        let isMember = fabric.ports[cable.leafPort].isLAGMember
         let hasRoom = !fabric.isBusy(fabric.leaf(of: index))
         return switch kind {
         case .hostPortDown, .broadcastStorm: !isUplink
@@ -197,7 +215,8 @@ struct Scenario: CollectorScenario {
         let common: [CollectorEvent.Kind] = [.kill, .restart, .clockStep, .storeOutage, .pathOutage]
         let own: [CollectorEvent.Kind] =
             isCluster
-            ? [.ingestDown, .ingestDown, .workerKill, .workerKill, .workerPause, .leaderKill, .leaderChange] : [.pause, .pauseWithDrops]
+            ? [.ingestDown, .ingestDown, .workerKill, .workerKill, .workerPause, .leaderKill, .leaderChange]
+            : [.pause, .pauseWithDrops]
         let kind = random.pick(common + own)
         let duration =
             switch kind {

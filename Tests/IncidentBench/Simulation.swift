@@ -24,8 +24,10 @@ final class Simulation {
     var lostPolls: [LostPoll] { agents.flatMap(\.lostPolls) }
 
     var judge: Judge {
-        Judge(scenario, lostPolls: lostPolls, messages: collector.receiver.messages, until: collector.time) { reading, asOf in
-            clockReadings.filter { $0.time <= asOf }.min { abs($0.reading - reading) < abs($1.reading - reading) }?.time ?? 0
+        Judge(scenario, lostPolls: lostPolls, messages: collector.receiver.messages, until: collector.time) {
+            reading, asOf in
+            clockReadings.filter { $0.time <= asOf }.min { abs($0.reading - reading) < abs($1.reading - reading) }?.time
+                ?? 0
         }
     }
 
@@ -47,7 +49,9 @@ final class Simulation {
     func runToEnd() -> Judge {
         let interval = scenario.fabric.longestInterval
         // False loss takes two minutes to show.
-        let fabricTimes = scenario.events.map { ($0.end.isFinite ? $0.lastEffect : $0.start) + ($0.kind == .recabling ? 150 : 0) }
+        let fabricTimes = scenario.events.map {
+            ($0.end.isFinite ? $0.lastEffect : $0.start) + ($0.kind == .recabling ? 150 : 0)
+        }
         let times = fabricTimes + scenario.collectorEvents.map(\.end) + scenario.receiverEvents.map { $0.end + 60 }
         run(until: (times.max() ?? 300) + 6 * interval + 40)
         while true {
@@ -58,6 +62,8 @@ final class Simulation {
     }
 
     private func runAgents(until time: Double) {
-        for (node, agent) in agents.enumerated() { agent.run(until: time) { collector.receive($0, from: node, at: $1) } }
+        for (node, agent) in agents.enumerated() {
+            agent.run(until: time) { collector.receive($0, from: node, at: $1) }
+        }
     }
 }

@@ -32,7 +32,10 @@ final class Worker: ShardHost, HistoryHost, @unchecked Sendable {
 
     private static let unsupported = HostUnavailable(host: "worker", why: "the bench does not support this query")
 
-    init(_ index: Int, of scenario: any CollectorScenario, _ definitions: DefinitionSet, history start: RecordedIntervals.Start) {
+    init(
+        _ index: Int, of scenario: any CollectorScenario, _ definitions: DefinitionSet,
+        history start: RecordedIntervals.Start
+    ) {
         isRemote = scenario.isCluster
         topology = definitions.topology
         history = scenario.hasHistory ? HistoryStore(bytesMax: 1 << 30, writers: 1) : nil
@@ -41,7 +44,9 @@ final class Worker: ShardHost, HistoryHost, @unchecked Sendable {
         recorder = history.map { Recorder($0) }
         shard = Shard(memory: IngestMemory(recorder: recorder))
         shard.setThresholds(
-            definitions.thresholds.sorted { $0.key < $1.key }.map { ActiveThreshold(name: $0.key, $0.value, in: .standard) })
+            definitions.thresholds.sorted { $0.key < $1.key }.map {
+                ActiveThreshold(name: $0.key, $0.value, in: .standard)
+            })
         shard.setTopology(definitions.topology)
     }
 
@@ -60,7 +65,9 @@ final class Worker: ShardHost, HistoryHost, @unchecked Sendable {
         shard.removeExpired(asOf: now - 2_000_000_000)
     }
 
-    private func checkResponding() throws { if !isResponding { throw HostUnavailable(host: "worker", why: "no response") } }
+    private func checkResponding() throws {
+        if !isResponding { throw HostUnavailable(host: "worker", why: "no response") }
+    }
 
     func answer<Query: GatheredQuery>(_ query: Query, at instant: Instant) async throws -> Query.Answer {
         try checkResponding()
@@ -71,7 +78,9 @@ final class Worker: ShardHost, HistoryHost, @unchecked Sendable {
     func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response {
         try checkResponding()
         guard let history else { throw HistoryError.disabled }
-        let context = ScanContext(store: history, environment: FlowEnvironment(seed: 1), topology: topology, routes: nil) { false }
+        let context = ScanContext(
+            store: history, environment: FlowEnvironment(seed: 1), topology: topology, routes: nil
+        ) { false }
         guard isRemote else { return try request.respond(context) }
         let response = try Request(wireBytes: request.encoded(.tagged), .tagged).respond(context)
         return try Request.Response(wireBytes: response.encoded(.tagged), .tagged)

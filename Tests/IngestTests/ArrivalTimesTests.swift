@@ -22,7 +22,9 @@ private struct Socket {
     mutating func read(_ timestamps: [Int64?], at time: Int64, isLast: Bool = true) -> [Int64] {
         times.beginRead(at: Socket.clocks(at: time, wallStep: wallStep, steadyStep: steadyStep))
         defer { if isLast { times.noteEmpty() } }
-        return timestamps.map { times.next(timestamp: $0.map { (Socket.wall + $0) * 1_000_000 } ?? 0) / 1_000_000 - Socket.steady }
+        return timestamps.map {
+            times.next(timestamp: $0.map { (Socket.wall + $0) * 1_000_000 } ?? 0) / 1_000_000 - Socket.steady
+        }
     }
 }
 
@@ -39,7 +41,9 @@ private struct Socket {
         #expect(socket.read([2_000, 9_000], at: 10_001) == [2_000, 9_000])
     }
 
-    @Test(arguments: [-3_600_000, -5_000, 5_000, 3_600_000] as [Int64]) func theWallClockIsSteppedDuringABacklog(step: Int64) {
+    @Test(arguments: [-3_600_000, -5_000, 5_000, 3_600_000] as [Int64]) func theWallClockIsSteppedDuringABacklog(
+        step: Int64
+    ) {
         var socket = Socket()
         let arrivals = Array(stride(from: Int64(1_000), to: 20_000, by: 1_000))
         socket.wallStep = step

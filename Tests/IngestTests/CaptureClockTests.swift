@@ -38,8 +38,8 @@ import Testing
         func log(event: LogEvent) { lines.texts.withLock { $0.append("\(event.message)") } }
     }
 
-    /// A datagram in each second of a minute, with the given error of the capturing clock. The uptime is correct, or 0 unless
-    /// `isTold`.
+    /// A datagram in each second of a minute, with the given error of the capturing clock. The uptime is correct, or 0
+    /// unless `isTold`.
     private static func minute(isTold: Bool = true, off error: (Int64) -> Int64) -> [Moment] {
         seconds.map { second in
             let uptime: UInt32 = isTold ? 1_000 + UInt32(second) : 0
@@ -56,12 +56,15 @@ import Testing
         defer { try? FileManager.default.removeItem(atPath: path) }
         var writer = try CaptureWriter(path: path)
         let ends = UDPEndpoints(
-            source: IPAddress(v4: 0x0A00_0001), sourcePort: 6343, destination: IPAddress(v4: 0x0A00_0002), destinationPort: 6343)
+            source: IPAddress(v4: 0x0A00_0001), sourcePort: 6343, destination: IPAddress(v4: 0x0A00_0002),
+            destinationPort: 6343)
         for (number, moment) in moments.enumerated() {
             let agent = IPAddress(v4: 0xC000_0200 + UInt32(number % agents))
-            let bytes = Datagram(agent: agent, sequence: UInt32(number / agents + 1), uptime: moment.uptime * 1_000).bytes
+            let bytes = Datagram(agent: agent, sequence: UInt32(number / agents + 1), uptime: moment.uptime * 1_000)
+                .bytes
             try writer.write(
-                arrivalNanoseconds: (CaptureClockTests.start + moment.stamp) * 1_000_000_000, ends, payload: bytes.span.bytes)
+                arrivalNanoseconds: (CaptureClockTests.start + moment.stamp) * 1_000_000_000, ends,
+                payload: bytes.span.bytes)
         }
         try writer.finish()
         let (sink, lines) = (CollectingSink(), Log.Lines())

@@ -1,5 +1,5 @@
-// An ingest node that reaches the workers but not the leader sends under an older map. Shards must not move meanwhile, because
-// workers reject such datagrams once a move has begun.
+// An ingest node that reaches the workers but not the leader sends under an older map. Shards must not move meanwhile,
+// because workers reject such datagrams once a move has begun.
 
 import Membership
 import Testing
@@ -12,7 +12,8 @@ import Testing
     private var members: Membership
     private var now: Int64 = 0
 
-    /// A new leader after 20 seconds: worker c has failed with the former leader, and a and b are about to replace its replicas.
+    /// A new leader after 20 seconds: worker c has failed with the former leader, and a and b are about to replace its
+    /// replicas.
     init() throws {
         members = Membership(Self.configuration, map: nil, now: 0)
         for name in ["a", "b", "c"] { try join(name) }

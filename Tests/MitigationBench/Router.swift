@@ -1,5 +1,5 @@
-// A simulated router's filter: applies FlowSpec rules with the ordering and matching of RFC 8955, and RTBH routes. It parses the rules itself,
-// independently of the code that writes them.
+// A simulated router's filter: applies FlowSpec rules with the ordering and matching of RFC 8955, and RTBH routes. It
+// parses the rules itself, independently of the code that writes them.
 
 import Bytes
 import Packets
@@ -23,7 +23,9 @@ struct Packet {
             default: .protocol(protocolNumber)
             }
         var packet = FloodPacket(source: source, destination: destination, kind: kind, bytes: bytes)
-        if kind.hasPorts { (packet.sourcePort, packet.destinationPort) = (protocolNumber == 17 ? sourcePort : 0, destinationPort) }
+        if kind.hasPorts {
+            (packet.sourcePort, packet.destinationPort) = (protocolNumber == 17 ? sourcePort : 0, destinationPort)
+        }
         packet.refineKind(tcpFlags: flags)
         return packet
     }
@@ -43,7 +45,8 @@ struct Filter {
     private var blackholes: [AddressPrefix] = []
 
     private static let types = [
-        "destination": 1, "source": 2, "protocol": 3, "destination-port": 5, "source-port": 6, "tcp-flags": 9, "length": 10, "fragment": 12,
+        "destination": 1, "source": 2, "protocol": 3, "destination-port": 5, "source-port": 6, "tcp-flags": 9,
+        "length": 10, "fragment": 12,
     ]
     private static let flags: [Character: UInt32] = ["F": 1, "S": 2, "R": 4, "P": 8, "A": 16, "I": 2]
 
@@ -53,7 +56,8 @@ struct Filter {
     init(_ mitigations: [Mitigation], appliesRules: Bool) {
         for mitigation in mitigations {
             switch mitigation.content {
-            case .route(let members): blackholes += members.filter { $0.name == "prefix" }.compactMap { AddressPrefix($0.text) }
+            case .route(let members):
+                blackholes += members.filter { $0.name == "prefix" }.compactMap { AddressPrefix($0.text) }
             case .rule(let match, let then): if appliesRules { rules.append(Filter.rule(match, then)) }
             }
         }
@@ -61,7 +65,8 @@ struct Filter {
     }
 
     func drops(_ packet: Packet) -> Bool {
-        blackholes.contains { Filter.contains($0, packet.destination) } || rules.first { Filter.matches($0, packet) }?.drops == true
+        blackholes.contains { Filter.contains($0, packet.destination) }
+            || rules.first { Filter.matches($0, packet) }?.drops == true
     }
 
     private static func rule(_ match: [RuleMember], _ then: [RuleMember]) -> Rule {
@@ -74,7 +79,8 @@ struct Filter {
             }
             let alternatives = member.text.split(separator: "|").map { alternative in
                 alternative.split(separator: "&").map { text -> (operation: String, value: UInt32) in
-                    let operation = text.prefix { "<>=!".contains($0) }, rest = text.dropFirst(operation.count)
+                    let operation = text.prefix { "<>=!".contains($0) }
+                    let rest = text.dropFirst(operation.count)
                     return (String(operation), UInt32(rest) ?? rest.reduce(0) { $0 | flags[$1, default: 0] })
                 }
             }
@@ -102,7 +108,9 @@ struct Filter {
 
     /// Section 4.2: ports and flags match only packets that have them.
     private static func matches(_ rule: Rule, _ packet: Packet) -> Bool {
-        guard rule.prefixes.allSatisfy({ contains($0.value, $0.key == 1 ? packet.destination : packet.source) }) else { return false }
+        guard rule.prefixes.allSatisfy({ contains($0.value, $0.key == 1 ? packet.destination : packet.source) }) else {
+            return false
+        }
         return rule.conditions.allSatisfy { type, _, alternatives in
             guard !packet.isFragment || ![5, 6, 9].contains(type) else { return false }
             let actual: UInt32 =
@@ -114,7 +122,9 @@ struct Filter {
                 case 10: packet.bytes
                 default: packet.isFragment ? 2 : 0
                 }
-            return alternatives.contains { $0.allSatisfy { holds($0.operation, $0.value, actual, isBits: type == 9 || type == 12) } }
+            return alternatives.contains {
+                $0.allSatisfy { holds($0.operation, $0.value, actual, isBits: type == 9 || type == 12) }
+            }
         }
     }
 

@@ -1,7 +1,9 @@
-// The closed loop: traffic passes routers that apply the announced rules, is sampled, and reaches the detector, whose rules go back to the routers.
+// The closed loop: traffic passes routers that apply the announced rules, is sampled, and reaches the detector, whose
+// rules go back to the routers.
 //
-// Production code in the loop: packet classification, `AgentMeter`, `SampleTap`, and all of the module Protection. Not in the loop: decoding of
-// sFlow and of packet headers, the query between nodes, `Protector`, the definition store and BGP sessions. Process tests cover those.
+// Production code in the loop: packet classification, `AgentMeter`, `SampleTap`, and all of the module Protection. Not
+// in the loop: decoding of sFlow and of packet headers, the query between nodes, `Protector`, the definition store and
+// BGP sessions. Process tests cover those.
 
 import Bytes
 import FloodSampling
@@ -15,7 +17,8 @@ package struct Score: Sendable {
     /// The requirements that the run has missed.
     package var violations: [String] = []
     package var description = ""
-    /// Shares from 0 to 1; nil without such traffic. The first leaves out the time that the sampling rate needs to show the attack.
+    /// Shares from 0 to 1; nil without such traffic. The first leaves out the time that the sampling rate needs to show
+    /// the attack.
     package var attackDropped: Double?, wholeAttackDropped: Double?, legitimateDropped: Double?
     /// After the first and after the last packet of the attack; the second without `hold`. Unit: seconds.
     package var timeToMitigate: Double?, timeToWithdraw: Double?
@@ -30,7 +33,9 @@ package struct Run {
         var dropped = 0.0, all = 0.0
         var share: Double? { all > 0 ? dropped / all : nil }
 
-        mutating func add(_ packets: Double, isDropped: Bool) { (dropped, all) = (dropped + (isDropped ? packets : 0), all + packets) }
+        mutating func add(_ packets: Double, isDropped: Bool) {
+            (dropped, all) = (dropped + (isDropped ? packets : 0), all + packets)
+        }
     }
 
     private var random: SeededGenerator
@@ -93,31 +98,40 @@ package struct Run {
         return score
     }
 
-    private var excusedTime: Double { scenario.appliesRules ? scenario.timeToSee : 2 * scenario.timeToSee + scenario.policy.patience }
+    private var excusedTime: Double {
+        scenario.appliesRules ? scenario.timeToSee : 2 * scenario.timeToSee + scenario.policy.patience
+    }
 
     // MARK: Routers
 
     private mutating func forward(until now: Double) {
         var sampled: [(time: Double, stream: Int, point: Int)] = []
-        for (index, stream) in scenario.streams.enumerated() where stream.packetsPerSecond > 0 && stream.isActive(at: now) {
+        for (index, stream) in scenario.streams.enumerated()
+        where stream.packetsPerSecond > 0 && stream.isActive(at: now) {
             probe(stream, at: now)
             // Ingress and egress at the border, and ingress at the core, sample independently.
-            for (point, isOn) in [scenario.direction != .egress, scenario.direction != .ingress, scenario.hasCore].enumerated() where isOn {
+            for (point, isOn) in [scenario.direction != .egress, scenario.direction != .ingress, scenario.hasCore]
+                .enumerated() where isOn
+            {
                 var time = now - Run.step
                 while true {
-                    time -= log(Double.random(in: 1e-12..<1, using: &random)) * Double(scenario.samplingRate) / stream.packetsPerSecond
+                    time -=
+                        log(Double.random(in: 1e-12..<1, using: &random)) * Double(scenario.samplingRate)
+                        / stream.packetsPerSecond
                     guard time < now else { break }
                     sampled.append((time, index, point))
                 }
             }
         }
         for (time, stream, point) in sampled.sorted(by: { $0.time < $1.time }) {
-            let packet = scenario.streams[stream].packet(at: time, &random), isDropped = filter.drops(packet)
+            let packet = scenario.streams[stream].packet(at: time, &random)
+            let isDropped = filter.drops(packet)
             guard !isDropped || point == 0 && scenario.tap != .afterFilter else { continue }
             let agent = point == 2 ? scenario.routers : Int.random(in: 0..<scenario.routers, using: &random)
             agents[agent].sample(
                 packet, input: UInt32.random(in: 1...UInt32(scenario.ports), using: &random), isEgress: point == 1,
-                isDiscarded: isDropped && scenario.tap == .markedAsDiscarded, at: time, scenario, &random, into: &network)
+                isDiscarded: isDropped && scenario.tap == .markedAsDiscarded, at: time, scenario, &random,
+                into: &network)
         }
         for index in agents.indices { agents[index].flush(at: now, scenario, &random, into: &network) }
     }
@@ -125,7 +139,8 @@ package struct Run {
     /// Measures what the filter does to a stream.
     private mutating func probe(_ stream: Stream, at now: Double) {
         for _ in 0..<Run.probesPerStep {
-            let isDropped = !announced.isEmpty && filter.drops(stream.packet(at: now, &random)), packets = stream.packetsPerSecond
+            let isDropped = !announced.isEmpty && filter.drops(stream.packet(at: now, &random))
+            let packets = stream.packetsPerSecond
             switch stream.role {
             case .legitimate: legitimate.add(packets, isDropped: isDropped)
             case .untouchable: untouchable.add(packets, isDropped: isDropped)
@@ -133,7 +148,9 @@ package struct Run {
                 wholeAttack.add(packets, isDropped: isDropped)
                 let isWidening = stream.port.map { scenario.timeToSee(changeAt: $0.until).contains(now) } ?? false
                 if now >= excused, !isWidening { attack.add(packets, isDropped: isDropped) }
-                if isDropped, score.timeToMitigate == nil { score.timeToMitigate = now - Run.step - scenario.attackTime.lowerBound }
+                if isDropped, score.timeToMitigate == nil {
+                    score.timeToMitigate = now - Run.step - scenario.attackTime.lowerBound
+                }
             }
         }
     }
@@ -147,7 +164,9 @@ package struct Run {
     /// A new leader continues from the announced rules, while the workers keep their state.
     private mutating func failOver(at now: Double) {
         detector = Detector(scenario.policy)
-        detector.resume(mitigations: Dictionary(uniqueKeysWithValues: announced.map { ($0.name, $0.match ?? []) }), at: Run.epoch + now)
+        detector.resume(
+            mitigations: Dictionary(uniqueKeysWithValues: announced.map { ($0.name, $0.match ?? []) }),
+            at: Run.epoch + now)
     }
 
     private mutating func poll(at now: Double) {
@@ -155,28 +174,32 @@ package struct Run {
         let arrived = network.filter { $0.arrival <= now }.sorted { ($0.arrival, $0.sent) < ($1.arrival, $1.sent) }
         network.removeAll { $0.arrival <= now }
         for datagram in arrived {
-            let meter = meters[datagram.agent],
-                isEdge = scenario.topology == (datagram.agent < scenario.routers ? .complete : .otherAgentsOnly)
+            let meter = meters[datagram.agent]
+            let isEdge = scenario.topology == (datagram.agent < scenario.routers ? .complete : .otherAgentsOnly)
             meter.beginDatagram(
-                stream: 0, run: 0, uptimeMilliseconds: UInt32(datagram.sent * 1000), arrival: nanoseconds(datagram.arrival), weight: 1,
+                stream: 0, run: 0, uptimeMilliseconds: UInt32(datagram.sent * 1000),
+                arrival: nanoseconds(datagram.arrival), weight: 1,
                 isLate: datagram.number < newest[datagram.agent])
             newest[datagram.agent] = max(newest[datagram.agent], datagram.number)
             for (packet, sample) in datagram.samples {
-                let source = Int(sample.dataSource.index), packets = meter.packets(of: sample, source: source)
+                let source = Int(sample.dataSource.index)
+                let packets = meter.packets(of: sample, source: source)
                 guard !meter.isSkipped else { continue }
                 let digest = datagram.number << 4 | UInt32(datagram.agent)
                 tap.add(meter.record(packet, sample, source: source, packets: packets, isEdge: isEdge) { digest })
             }
         }
         serial += 1
-        let batch = tap.take(SamplePoll(protected: detector.protected, serial: serial, previous: 0), at: nanoseconds(now))
+        let batch = tap.take(
+            SamplePoll(protected: detector.protected, serial: serial, previous: 0), at: nanoseconds(now))
         _ = detector.observe(batch.samples, at: Run.epoch + now)
         let mitigations = detector.mitigations
         if mitigations != announced { announce(mitigations, at: now) }
     }
 
     private mutating func announce(_ mitigations: [Mitigation], at now: Double) {
-        let before = Set(announced.filter { !$0.isPass }), after = Set(mitigations.filter { !$0.isPass })
+        let before = Set(announced.filter { !$0.isPass })
+        let after = Set(mitigations.filter { !$0.isPass })
         score.ruleChanges += before.symmetricDifference(after).count
         if scenario.shape == .none || now < scenario.attackTime.lowerBound { violate("mitigation without an attack") }
         if after.count > scenario.policy.rulesMax { violate("more rules than maxRules") }
@@ -184,7 +207,9 @@ package struct Run {
             // Behind a working filter an attack looks as if it had ended, and must be detected again.
             let isLate = now + scenario.timeToSee > scenario.attackTime.upperBound
             (excused, hasRecurred) = (
-                isLate ? .infinity : now + scenario.timeToSee + (scenario.shape == .pulses ? 12 + scenario.timeToSee : 0), true
+                isLate
+                    ? .infinity : now + scenario.timeToSee + (scenario.shape == .pulses ? 12 + scenario.timeToSee : 0),
+                true
             )
         }
         if mitigations.isEmpty { withdrawn = now }
@@ -194,10 +219,14 @@ package struct Run {
 
     // MARK: Scoring
 
-    private mutating func violate(_ text: String) { if !score.violations.contains(text) { score.violations.append(text) } }
+    private mutating func violate(_ text: String) {
+        if !score.violations.contains(text) { score.violations.append(text) }
+    }
 
     private mutating func judge() {
-        (score.attackDropped, score.wholeAttackDropped, score.legitimateDropped) = (attack.share, wholeAttack.share, legitimate.share)
+        (score.attackDropped, score.wholeAttackDropped, score.legitimateDropped) = (
+            attack.share, wholeAttack.share, legitimate.share
+        )
         score.isWellSampled = scenario.timeToSeeEnd <= 15
         if untouchable.dropped > 0 { violate("dropped packets of a partner, an exception or another group") }
         if attack.share ?? 1 < 0.95 { violate("less than 95 % of the attack dropped") }
@@ -212,12 +241,15 @@ package struct Run {
         }
         guard !score.violations.isEmpty else { return }
         score.description = """
-            \(scenario.shape) \(scenario.streams.map(\.kind.name)), 1:\(scenario.samplingRate), \(scenario.routers) routers, \
-            \(scenario.direction), \(scenario.tap), topology \(scenario.topology), background \(scenario.background), delay \(scenario.delay), \
+            \(scenario.shape) \(scenario.streams.map(\.kind.name)), 1:\(scenario.samplingRate), \(scenario.routers) \
+            routers, \
+            \(scenario.direction), \(scenario.tap), topology \(scenario.topology), background \(scenario.background), \
+            delay \(scenario.delay), \
             exported \(scenario.exportShare), attack \(scenario.attackTime), visible after \(scenario.timeToSee), \
             restart \(scenario.restart ?? 0), pause \(scenario.pause ?? 0..<0), \
             dropped \(attack.share ?? 1), withdrawn \(withdrawn ?? 0), \
-            attacks \((detector.past + detector.attacks).prefix(6).map { "\($0.key.name) \($0.steps.map { Int($0.time - Run.epoch) })" })
+            attacks \
+            \((detector.past + detector.attacks).prefix(6).map { "\($0.key.name) \($0.steps.map { Int($0.time - Run.epoch) })" })
             """
     }
 }

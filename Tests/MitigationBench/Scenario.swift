@@ -33,13 +33,19 @@ struct Stream {
     }
 
     func packet(at time: Double, _ random: inout SeededGenerator) -> Packet {
-        let isIPv6 = targets.address.isIPv6, bits = random.next(), hostBits = min(24, (isIPv6 ? 128 : 32) - targets.length)
-        let low = targets.address.low | bits & (1 << UInt64(hostBits) - 1), spoofed = random.next() >> 42
+        let isIPv6 = targets.address.isIPv6
+        let bits = random.next()
+        let hostBits = min(24, (isIPv6 ? 128 : 32) - targets.length)
+        let low = targets.address.low | bits & (1 << UInt64(hostBits) - 1)
+        let spoofed = random.next() >> 42
         var packet = Packet(
             source: sources.randomElement(using: &random)
-                ?? (isIPv6 ? IPAddress(v6High: 0x3FFF << 48, low: spoofed) : IPAddress(v4: 0x6440_0000 | UInt32(spoofed))),
-            destination: isIPv6 ? IPAddress(v6High: targets.address.high, low: low) : IPAddress(v4: UInt32(low)), protocolNumber: 6,
-            sourcePort: 48_000 + UInt16(bits >> 24 & 0x3FFF), destinationPort: UInt16(bits >> 48), bytes: Stream.bytes(of: kind))
+                ?? (isIPv6
+                    ? IPAddress(v6High: 0x3FFF << 48, low: spoofed) : IPAddress(v4: 0x6440_0000 | UInt32(spoofed))),
+            destination: isIPv6 ? IPAddress(v6High: targets.address.high, low: low) : IPAddress(v4: UInt32(low)),
+            protocolNumber: 6,
+            sourcePort: 48_000 + UInt16(bits >> 24 & 0x3FFF), destinationPort: UInt16(bits >> 48),
+            bytes: Stream.bytes(of: kind))
         if let port, time < port.until { packet.destinationPort = port.number }
         switch kind {
         case .amplification(let port): (packet.protocolNumber, packet.sourcePort) = (17, port)
@@ -98,7 +104,8 @@ struct Scenario {
     }
 
     private static let kinds: [FloodKind] = [
-        .amplification(port: 53), .amplification(port: 123), .amplification(port: 11211), .udp, .syn, .synAck, .ack, .rst, .pshAck, .icmp,
+        .amplification(port: 53), .amplification(port: 123), .amplification(port: 11211), .udp, .syn, .synAck, .ack,
+        .rst, .pshAck, .icmp,
         .fragment, .other(47),
     ]
 
@@ -114,11 +121,15 @@ struct Scenario {
         func prefix(_ ipv4: String, _ ipv6: String) -> AddressPrefix {
             AddressPrefix(isIPv6 ? ipv6 : ipv4) ?? AddressPrefix(host: IPAddress(v4: 0))
         }
-        let isWide = shape == .wideCarpet && !isIPv6, victim = prefix("198.18.0.7", "2001:db8::7")
+        let isWide = shape == .wideCarpet && !isIPv6
+        let victim = prefix("198.18.0.7", "2001:db8::7")
         let site =
             isWide
-            ? prefix("198.18.0.0/20", "") : pick([prefix("198.18.0.0/24", "2001:db8::/48"), prefix("198.18.0.0/25", "2001:db8::/64")])
-        (policy.groups, policy.mode, policy.hold) = ([.init(name: "site", prefixes: [site])], .automatic, pick([20, 60]))
+            ? prefix("198.18.0.0/20", "")
+            : pick([prefix("198.18.0.0/24", "2001:db8::/48"), prefix("198.18.0.0/25", "2001:db8::/64")])
+        (policy.groups, policy.mode, policy.hold) = (
+            [.init(name: "site", prefixes: [site])], .automatic, pick([20, 60])
+        )
         let kinds = Array(Scenario.kinds.shuffled(using: &random).prefix(shape == .multiVector ? 3 : 1))
         let isCarpet = shape == .carpet || shape == .wideCarpet || shape == .none && pick([false, true])
         // Attacks are spread over the lower part of the site, and bystanders live above it.
@@ -130,9 +141,13 @@ struct Scenario {
 
         let threshold = packetThreshold(of: kinds[0])
         func addBystander(_ target: AddressPrefix, sources: [IPAddress] = []) {
-            streams.append(Stream(role: .untouchable, kind: kinds[0], targets: target, packetsPerSecond: 1.5 * threshold, sources: sources))
+            streams.append(
+                Stream(
+                    role: .untouchable, kind: kinds[0], targets: target, packetsPerSecond: 1.5 * threshold,
+                    sources: sources))
         }
-        let bystander = isWide ? 0 : pick([0, 0, 1, 2, 3, 4]), nested = prefix("198.18.0.96/27", "2001:db8::1:0/112")
+        let bystander = isWide ? 0 : pick([0, 0, 1, 2, 3, 4])
+        let nested = prefix("198.18.0.96/27", "2001:db8::1:0/112")
         let neighbor = prefix("198.18.0.100", "2001:db8::1:100")
         switch bystander {
         case 1:
@@ -141,7 +156,11 @@ struct Scenario {
         case 2: policy.exceptions = [neighbor]
         case 3, 4:
             var group = Policy.Group(name: "nested", prefixes: [nested])
-            if bystander == 3 { group.mode = .watch } else { group.thresholds[kinds[0].name] = Thresholds(packets: 10 * threshold) }
+            if bystander == 3 {
+                group.mode = .watch
+            } else {
+                group.thresholds[kinds[0].name] = Thresholds(packets: 10 * threshold)
+            }
             policy.groups.append(group)
         default:
             // Escalation is useful only where samples show what the filter does.
@@ -159,15 +178,20 @@ struct Scenario {
         if packetThreshold(of: kind) * factor > 60 * perSample {
             policy.thresholds[kind.name] = Thresholds(packets: 60 * perSample / factor)
         }
-        let threshold = packetThreshold(of: kind) * factor, size = max(2.1, min(size, 600 * perSample / threshold))
-        streams.append(Stream(role: .legitimate, kind: kind, targets: targets, packetsPerSecond: background * threshold))
+        let threshold = packetThreshold(of: kind) * factor
+        let size = max(2.1, min(size, 600 * perSample / threshold))
+        streams.append(
+            Stream(role: .legitimate, kind: kind, targets: targets, packetsPerSecond: background * threshold))
         guard shape != .none else { return }
         // Without a topology, the rates of different routers cannot be added: the threshold applies to each.
         let visible = topology == .complete ? 1 : Double(routers)
-        streams.append(Stream(role: .attack, kind: kind, targets: targets, packetsPerSecond: size * threshold * visible))
-        // Three times the samples that a likelihood ratio of e^11 takes on average, plus one datagram and the time that samples are under way.
-        // The samples of a rate-limited agent have unequal weights, which makes them worth fewer equal ones.
-        let seconds = perSample / threshold, needed = (2 - exportShare) * 11 / (log(size) - 1 + 1 / size)
+        streams.append(
+            Stream(role: .attack, kind: kind, targets: targets, packetsPerSecond: size * threshold * visible))
+        // Three times the samples that a likelihood ratio of e^11 takes on average, plus one datagram and the time that
+        // samples are under way. The samples of a rate-limited agent have unequal weights, which makes them worth fewer
+        // equal ones.
+        let seconds = perSample / threshold
+        let needed = (2 - exportShare) * 11 / (log(size) - 1 + 1 / size)
         timeToSee = max(timeToSee, (3 * needed + 8) * seconds / size + 2 / (size - 1) + holdTime + delay + 0.4)
         // The same for telling the background from half the attack, or from twice the threshold if that is less.
         let level = min(2, (size + background) / 2)
@@ -181,10 +205,12 @@ struct Scenario {
     }
 
     private mutating func schedule(_ random: inout SeededGenerator) {
-        let start = Double.random(in: 10...30, using: &random), length = 2 * timeToSee + Double.random(in: 25...45, using: &random)
+        let start = Double.random(in: 10...30, using: &random)
+        let length = 2 * timeToSee + Double.random(in: 25...45, using: &random)
         var times = [start..<start + length]
         if shape == .pulses {
-            let pulse = timeToSee + 6, period = pulse + Double.random(in: 3...12, using: &random)
+            let pulse = timeToSee + 6
+            let period = pulse + Double.random(in: 3...12, using: &random)
             times = (0..<4).map { start + Double($0) * period..<start + Double($0) * period + pulse }
         }
         if shape != .none { attackTime = start..<times[times.count - 1].upperBound }

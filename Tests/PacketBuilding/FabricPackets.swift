@@ -6,7 +6,8 @@ package func uet(type: Int, next: Int = 0, flags: Int = 0, _ rest: Octets) -> Oc
 }
 
 /// An unordered request from context 3 to context 4, with a standard semantic header: job 77 writes 8,192 bytes.
-package func uetWrite(flags: Int = 0, sequence: Int = 9, memoryKey: Octets = zeros(8), _ payload: Octets = []) -> Octets {
+package func uetWrite(flags: Int = 0, sequence: Int = 9, memoryKey: Octets = zeros(8), _ payload: Octets = []) -> Octets
+{
     let delivery: [Octets] = [be16(1), be32(sequence), be16(3), be16(4)]
     let semantic: [Octets] = [[1, 3, 0, 5, 6], be24(77), zeros(16), memoryKey, zeros(8), be32(8192), payload]
     return uet(type: 2, next: 3, flags: flags, Octets((delivery + semantic).joined()))

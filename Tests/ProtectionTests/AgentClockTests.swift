@@ -3,11 +3,15 @@ import Testing
 @testable import FloodSampling
 
 struct AgentClockTests {
-    /// For an agent that sends 100 datagrams/s for two minutes: the most that count within any second, and how many of the last 1,000 count.
-    private func counts(uptime: (Double) -> Double = { $0 }, arrival: (Double) -> Double = { $0 }) -> (peak: Int, last: Int) {
+    /// For an agent that sends 100 datagrams/s for two minutes: the most that count within any second, and how many of
+    /// the last 1,000 count.
+    private func counts(uptime: (Double) -> Double = { $0 }, arrival: (Double) -> Double = { $0 }) -> (
+        peak: Int, last: Int
+    ) {
         var clock = AgentClock()
         let times = (0..<12_000).map { number in
-            let sent = Double(number) / 100, milliseconds = UInt32(truncatingIfNeeded: Int(uptime(sent) * 1000))
+            let sent = Double(number) / 100
+            let milliseconds = UInt32(truncatingIfNeeded: Int(uptime(sent) * 1000))
             return clock.time(uptimeMilliseconds: milliseconds, arrival: Int64((1000 + arrival(sent)) * 1e9))
         }
         let seconds = Dictionary(grouping: times.compactMap(\.self)) { $0 / 1_000_000_000 }
@@ -31,8 +35,10 @@ struct AgentClockTests {
     @Test("wrong uptimes hide no traffic")
     func uptimes() {
         let uptimes: [String: (Double) -> Double] = [
-            "frozen": { _ in 5 }, "whole seconds": { $0.rounded(.down) }, "centiseconds": { $0 / 10 }, "ten times too fast": { $0 * 10 },
-            "microseconds": { $0 * 1000 }, "a jump": { $0 < 50 ? $0 : $0 + 40 }, "wrapping": { $0 + 4_294_900 }, "drifting": { $0 * 1.01 },
+            "frozen": { _ in 5 }, "whole seconds": { $0.rounded(.down) }, "centiseconds": { $0 / 10 },
+            "ten times too fast": { $0 * 10 },
+            "microseconds": { $0 * 1000 }, "a jump": { $0 < 50 ? $0 : $0 + 40 }, "wrapping": { $0 + 4_294_900 },
+            "drifting": { $0 * 1.01 },
         ]
         for (name, uptime) in uptimes { #expect(counts(uptime: uptime).last == 1000, "\(name)") }
     }

@@ -32,20 +32,28 @@ struct BaselineTests {
     @Test("the most of each hour and of the week", arguments: 0..<10)
     func reference(_ seed: Int) {
         var random = SeededGenerator(seed: seed)
-        var baseline = Baseline(), reference = Reference(), now = 1.7e9
+        var baseline = Baseline()
+        var reference = Reference()
+        var now = 1.7e9
         let all = ["web", "games"].flatMap { group in
-            [FloodKind.udp, .syn].flatMap { kind in [true, false].map { Baseline.Series(group: group, kind: kind, isOfHosts: $0) } }
+            [FloodKind.udp, .syn].flatMap { kind in
+                [true, false].map { Baseline.Series(group: group, kind: kind, isOfHosts: $0) }
+            }
         }
         for step in 0..<1500 {
             // Now and then nobody watches, for up to some days.
             let isAway = random.chance(100)
-            now += isAway ? Double.random(in: 0...90, using: &random) * BaselineTests.hour : .random(in: 0...2000, using: &random)
-            let hour = Baseline.hour(at: now), series = all.randomElement(using: &random) ?? all[0]
+            now +=
+                isAway
+                ? Double.random(in: 0...90, using: &random) * BaselineTests.hour : .random(in: 0...2000, using: &random)
+            let hour = Baseline.hour(at: now)
+            let series = all.randomElement(using: &random) ?? all[0]
             baseline.note(group: series.group, at: now)
             reference.watched.append((hour, series.group))
             if random.chance(2) {
                 let load = Load(
-                    packets: .random(in: 0...1000, using: &random).rounded(), bits: .random(in: 0...1e6, using: &random).rounded(),
+                    packets: .random(in: 0...1000, using: &random).rounded(),
+                    bits: .random(in: 0...1e6, using: &random).rounded(),
                     sources: 7)
                 baseline.note(load, of: series, at: now)
                 reference.seen.append((hour, series, load))
@@ -54,7 +62,9 @@ struct BaselineTests {
             let (groups, loads) = baseline.expectations(at: hour)
             #expect(groups == reference.groups(at: hour), "seed \(seed), step \(step)")
             for series in all {
-                #expect(loads[series] ?? .init() == reference.expectation(of: series, at: hour), "seed \(seed), step \(step)")
+                #expect(
+                    loads[series] ?? .init() == reference.expectation(of: series, at: hour),
+                    "seed \(seed), step \(step)")
             }
             #expect(baseline.hours.count <= 170)
         }
@@ -104,7 +114,8 @@ struct BaselineTests {
 
     @Test("attacks are not learned, unless a person says that they are none")
     func attacks() throws {
-        let ntp = try key("192.0.2.1", "ntp"), series = Baseline.Series(group: "site", kind: ntp.kind, isOfHosts: true)
+        let ntp = try key("192.0.2.1", "ntp")
+        let series = Baseline.Series(group: "site", kind: ntp.kind, isOfHosts: true)
         for isAttack in [true, false] {
             var network = Simulation(try automatic { $0.learn = 4 })
             network.set(ntp, packets: 1000)

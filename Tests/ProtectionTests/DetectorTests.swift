@@ -63,10 +63,14 @@ struct DetectorTests {
         #expect(network.mitigations == ["ddos_discard_dns_192.0.2.7"])
     }
 
-    @Test("samples of unknown direction add up over ports, but never to more than the real rate", arguments: [(2, 36_000.0), (8, 112_000)])
+    @Test(
+        "samples of unknown direction add up over ports, but never to more than the real rate",
+        arguments: [(2, 36_000.0), (8, 112_000)])
     func undirected(_ ports: Int, _ sampled: Double) throws {
         var network = Simulation(try automatic())
-        network.set(try key("192.0.2.7", "ntp"), packets: sampled, bytes: 486) { $0.viewpoint = .undirectedPort(UInt16($1 % ports)) }
+        network.set(try key("192.0.2.7", "ntp"), packets: sampled, bytes: 486) {
+            $0.viewpoint = .undirectedPort(UInt16($1 % ports))
+        }
         network.run(seconds: 30)
         #expect(network.mitigations == (ports == 8 ? ["ddos_discard_ntp_192.0.2.7"] : []))
     }
@@ -74,14 +78,18 @@ struct DetectorTests {
     @Test("an attack is detected among the samples of thousands of agents and addresses, in bounded memory")
     func crowd() throws {
         let detector = Detector(try automatic())
-        var random = SeededGenerator(seed: 1), names: [String] = []
+        var random = SeededGenerator(seed: 1)
+        var names: [String] = []
         for poll in 0..<25 {
             let now = 1000 + 0.2 * Double(poll)
             let samples = (0..<4000).map { index in
                 // A carpet attack of four times the threshold, through one agent.
-                let isAttack = poll >= 15 && index % 50 == 0, target = IPAddress(v6High: 0x2001_0DB8 << 32, low: random.next())
+                let isAttack = poll >= 15 && index % 50 == 0
+                let target = IPAddress(v6High: 0x2001_0DB8 << 32, low: random.next())
                 return FloodSample(
-                    FloodPacket(source: IPAddress(v6High: 0x3FFF << 48, low: 1), destination: target, kind: .syn, bytes: 64), packets: 1000,
+                    FloodPacket(
+                        source: IPAddress(v6High: 0x3FFF << 48, low: 1), destination: target, kind: .syn, bytes: 64),
+                    packets: 1000,
                     time: Int64((now + Double(index) * 0.00005) * 1e9),
                     agent: IPAddress(v4: isAttack ? 1 : .random(in: 2...3000, using: &random)),
                     datagram: UInt32(poll * 4000 + index))
@@ -189,7 +197,10 @@ struct DetectorTests {
         network.run(seconds: 1)
         #expect(network.mitigations == ["ddos_discard_udp_192.0.2.1"])
         network.run(seconds: 4)
-        #expect(network.mitigations == ["ddos_discard_udp_192.0.2.1_from_198.51.100.1", "ddos_discard_udp_192.0.2.1_from_198.51.100.2"])
+        #expect(
+            network.mitigations == [
+                "ddos_discard_udp_192.0.2.1_from_198.51.100.1", "ddos_discard_udp_192.0.2.1_from_198.51.100.2",
+            ])
         let match = try #require(network.defined["ddos_discard_udp_192.0.2.1_from_198.51.100.1"])
         #expect(match.contains(.init("source", "198.51.100.1")) && match.contains(.init("destination-port", "=80")))
         let second = Simulation(try automatic())
@@ -221,9 +232,12 @@ struct DetectorTests {
 
     @Test("the number of sources is estimated beyond those that were sampled")
     func sources() throws {
-        var network = Simulation(try automatic()), random = SeededGenerator(seed: 1)
+        var network = Simulation(try automatic())
+        var random = SeededGenerator(seed: 1)
         let ntp = try key("192.0.2.1", "ntp")
-        network.set(ntp, packets: 1e6) { sample, _ in sample.packet.source = IPAddress(v4: .random(in: 1...2000, using: &random)) }
+        network.set(ntp, packets: 1e6) { sample, _ in
+            sample.packet.source = IPAddress(v4: .random(in: 1...2000, using: &random))
+        }
         network.run(seconds: 10)
         #expect((1400...2800).contains(try #require(network.attack(ntp)).load.sources))
     }
@@ -235,10 +249,13 @@ struct DetectorTests {
                 $0.thresholds["syn"] = Thresholds(sources: 20)
                 $0.excludedSources = [try prefix("203.0.113.0/24")]
             })
-        network.set(try key("192.0.2.1", "syn"), packets: 1e6) { sample, number in sample.packet.source = IPAddress(v4: UInt32(number % 10))
+        network.set(try key("192.0.2.1", "syn"), packets: 1e6) { sample, number in
+            sample.packet.source = IPAddress(v4: UInt32(number % 10))
         }
         network.set(try key("192.0.2.2", "syn"), packets: 100)
-        network.set(try key("192.0.2.3", "ntp"), packets: 1e6) { sample, _ in sample.packet.source = IPAddress(v4: 0xCB00_7101) }
+        network.set(try key("192.0.2.3", "ntp"), packets: 1e6) { sample, _ in
+            sample.packet.source = IPAddress(v4: 0xCB00_7101)
+        }
         network.run(seconds: 3)
         #expect(network.mitigations == ["ddos_discard_syn_192.0.2.2"])
     }
@@ -251,7 +268,10 @@ struct DetectorTests {
         #expect(network.events == [])
         network.set(try key("2001:db8::/48", "ntp"), packets: 16_000)
         network.run(seconds: 10)
-        #expect(network.mitigations == ["ddos_discard_ntp_192.0.2.0_24_group", "ddos_discard_ntp_192.0.2.0_24_group_to_2001-db8--_48"])
+        #expect(
+            network.mitigations == [
+                "ddos_discard_ntp_192.0.2.0_24_group", "ddos_discard_ntp_192.0.2.0_24_group_to_2001-db8--_48",
+            ])
         let second = Simulation(network.detector.policy)
         second.detector.resume(mitigations: network.defined, at: second.now)
         #expect(second.detector.mitigations == network.detector.mitigations)

@@ -25,12 +25,16 @@ struct EscalationTests {
         #expect(network.mitigations == ["ddos_blackhole_syn_192.0.2.1"])
         let content = try #require(network.detector.mitigations.first?.content)
         #expect(
-            content == .route([.init("prefix", "192.0.2.1"), .init("nexthop", "198.51.100.66"), .init("communities", "blackhole")]))
+            content
+                == .route([
+                    .init("prefix", "192.0.2.1"), .init("nexthop", "198.51.100.66"), .init("communities", "blackhole"),
+                ]))
         network.set(syn, packets: 0)
         network.run(seconds: 60)
         #expect(
             network.events == [
-                "began syn_192.0.2.1", "discard syn_192.0.2.1", "blackhole syn_192.0.2.1", "discard syn_192.0.2.1", "limit syn_192.0.2.1",
+                "began syn_192.0.2.1", "discard syn_192.0.2.1", "blackhole syn_192.0.2.1", "discard syn_192.0.2.1",
+                "limit syn_192.0.2.1",
                 "ended syn_192.0.2.1",
             ])
         let steps = try #require(network.detector.past.first?.steps)
@@ -77,12 +81,16 @@ struct EscalationTests {
         #expect(network.mitigations == [wasFullBefore ? "ddos_discard_dns_192.0.2.1" : "ddos_blackhole_dns_192.0.2.1"])
     }
 
-    /// An attack of hours behind filters of which only the later ones are enough: each attempt with less takes twice as long to come.
+    /// An attack of hours behind filters of which only the later ones are enough: each attempt with less takes twice as
+    /// long to come.
     @Test("actions do not alternate", arguments: 0..<6)
     func calm(_ seed: Int) throws {
         var random = SeededGenerator(seed: seed)
-        let policy = try ladder(), needed = seed % 3, seconds = 1800
-        var network = Simulation(policy), steps: [(time: Double, step: Int)] = []
+        let policy = try ladder()
+        let needed = seed % 3
+        let seconds = 1800
+        var network = Simulation(policy)
+        var steps: [(time: Double, step: Int)] = []
         let udp = try key("192.0.2.1", "udp")
         for second in 0..<seconds {
             let place = network.attack(udp).flatMap { $0.action.flatMap { policy.actions.firstIndex(of: $0) } } ?? -1
@@ -92,7 +100,8 @@ struct EscalationTests {
             network.run(seconds: 1)
             if place != steps.last?.step ?? -1 { steps.append((network.now, place)) }
         }
-        let places = steps.map(\.step), times = zip(steps, steps.dropFirst()).filter { $0.0.step >= 0 }.map { $1.time - $0.time }
+        let places = steps.map(\.step)
+        let times = zip(steps, steps.dropFirst()).filter { $0.0.step >= 0 }.map { $1.time - $0.time }
         #expect(zip(places, places.dropFirst()).allSatisfy { abs($0 - $1) == 1 }, "\(places)")
         #expect(times.allSatisfy { $0 >= policy.patience - 1 }, "\(times)")
         // Ten seconds of calm, twenty, forty: after eight attempts the time is over.

@@ -13,7 +13,9 @@ struct ObjectSetTests {
     /// Few distinct hashes give long runs, which wrap around the end of the table.
     @Test("finds what a dictionary finds", arguments: seeds(4), [3, 50, Int.max])
     func equalsADictionary(_ seed: UInt64, hashCount: Int) {
-        var random = SeededGenerator(seed: seed), set = ObjectSet<Item>(), reference: [Int: Item] = [:]
+        var random = SeededGenerator(seed: seed)
+        var set = ObjectSet<Item>()
+        var reference: [Int: Item] = [:]
         let hashes = (0..<300).map { _ in -1 - Int.random(in: 0..<hashCount, using: &random) }
         for _ in 0..<2000 {
             let key = Int.random(in: hashes.indices, using: &random)

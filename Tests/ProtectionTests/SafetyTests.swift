@@ -21,7 +21,10 @@ struct SafetyTests {
             network.set(try key(target, "udp"), packets: packets, bytes: 100)
             network.run(seconds: 2)
         }
-        #expect(network.detector.attacks.map(\.key.name).prefix(3) == ["udp_192.0.2.53", "udp_192.0.2.7", "udp_192.0.2.0_24"])
+        #expect(
+            network.detector.attacks.map(\.key.name).prefix(3) == [
+                "udp_192.0.2.53", "udp_192.0.2.7", "udp_192.0.2.0_24",
+            ])
         #expect(network.mitigations == ["ddos_pass_198.51.100.0_24_192.0.2.7", "ddos_discard_udp_192.0.2.7"])
     }
 
@@ -29,7 +32,10 @@ struct SafetyTests {
     @Test(arguments: 0..<20)
     func always(_ seed: Int) throws {
         var random = SeededGenerator(seed: seed)
-        let hosts = (0..<12).map { "192.0.2.\($0)" } + (0..<4).map { "2001:db8::\($0)" } + ["192.0.2.0/24", "2001:db8::/48", "203.0.113.1"]
+        let hosts =
+            (0..<12).map { "192.0.2.\($0)" } + (0..<4).map { "2001:db8::\($0)" } + [
+                "192.0.2.0/24", "2001:db8::/48", "203.0.113.1",
+            ]
         let kinds = FloodKind.names.filter { $0 != "total" } + ["protocol-47"]
         func some(_ random: inout SeededGenerator) -> Policy {
             var policy = (try? automatic()) ?? Policy()
@@ -39,12 +45,16 @@ struct SafetyTests {
             policy.lengthMin6 = Int.random(in: 40...128, using: &random)
             policy.hold = Double.random(in: 1...20, using: &random)
             policy.patience = Double.random(in: 1...5, using: &random)
-            policy.actions = Policy.Action.allCases.shuffled(using: &random).prefix(Int.random(in: 0...5, using: &random)).map(\.self)
+            policy.actions = Policy.Action.allCases.shuffled(using: &random).prefix(
+                Int.random(in: 0...5, using: &random)
+            ).map(\.self)
             if random.chance(2) { policy.blackhole.nextHop = IPAddress("198.51.100.66") }
             if random.chance(2) { policy.divert.nextHop = IPAddress("198.51.100.77") }
             if random.chance(2) { policy.redirect = .init("redirect-as", "65000:100") }
             policy.exceptions = (0..<3).compactMap { _ in AddressPrefix(hosts.randomElement(using: &random) ?? "") }
-            if random.chance(2) { policy.partners = ["198.51.100.0/24", "2001:db8:1::/48"].compactMap { AddressPrefix($0) } }
+            if random.chance(2) {
+                policy.partners = ["198.51.100.0/24", "2001:db8:1::/48"].compactMap { AddressPrefix($0) }
+            }
             return policy
         }
         var network = Simulation(some(&random))
@@ -73,11 +83,13 @@ struct SafetyTests {
             })
         network.set(try key("192.0.2.7", "ntp"), packets: 1e6)
         network.run(seconds: 1)
-        let common = [RuleMember("prefix", "192.0.2.0/24")], communities = RuleMember("communities", "64500:7")
+        let common = [RuleMember("prefix", "192.0.2.0/24")]
+        let communities = RuleMember("communities", "64500:7")
         #expect(network.detector.mitigations.map(\.neighbors) == [["transit"], ["edge"]])
         #expect(
             network.detector.mitigations.map(\.content) == [
-                .route(common + [.init("nexthop", "198.51.100.9"), communities, .init("largecommunities", "64500:1:2")]),
+                .route(
+                    common + [.init("nexthop", "198.51.100.9"), communities, .init("largecommunities", "64500:1:2")]),
                 .route(common + [.init("nexthop", "198.51.100.8"), communities]),
             ])
         network.detector.policy.groups[0].prefixes = [try prefix("192.0.2.0/25")]
@@ -85,31 +97,42 @@ struct SafetyTests {
     }
 
     private func check(_ detector: Detector, _ context: String) {
-        let policy = detector.policy, all = detector.mitigations, passes = all.filter(\.isPass).compactMap(\.match)
+        let policy = detector.policy
+        let all = detector.mitigations
+        let passes = all.filter(\.isPass).compactMap(\.match)
         #expect(all.count - passes.count <= policy.rulesMax, "\(context)")
         #expect(Set(all.map(\.name)).count == all.count, "\(context)")
         #expect(policy.mode != .watch || all.isEmpty, "\(context)")
         for mitigation in all where !mitigation.isPass {
-            let members: [RuleMember], comment: Comment = "\(context): \(mitigation.name)"
+            let members: [RuleMember]
+            let comment: Comment = "\(context): \(mitigation.name)"
             switch mitigation.content {
             case .rule(let match, _): members = match
             case .route(let route): members = route
             }
-            guard let target = members.first(where: { $0.name == "destination" || $0.name == "prefix" }).flatMap({ AddressPrefix($0.text) })
+            guard
+                let target = members.first(where: { $0.name == "destination" || $0.name == "prefix" }).flatMap({
+                    AddressPrefix($0.text)
+                })
             else {
                 Issue.record(comment)
                 continue
             }
-            let isRule = mitigation.match != nil, isDiversion = mitigation.name.hasPrefix("ddos_divert")
+            let isRule = mitigation.match != nil
+            let isDiversion = mitigation.name.hasPrefix("ddos_divert")
             for exception in policy.exceptions where exception.overlaps(target) {
-                #expect(isRule && !exception.contains(target) && passes.contains([.init("destination", "\(exception)")]), comment)
+                #expect(
+                    isRule && !exception.contains(target) && passes.contains([.init("destination", "\(exception)")]),
+                    comment)
             }
             #expect(policy.group(of: target) != nil, comment)
             guard !isDiversion else { continue }
             #expect(target.length >= (target.address.isIPv6 ? policy.lengthMin6 : policy.lengthMin), comment)
             #expect(detector.attacks.contains { $0.key.target == target }, comment)
             for partner in policy.partners where partner.address.isIPv6 == target.address.isIPv6 {
-                #expect(isRule && passes.contains([.init("destination", "\(target)"), .init("source", "\(partner)")]), comment)
+                #expect(
+                    isRule && passes.contains([.init("destination", "\(target)"), .init("source", "\(partner)")]),
+                    comment)
             }
         }
     }

@@ -13,10 +13,13 @@ struct SampleBatchTests {
             let packet = FloodPacket(
                 source: IPAddress(v4: UInt32(number)), destination: IPAddress(v6High: 1, low: 7), kind: .rst, bytes: 64)
             var sample = FloodSample(
-                packet, packets: random.chance(10) ? 4096 : 100, time: Int64(number), agent: IPAddress(v4: UInt32(number % 7)),
+                packet, packets: random.chance(10) ? 4096 : 100, time: Int64(number),
+                agent: IPAddress(v4: UInt32(number % 7)),
                 datagram: UInt32(truncatingIfNeeded: random.next()))
             sample.viewpoint = [.primary, .egress, .undirectedPort(3), .bridge(65_535)][number % 4]
-            (sample.isEdge, sample.isDiscarded, sample.inputPort) = (number % 2 == 0, number % 5 == 0, UInt32(number % 9))
+            (sample.isEdge, sample.isDiscarded, sample.inputPort) = (
+                number % 2 == 0, number % 5 == 0, UInt32(number % 9)
+            )
             return sample
         }
     }
@@ -26,12 +29,14 @@ struct SampleBatchTests {
         var random = SeededGenerator(seed: seed)
         let all = samples(40_000, &random)
         func merged(parts count: Int) throws -> [FloodSample] {
-            var parts = Array(repeating: SampleBatch(), count: count), merged = SampleBatch()
+            var parts = Array(repeating: SampleBatch(), count: count)
+            var merged = SampleBatch()
             for sample in all { parts[Int(sample.agent.low) % count].add(sample, countMax: SampleBatch.countMax) }
             for part in parts { merged.merge(try SampleBatch(wireBytes: part.wireBytes)) }
             return merged.samples
         }
-        let one = try merged(parts: 1), ratio = one.reduce(0) { $0 + $1.packets } / all.reduce(0) { $0 + $1.packets }
+        let one = try merged(parts: 1)
+        let ratio = one.reduce(0) { $0 + $1.packets } / all.reduce(0) { $0 + $1.packets }
         #expect(one.count <= SampleBatch.countMax && abs(ratio - 1) < 0.03)
         #expect(try merged(parts: 7) == one)
     }
@@ -40,11 +45,15 @@ struct SampleBatchTests {
         let meter = AgentMeter(agent: IPAddress(v4: 1))
         let packet = FloodPacket(source: IPAddress(v4: 2), destination: IPAddress(v4: 3), kind: .syn, bytes: 64)
         let sample = FlowSample(
-            sequenceNumber: 1, dataSource: DataSource(classNumber: 0, index: 1), samplingRate: 100, samplePool: 0, drops: 0,
+            sequenceNumber: 1, dataSource: DataSource(classNumber: 0, index: 1), samplingRate: 100, samplePool: 0,
+            drops: 0,
             input: Interface(plain: 1), output: Interface(plain: 2), isACLTriggered: false)
-        var all = SampleBatch(), selected = SampleBatch(), skippedCount = 0
+        var all = SampleBatch()
+        var selected = SampleBatch()
+        var skippedCount = 0
         for number: UInt32 in 1...1000 {
-            meter.beginDatagram(stream: nil, run: 0, uptimeMilliseconds: number, arrival: Int64(number), weight: 1, isLate: false)
+            meter.beginDatagram(
+                stream: nil, run: 0, uptimeMilliseconds: number, arrival: Int64(number), weight: 1, isLate: false)
             for _ in 0..<6 {
                 let packets = meter.packets(of: sample, source: 0)
                 let isRetained = meter.isRetained(packets, threshold: selected.threshold) { number }

@@ -20,7 +20,8 @@ import Testing
     @Test func guests() {
         #expect(GuestLabels("k8s_POD_web-1_default_0a1b_0") == nil, "a sandbox runs nothing")
         let pod = GuestLabels("k8s_nginx_web-1_default_0a1b_0")?.labels ?? []
-        #expect(pod.map(\.0) == ["k8s_name", "k8s_namespace"], "not vir_host: the pod's identifier changes at each restart")
+        #expect(
+            pod.map(\.0) == ["k8s_name", "k8s_namespace"], "not vir_host: the pod's identifier changes at each restart")
         #expect(pod.map(\.1) == ["web-1", "default"])
         let task = GuestLabels("web.1.\(String(repeating: "x", count: 25))")?.labels ?? []
         #expect(task.map(\.0) == ["swarm_name"] && task.first?.1 == "web")

@@ -18,16 +18,22 @@ import Testing
             fabric.gauge(agent, "web", "hits-a", Double(agent) / 7, sequence: 20)
             fabric.gauge(agent, "web", "hits_a", Double(agent) * 1e20, sequence: 21)
             let guest = DataSource(classNumber: 3, index: agent)
-            for (number, name) in ["vm\(agent)", "k8s_nginx_web-\(agent)_default_0a1b_0", "k8s_POD_web-1_default_0a1b_0"].enumerated()
+            for (number, name) in [
+                "vm\(agent)", "k8s_nginx_web-\(agent)_default_0a1b_0", "k8s_POD_web-1_default_0a1b_0",
+            ].enumerated()
             where Int(agent) % 4 == number {
-                fabric.send(agent, sequence: 22, [.counters(1, guest, [.hostDescription(name), .record("virt_memory", ["memory": 7])])])
+                fabric.send(
+                    agent, sequence: 22,
+                    [.counters(1, guest, [.hostDescription(name), .record("virt_memory", ["memory": 7])])])
             }
         }
         return fabric
     }
 
     private static func queries() throws -> [TextQuery] {
-        let names = ["ifspeed", "ifname", "load_one", "hits-a", "hits_a", "2.ifspeed", "vir_mem_total", "no_such_metric"]
+        let names = [
+            "ifspeed", "ifname", "load_one", "hits-a", "hits_a", "2.ifspeed", "vir_mem_total", "no_such_metric",
+        ]
         let metrics = try names.map { try MetricReference($0) }
         let families = MetricFamily.families(of: metrics, prefix: "sflow_")
         #expect(families.count == names.count - 2, "two pairs have one name in Prometheus")
@@ -43,7 +49,8 @@ import Testing
 
     /// Merges pages as hosts do, from a function that returns the next page of a source.
     private static func merged(_ sources: Int, _ nextPage: (Int) -> TextPage?) throws -> String {
-        var merge = TextMerge(sources: sources), bytes: [UInt8] = []
+        var merge = TextMerge(sources: sources)
+        var bytes: [UInt8] = []
         while true {
             for source in merge.starving { merge.receive(nextPage(source), from: source) }
             guard let page = merge.next() else { return try #require(String(validating: bytes, as: UTF8.self)) }
@@ -63,7 +70,9 @@ import Testing
         var text = TextOfRows(query, at: Fabric.instant)
         while let query = text.rows {
             let rows = fabric.rows(query)
-            for begin in stride(from: 0, to: rows.count, by: 5) { pages.append(text.page(of: Array(rows[begin...].prefix(5)))) }
+            for begin in stride(from: 0, to: rows.count, by: 5) {
+                pages.append(text.page(of: Array(rows[begin...].prefix(5))))
+            }
             text.endSection()
         }
         pages.reverse()
@@ -96,7 +105,9 @@ import Testing
         #expect(parts.count { !$0.isEmpty } > 1)
         #expect(parts.joined().sorted() == (try lines(nil)).sorted())
         #expect(AgentPart("3/8") == AgentPart(3, of: 8))
-        for text in ["", "3", "0/8", "9/8", "1/0", "-1/8", "1/1025", "1/2/3", "a/b", " 1/2"] { #expect(AgentPart(text) == nil, "\(text)") }
+        for text in ["", "3", "0/8", "9/8", "1/0", "-1/8", "1/1025", "1/2/3", "a/b", " 1/2"] {
+            #expect(AgentPart(text) == nil, "\(text)")
+        }
     }
 
     @Test func lines() throws {
@@ -115,7 +126,8 @@ import Testing
     @Test func pagesAreBounded() throws {
         let fabric = Fabric()
         for agent: UInt32 in 1...5_000 { fabric.gauge(agent, "web", "hits", 1) }
-        let hits = try MetricReference("hits"), nothing = try MetricReference("nothing")
+        let hits = try MetricReference("hits")
+        let nothing = try MetricReference("nothing")
         var cursor = TextCursor(
             TextQuery(agents: .all, filter: .none, form: .objects(of: [nothing], indent: 0)), at: Fabric.instant)
         var pages = 0

@@ -1,5 +1,5 @@
-// The bytes of queries between nodes, written by hand. Clusters are upgraded node by node, so that two versions must understand
-// each other: a change of a line here requires a plan for that.
+// The bytes of queries between nodes, written by hand. Clusters are upgraded node by node, so that two versions must
+// understand each other: a change of a line here requires a plan for that.
 
 import Bytes
 import Queries
@@ -47,7 +47,9 @@ import Wire
     }
 
     @Test func answersAreWrittenAsEver() {
-        #expect(digits(MetricArrivalQuery().merge([Arrivals(byName: ["a": 5]), Arrivals(byName: ["a": 3])]).wireBytes) == "01 01 61 0a")
+        #expect(
+            digits(MetricArrivalQuery().merge([Arrivals(byName: ["a": 5]), Arrivals(byName: ["a": 3])]).wireBytes)
+                == "01 01 61 0a")
         let query = FlowLocationQuery(agents: .all, flow: "src", keyText: "")
         // The first answer means that no node has the definition, the second that no node has the flow.
         #expect(digits(query.merge([nil, nil]).wireBytes) == "00")

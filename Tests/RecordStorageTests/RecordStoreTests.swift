@@ -92,7 +92,9 @@ private final class Memory: Sendable {
 
     @Test func unusablePagesStayInPlace() async throws {
         _ = try await filled(96)
-        let unusable = ["r-0": Array("{".utf8), "r-2": Array(#"{"version":2,"records":{}}"#.utf8), "r-x": [], "r-01": []]
+        let unusable = [
+            "r-0": Array("{".utf8), "r-2": Array(#"{"version":2,"records":{}}"#.utf8), "r-x": [], "r-01": [],
+        ]
         memory.state.withLock { $0.values.merge(unusable) { $1 } }
         let store = store()
         #expect(try await store.load().count == 32 && log.entries.count == 2)
@@ -119,7 +121,8 @@ private final class Memory: Sendable {
     }
 
     @Test func largeRecords() async throws {
-        let store = try await filled(4), large = JSONValue.string(String(repeating: "x", count: 500_000))
+        let store = try await filled(4)
+        let large = JSONValue.string(String(repeating: "x", count: 500_000))
         await store.apply([("0", large), ("1", large), ("2", large), ("3", .array([large, large]))])
         try await store.flush()
         #expect(memory.values.values.allSatisfy { $0.count < 1_000_000 } && log.entries.count == 1)
@@ -168,13 +171,18 @@ private final class Memory: Sendable {
     }
 
     @Test(arguments: seeds(20)) func survivesFailuresAndCrashes(seed: UInt64) async throws {
-        var random = SeededGenerator(seed: seed), store = try await filled(0), expected: [String: JSONValue] = [:]
+        var random = SeededGenerator(seed: seed)
+        var store = try await filled(0)
+        var expected: [String: JSONValue] = [:]
         /// The values that a record has had since the last successful flush, apart from the current one.
         var earlier: [String: [JSONValue?]] = [:]
         for step in 0..<40 {
-            let removes = random.chance(3), first = Int.random(in: 0..<200, using: &random)
+            let removes = random.chance(3)
+            let first = Int.random(in: 0..<200, using: &random)
             for number in first..<first + Int.random(in: 1...90, using: &random) where !random.chance(8) {
-                let value = removes ? nil : JSONValue.string("\(step)" + String(repeating: "x", count: random.chance(200) ? 9000 : 0))
+                let value =
+                    removes
+                    ? nil : JSONValue.string("\(step)" + String(repeating: "x", count: random.chance(200) ? 9000 : 0))
                 earlier["\(number)", default: []].append(expected["\(number)"])
                 expected["\(number)"] = value
                 await store.apply([("\(number)", value)])
@@ -189,7 +197,9 @@ private final class Memory: Sendable {
             store = self.store()
             let found = try await load(store)
             for id in Set(found.keys).union(expected.keys) {
-                try #require(found[id] == expected[id] || earlier[id, default: []].contains(found[id]), "record \(id) at step \(step)")
+                try #require(
+                    found[id] == expected[id] || earlier[id, default: []].contains(found[id]),
+                    "record \(id) at step \(step)")
                 earlier[id]?.append(expected[id])
             }
             expected = found

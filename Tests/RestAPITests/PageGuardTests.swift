@@ -12,14 +12,18 @@ import Transport
     }
 
     private func status(
-        _ headers: HTTPHeaderFields, method: String = "POST", cors: String? = nil, address: String? = nil, externalURL: String? = nil
+        _ headers: HTTPHeaderFields, method: String = "POST", cors: String? = nil, address: String? = nil,
+        externalURL: String? = nil
     ) async -> Int {
         let pages = PageGuard(Everything(), allowedOrigin: cors, listeningOn: address, externalURL: externalURL)
         return await pages.respond(to: HTTPRequest(method: method, path: "/flow/x/json", headers: headers)).status
     }
 
     @Test(arguments: ["POST", "PUT", "DELETE", "PATCH"]) func changesOfForeignPages(method: String) async {
-        for origin in ["http://evil.example", "http://weir:8009", "http://weir", "null", "", "weir:8008", "http://weir:8008.evil.example"] {
+        for origin in [
+            "http://evil.example", "http://weir:8009", "http://weir", "null", "", "weir:8008",
+            "http://weir:8008.evil.example",
+        ] {
             #expect(await status(["host": "weir:8008", "origin": origin], method: method) == 403, "\(origin)")
         }
         #expect(await status(["host": "weir:8008"], method: method) == 204, "a program")
@@ -56,13 +60,16 @@ import Transport
         #expect(await status([:], method: "GET", address: address) == 204)
         #expect(await status(["host": "evil.example:8008"], method: "GET", address: address) == 421)
         #expect(await status(["host": "127.0.0.1.evil.example"], method: "GET", address: address) == 421)
-        #expect(await status(["host": "weir.example"], method: "GET", cors: "https://weir.example", address: address) == 204)
+        #expect(
+            await status(["host": "weir.example"], method: "GET", cors: "https://weir.example", address: address) == 204
+        )
         #expect(await status(["host": "weir.example"], method: "GET", cors: "*", address: address) == 204)
     }
 
     @Test(arguments: ["https://Weir.example", "http://weir.example:4180/", "https://weir.example/a:b"])
     func theExternalHost(url: String) async {
-        for (host, expected) in [("weir.example", 204), ("weir.example:4180", 204), ("weir.example.evil.example", 421)] {
+        for (host, expected) in [("weir.example", 204), ("weir.example:4180", 204), ("weir.example.evil.example", 421)]
+        {
             #expect(await status(["host": host], address: "127.0.0.1", externalURL: url) == expected, "\(host)")
         }
     }

@@ -13,7 +13,11 @@ import Testing
             w.head(agent: "192.0.2.1", subAgent: 0, sequence: 1, uptime: 1000, samples: 2)
             for number: UInt32 in 1...2 {
                 w.framed(Tag(0, isExpanded ? 3 : 1)) { s in
-                    if isExpanded { s.u32(number, 0, 7, 100, 200, 1, 0, 7, 0, 0, 3) } else { s.u32(number, 7, 100, 200, 1, 7, 9, 3) }
+                    if isExpanded {
+                        s.u32(number, 0, 7, 100, 200, 1, 0, 7, 0, 0, 3)
+                    } else {
+                        s.u32(number, 7, 100, 200, 1, 7, 9, 3)
+                    }
                     s.framed(Tag(0, 1)) { r in
                         r.u32(1, 64, 4)
                         r.opaque([UInt8](repeating: 5, count: 58))
@@ -29,8 +33,12 @@ import Testing
     /// - Returns: how many samples were plain.
     private func compare(_ bytes: [UInt8]) -> Int {
         let datagram = bytes.span.bytes
-        var recorder = Recorder(), ahead = SamplesAhead(count: 64), plainCount = 0
-        guard let header = try? DatagramHeader(datagram, udpSource: testSource), let samples = ahead.read(datagram, header) else {
+        var recorder = Recorder()
+        var ahead = SamplesAhead(count: 64)
+        var plainCount = 0
+        guard let header = try? DatagramHeader(datagram, udpSource: testSource),
+            let samples = ahead.read(datagram, header)
+        else {
             return 0
         }
         _ = recorder.beginDatagram(header)
@@ -43,7 +51,9 @@ import Testing
             plainCount += 1
             record(ahead.flow(index), datagram, into: &recorder)
             let again = FastPathSample(datagram, at: Int(sample.offset))
-            #expect(again?.flowSample == ahead.flow(index).flowSample && again?.packetRange == ahead.flow(index).packetRange)
+            #expect(
+                again?.flowSample == ahead.flow(index).flowSample && again?.packetRange == ahead.flow(index).packetRange
+            )
         }
         let expected = try? SFlowTests.record(bytes)
         #expect(recorder.events == expected?.events ?? [])
@@ -58,7 +68,9 @@ import Testing
         sample.forEachRecord(in: datagram) { layout, place in
             recorder.flowRecord(layout, at: place, in: datagram)
             layouts.insert(layout.index)
-            guard layout == .sampledHeader, let header = try? SampledHeader.read(datagram.extracting(place)) else { return }
+            guard layout == .sampledHeader, let header = try? SampledHeader.read(datagram.extracting(place)) else {
+                return
+            }
             #expect(header.protocolNumber == 1 && header.frameLength == sample.frameLength && !header.isClamped)
             #expect(place.lowerBound + header.headerRange.lowerBound == sample.packetRange.lowerBound)
             #expect(header.headerRange.count == sample.packetRange.count)
@@ -73,7 +85,9 @@ import Testing
     }
 
     @Test func severalDatagramsUntilThereIsNoRoom() throws {
-        let bytes = datagram(isExpanded: false), datagram = bytes.span.bytes, header = try DatagramHeader(datagram, udpSource: testSource)
+        let bytes = datagram(isExpanded: false)
+        let datagram = bytes.span.bytes
+        let header = try DatagramHeader(datagram, udpSource: testSource)
         var ahead = SamplesAhead(count: 5)
         #expect(ahead.read(datagram, header) == 0..<2)
         #expect(ahead.read(datagram, header) == 2..<4)
@@ -84,7 +98,8 @@ import Testing
 
     @Test func mutatedDatagrams() {
         let seed = UInt64.random(in: 0...UInt64.max)
-        var random = SeededGenerator(seed: seed), plainCount = 0
+        var random = SeededGenerator(seed: seed)
+        var plainCount = 0
         for bytes in [datagram(isExpanded: false), datagram(isExpanded: true), Vector.v1] {
             for _ in 0..<6_000 { plainCount += compare(HostileTests.mutate(bytes, &random)) }
             for place in 0..<bytes.count / 4 {

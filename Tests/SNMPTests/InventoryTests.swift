@@ -5,9 +5,12 @@ import Testing
 
 @testable import SNMP
 
-private let sysName = "1.3.6.1.2.1.1.5", ifDescr = "1.3.6.1.2.1.2.2.1.2"
-private let ifName = "1.3.6.1.2.1.31.1.1.1.1", ifAlias = "1.3.6.1.2.1.31.1.1.1.18"
-private let localPorts = "1.0.8802.1.1.2.1.3.7.1", remotes = "1.0.8802.1.1.2.1.4.1.1"
+private let sysName = "1.3.6.1.2.1.1.5"
+private let ifDescr = "1.3.6.1.2.1.2.2.1.2"
+private let ifName = "1.3.6.1.2.1.31.1.1.1.1"
+private let ifAlias = "1.3.6.1.2.1.31.1.1.1.18"
+private let localPorts = "1.0.8802.1.1.2.1.3.7.1"
+private let remotes = "1.0.8802.1.1.2.1.4.1.1"
 
 private func identifier(_ text: String) -> [UInt32] { text.split(separator: ".").compactMap { UInt32($0) } }
 
@@ -23,10 +26,14 @@ private func device(_ objects: [String: String], failingAt broken: String? = nil
 
 @Suite struct InventoryTests {
     @Test func namesAndAliases() throws {
-        var objects = ["\(sysName).0": "leaf1", "\(ifAlias).7": "to spine1", "\(ifAlias).8": "", "\(ifDescr).7": "port 7"]
+        var objects = [
+            "\(sysName).0": "leaf1", "\(ifAlias).7": "to spine1", "\(ifAlias).8": "", "\(ifDescr).7": "port 7",
+        ]
         for index in 1...60 { objects["\(ifName).\(index)"] = "swp\(index)" }
         let inventory = try DeviceInventory(device(objects))
-        #expect(inventory.names.system == "leaf1" && inventory.names.aliases == [7: "to spine1"] && inventory.lldp.neighbors == [])
+        #expect(
+            inventory.names.system == "leaf1" && inventory.names.aliases == [7: "to spine1"]
+                && inventory.lldp.neighbors == [])
         #expect(inventory.names.others == [7: ["port 7"]] && inventory.failure == nil)
         #expect(inventory.names.interfaces == Dictionary(uniqueKeysWithValues: (1...60).map { ($0, "swp\($0)") }))
     }
@@ -44,16 +51,20 @@ private func device(_ objects: [String: String], failingAt broken: String? = nil
 
     @Test func encodings() {
         func row(_ bytes: some Sequence<UInt8>) -> SNMPSession.Row { SNMPSession.Row(index: [], bytes: Array(bytes)) }
-        #expect(row([0x42, 0xFC, 0x72, 0x6F]).text == "Büro" && row([0x63, 0xE9]).text == "cé" && row("Büro".utf8).text == "Büro")
+        #expect(
+            row([0x42, 0xFC, 0x72, 0x6F]).text == "Büro" && row([0x63, 0xE9]).text == "cé"
+                && row("Büro".utf8).text == "Büro")
         #expect(row("üü".utf8.dropLast()).text == "ü\u{FFFD}")
-        #expect(row("02:00:00:00:00:0a".utf8).mac == MACAddress(0x0200_0000_000A) && row([2, 0, 0, 0, 0, 10]).name == nil)
+        #expect(
+            row("02:00:00:00:00:0a".utf8).mac == MACAddress(0x0200_0000_000A) && row([2, 0, 0, 0, 0, 10]).name == nil)
     }
 
     @Test func unusualNeighborIndexes() throws {
         let objects = [
             "\(ifName).11": "swp1", "\(ifName).12": "swp2", "\(ifName).13": "xe-0/0/3", "\(ifName).14": "xe-0/0/3.0",
             // Port 1 is a bridge port, and 12 has the name of its neighbor's port as its description.
-            "1.3.6.1.2.1.17.1.4.1.2.1": "11", "\(localPorts).3.12": "12", "\(localPorts).4.12": "swp1", "\(ifAlias).12": "swp1",
+            "1.3.6.1.2.1.17.1.4.1.2.1": "11", "\(localPorts).3.12": "12", "\(localPorts).4.12": "swp1",
+            "\(ifAlias).12": "swp1",
             "\(remotes).7.1.5": "a", "\(remotes).7.0.12.1.5": "b", "\(remotes).7.0.14.1": "c",
         ]
         #expect(try DeviceInventory(device(objects)).lldp.neighbors.map(\.ifIndex) == [11, 12, 13])
@@ -66,14 +77,16 @@ private func device(_ objects: [String: String], failingAt broken: String? = nil
             "\(localPorts).3.1": "swp1", "\(localPorts).4.2": "second port",
             "\(remotes).7.0.1.1": "Ethernet1", "\(remotes).6.0.1.1": "5", "\(remotes).9.0.1.1": "spine1",
             "\(remotes).7.0.2.1": "ABCDEF", "\(remotes).6.0.2.1": "3", "\(remotes).8.0.2.1": "uplink",
-            "\(remotes).7.0.3.1": "address", "\(remotes).6.0.3.1": "4", "\(remotes).4.0.3.1": "4", "\(remotes).5.0.3.1": "UVWXYZ",
+            "\(remotes).7.0.3.1": "address", "\(remotes).6.0.3.1": "4", "\(remotes).4.0.3.1": "4",
+            "\(remotes).5.0.3.1": "UVWXYZ",
             "\(remotes).7.0.4.1": "Ethernet4",
             // The first neighbor again, with another time mark.
             "\(remotes).7.900.1.1": "Ethernet1",
         ]
         let neighbors = try DeviceInventory(device(objects)).lldp.neighbors
         #expect(neighbors.map(\.ifIndex) == [501, 502, 3])
-        #expect(neighbors.map(\.systemName) == ["spine1", nil, nil] && neighbors.map(\.portName) == ["Ethernet1", nil, nil])
+        #expect(
+            neighbors.map(\.systemName) == ["spine1", nil, nil] && neighbors.map(\.portName) == ["Ethernet1", nil, nil])
         #expect(neighbors.map(\.portMAC) == [nil, MACAddress(0x4142_4344_4546), nil])
         #expect(neighbors.map(\.chassisMAC) == [nil, nil, MACAddress(0x5556_5758_595A)])
         #expect(neighbors.map(\.portDescription) == [nil, "uplink", nil])
@@ -87,10 +100,13 @@ private func device(_ objects: [String: String], failingAt broken: String? = nil
     }
 
     @Test func knownNamesStandInForAFailedColumn() throws {
-        let objects = ["\(ifName).1": "Te1", "\(ifDescr).1": "TenGigE1", "\(ifAlias).1": "uplink", "\(sysName).0": "leaf1"]
+        let objects = [
+            "\(ifName).1": "Te1", "\(ifDescr).1": "TenGigE1", "\(ifAlias).1": "uplink", "\(sysName).0": "leaf1",
+        ]
         let known = try DeviceInventory(device(objects)).names
         for column in [ifName, ifDescr, ifAlias, sysName] {
-            let inventory = try DeviceInventory(device(objects, failingAt: column), known: known, probesInterfaces: column == sysName)
+            let inventory = try DeviceInventory(
+                device(objects, failingAt: column), known: known, probesInterfaces: column == sysName)
             #expect(inventory.names == known && inventory.failure != nil, "\(column)")
         }
         #expect(try DeviceInventory(device(objects, failingAt: ifName)).names.interfaces == [1: "TenGigE1"])
@@ -117,8 +133,10 @@ private func device(_ objects: [String: String], failingAt broken: String? = nil
 
     @Test func rowsMayComeInAnyOrder() {
         let order = [column] + [7, 2, 9, 1].map { column + [$0] }
-        let walk = SNMPSession(now: { 0 }) { name, _ in order.drop { $0 != name }.dropFirst().prefix(2).map { SNMPSession.Row(index: $0) } }
-            .walk(column)
+        let walk = SNMPSession(now: { 0 }) { name, _ in
+            order.drop { $0 != name }.dropFirst().prefix(2).map { SNMPSession.Row(index: $0) }
+        }
+        .walk(column)
         #expect(walk.rows.map(\.index) == [[7], [2], [9], [1]] && walk.error == nil)
     }
 

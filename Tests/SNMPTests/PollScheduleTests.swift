@@ -12,23 +12,28 @@ private struct PolledAgent {
 
     private static func summary(restarts: UInt64 = 0, interfaces: Int = 1, unpolled: Int = 0) -> NamingSummary {
         NamingSummary(
-            agent: IPAddress(v4: 1), restarts: restarts, firstArrival: 0, interfaceCount: interfaces, unpolledCount: unpolled,
+            agent: IPAddress(v4: 1), restarts: restarts, firstArrival: 0, interfaceCount: interfaces,
+            unpolledCount: unpolled,
             unnamedCount: 0, unnamed: [], names: nil)
     }
 
     /// - Returns: the seconds until the next poll, given what the agent reports after this one.
     mutating func poll(
-        _ outcome: PollSchedule.Outcome = .complete, restarts: UInt64 = 0, interfaces: Int = 1, unpolled: Int = 0, portUp: Int64? = nil
+        _ outcome: PollSchedule.Outcome = .complete, restarts: UInt64 = 0, interfaces: Int = 1, unpolled: Int = 0,
+        portUp: Int64? = nil
     ) -> Double {
         let now = schedule.due
         schedule.begin()
         schedule.end(outcome, refresh: .seconds(3600), now: now)
-        schedule.observe(PolledAgent.summary(restarts: restarts, interfaces: interfaces, unpolled: unpolled), portUp: portUp)
+        schedule.observe(
+            PolledAgent.summary(restarts: restarts, interfaces: interfaces, unpolled: unpolled), portUp: portUp)
         return (schedule.due - now) / Duration.seconds(1)
     }
 }
 
-private func isJittered(_ seconds: Double, from expected: Double) -> Bool { (0.9 * expected...expected).contains(seconds) }
+private func isJittered(_ seconds: Double, from expected: Double) -> Bool {
+    (0.9 * expected...expected).contains(seconds)
+}
 
 @Suite struct PollScheduleTests {
     private var agent = PolledAgent()
@@ -65,7 +70,9 @@ private func isJittered(_ seconds: Double, from expected: Double) -> Bool { (0.9
     }
 
     @Test mutating func onlyANewInterfaceWithoutANameCausesAPoll() {
-        let waits = [agent.poll(interfaces: 2), agent.poll(interfaces: 3, unpolled: 1), agent.poll(interfaces: 3, unpolled: 1)]
+        let waits = [
+            agent.poll(interfaces: 2), agent.poll(interfaces: 3, unpolled: 1), agent.poll(interfaces: 3, unpolled: 1),
+        ]
         #expect(isJittered(waits[0], from: 3600) && waits[1] == 2 && isJittered(waits[2], from: 3600))
     }
 }

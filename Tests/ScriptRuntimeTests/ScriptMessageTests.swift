@@ -1,4 +1,5 @@
-// Messages between the server and the process of a script: whatever the pieces in which they arrive, and whatever arrives.
+// Messages between the server and the process of a script: whatever the pieces in which they arrive, and whatever
+// arrives.
 import ScriptRuntime
 import SeededRandom
 import Testing
@@ -14,7 +15,9 @@ import Testing
         let seed = UInt64.random(in: 0...UInt64.max)
         var random = SeededGenerator(seed: seed)
         for _ in 0..<50 {
-            var rest = Self.messages.flatMap(\.bytes)[...], reader = ScriptMessageReader(), read: [ScriptMessage] = []
+            var rest = Self.messages.flatMap(\.bytes)[...]
+            var reader = ScriptMessageReader()
+            var read: [ScriptMessage] = []
             while !rest.isEmpty {
                 let piece = rest.prefix(Int.random(in: 1...(Bool.random(using: &random) ? 9 : 90_000), using: &random))
                 rest = rest.dropFirst(piece.count)

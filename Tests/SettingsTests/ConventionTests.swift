@@ -4,7 +4,8 @@ import Testing
 
 @Suite struct ConventionTests {
     static let mebibytes: [(String, Int)] = [
-        ("2G", 2048), ("2GB", 2048), ("2gb", 2048), ("2Gi", 2048), ("2 GiB", 2048), ("1.5GB", 1536), ("512MB", 512), ("65536kB", 64),
+        ("2G", 2048), ("2GB", 2048), ("2gb", 2048), ("2Gi", 2048), ("2 GiB", 2048), ("1.5GB", 1536), ("512MB", 512),
+        ("65536kB", 64),
         ("1T", 1_048_576), ("67108864B", 64), ("67108864", 64),
     ]
 
@@ -13,7 +14,10 @@ import Testing
         #expect(try resolve(["--memory-max", text]).settings.memoryMax == mebibytes << 20)
     }
 
-    @Test(arguments: ["GB", "2GBs", "2G1M", "1.2.3G", ".G", "-2GB", "1e3M", "2Gbit", "67108864.5", "1MB", "99999999999999999999TB", "２G"])
+    @Test(arguments: [
+        "GB", "2GBs", "2G1M", "1.2.3G", ".G", "-2GB", "1e3M", "2Gbit", "67108864.5", "1MB", "99999999999999999999TB",
+        "２G",
+    ])
     func invalidSizes(text: String) {
         #expect(
             messages(["--memory-max=\(text)"]) == [
@@ -21,14 +25,21 @@ import Testing
             ])
     }
 
-    @Test(arguments: [("5m", 300.0), ("5min", 300), ("90s", 90), ("1h", 3600), ("1m30s", 90), ("1.5m", 90), ("100ms", 0.1), ("2.5", 2.5)])
+    @Test(arguments: [
+        ("5m", 300.0), ("5min", 300), ("90s", 90), ("1h", 3600), ("1m30s", 90), ("1.5m", 90), ("100ms", 0.1),
+        ("2.5", 2.5),
+    ])
     func durations(text: String, seconds: Double) throws {
         #expect(try resolve(["--apps-seconds-max", text]).settings.appsSecondsMax == seconds)
     }
 
-    @Test(arguments: ["m", "5M", "1m30", "5 minutes", "-5m", "2h", "99ms", "1d", "5m-1s", String(repeating: "1s", count: 33)])
+    @Test(arguments: [
+        "m", "5M", "1m30", "5 minutes", "-5m", "2h", "99ms", "1d", "5m-1s", String(repeating: "1s", count: 33),
+    ])
     func invalidDurations(text: String) {
-        #expect(messages(["--apps-seconds-max=\(text)"]).first?.hasSuffix("from 0.1 to 3600 seconds, such as 30 or 5m") == true)
+        #expect(
+            messages(["--apps-seconds-max=\(text)"]).first?.hasSuffix("from 0.1 to 3600 seconds, such as 30 or 5m")
+                == true)
     }
 
     @Test func wholeSeconds() throws {
@@ -39,16 +50,22 @@ import Testing
 
     /// Older versions must be able to read a dump.
     @Test func dumpsUseTheCanonicalSpelling() throws {
-        let dump = SettingsTable.weir.dump(try resolve(["--log-level=WARN", "--memory-max=2GB", "--metrics-timeout-max=5m"]).settings)
-        for line in ["log.level = warning", "memory.max = 2G", "metrics.timeout.max = 300"] { #expect(dump.contains("\n\(line)\n")) }
+        let dump = SettingsTable.weir.dump(
+            try resolve(["--log-level=WARN", "--memory-max=2GB", "--metrics-timeout-max=5m"]).settings)
+        for line in ["log.level = warning", "memory.max = 2G", "metrics.timeout.max = 300"] {
+            #expect(dump.contains("\n\(line)\n"))
+        }
     }
 
     @Test func releasedNamesOfNotifications() throws {
         let resolution = try resolve(
-            ["--protect-tell", "udp://a", "--notify", "udp://b", "--config=f"], environment: ["WEIR_PROTECT_CA": "ca.pem"],
+            ["--protect-tell", "udp://a", "--notify", "udp://b", "--config=f"],
+            environment: ["WEIR_PROTECT_CA": "ca.pem"],
             files: ["f": "protect.template = body.json"])
         let settings = resolution.settings
-        #expect(settings.notify == ["udp://a", "udp://b"] && settings.notifyCA == "ca.pem" && settings.notifyTemplate == "body.json")
+        #expect(
+            settings.notify == ["udp://a", "udp://b"] && settings.notifyCA == "ca.pem"
+                && settings.notifyTemplate == "body.json")
         #expect(resolution.warnings.isEmpty)
         let help = SettingsTable.weir.help(.serve)
         #expect(help.contains("  --notify ") && !help.contains("--protect-tell"))
@@ -74,6 +91,8 @@ import Testing
     @Test(arguments: Shell.allCases)
     func completionOffersEveryOption(shell: Shell) {
         let words = Set(SettingsTable.weir.completion(for: shell).split { !$0.isLetter && $0 != "-" })
-        for setting in SettingsTable.weir.settings { #expect(words.contains(setting.option.dropFirst(shell == .fish ? 2 : 0))) }
+        for setting in SettingsTable.weir.settings {
+            #expect(words.contains(setting.option.dropFirst(shell == .fish ? 2 : 0)))
+        }
     }
 }

@@ -10,7 +10,9 @@ import Testing
 
     private func define(log: Bool) throws {
         let definition = FlowDefinition(keys: ["ipsource"], value: "bytes", log: log)
-        shard.setFlows([ActiveFlow(name: "source", compiled: try CompiledFlow(definition, environment: FlowEnvironment(seed: 1)))])
+        shard.setFlows([
+            ActiveFlow(name: "source", compiled: try CompiledFlow(definition, environment: FlowEnvironment(seed: 1)))
+        ])
     }
 
     @Test func eventsAndFlowRecordsShortenIt() throws {
@@ -26,7 +28,8 @@ import Testing
     @Test func shortWhileDDoSDetectionPollsAnyShard() {
         let polled = Shard(memory: shard.memory)
         for serial in 1...2 as ClosedRange<UInt64> {
-            _ = polled.takeFloodSamples(SamplePoll(protected: AddressRanges([]), serial: serial, previous: 0), at: Instant(nanoseconds: 1))
+            _ = polled.takeFloodSamples(
+                SamplePoll(protected: AddressRanges([]), serial: serial, previous: 0), at: Instant(nanoseconds: 1))
         }
         #expect(shard.deferral == .milliseconds(25))
         polled.removeExpired(asOf: 60_000_000_000)

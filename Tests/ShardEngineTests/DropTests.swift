@@ -52,8 +52,10 @@ import Testing
         let room = AgentQuota(agentsMax: 5)
         let shards = (0..<3).map { _ in Shard(room: room) }
         func send(_ agent: UInt32, _ number: UInt32) {
-            let address = IPAddress(v4: agent), datagram = Datagram(agent: address, sequence: number, uptime: number * 1_000)
-            shards[Int(agent) % 3].ingest(datagram.bytes.span.bytes, udpSource: address, arrival: Int64(number) * second)
+            let address = IPAddress(v4: agent)
+            let datagram = Datagram(agent: address, sequence: number, uptime: number * 1_000)
+            shards[Int(agent) % 3].ingest(
+                datagram.bytes.span.bytes, udpSource: address, arrival: Int64(number) * second)
         }
         for agent: UInt32 in 1...8 { send(agent, 1) }
         #expect(shards.reduce(0) { $0 + $1.agents.count } == 5)

@@ -16,7 +16,9 @@ import Testing
     private func send(from source: UInt32, _ number: UInt32, uptime: UInt32, hops: UInt32 = 0, origin: UInt32 = 0) {
         sender.udpSource = IPAddress(v4: 0xC000_0200 + source)
         let subAgent = hops == 0 ? 0 : TenantSubAgent.id(hops: hops, origin: origin)
-        sender.sendRaw(Datagram(subAgent: subAgent, sequence: number, uptime: uptime, [.flow(number, .port(1), rate: 100, pool: 0)]))
+        sender.sendRaw(
+            Datagram(
+                subAgent: subAgent, sequence: number, uptime: uptime, [.flow(number, .port(1), rate: 100, pool: 0)]))
     }
 
     @Test func theFormatIsTheReleasedOne() {
@@ -68,7 +70,8 @@ import Testing
     func unchangedCopiesAcrossARestart(copiesOvertake: Bool) {
         for time: UInt32 in 1...80 {
             sender.wait(1)
-            let number = time <= 40 ? time : time - 40, uptime = (time <= 40 ? day : 0) + number * 1_000
+            let number = time <= 40 ? time : time - 40
+            let uptime = (time <= 40 ? day : 0) + number * 1_000
             for source in copiesOvertake && time > 40 ? [ingestNode, device] : [device, ingestNode] {
                 send(from: source, number, uptime: uptime)
             }

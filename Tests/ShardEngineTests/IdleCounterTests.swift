@@ -9,9 +9,11 @@ import Testing
 @Suite struct IdleCounters {
     @Test(arguments: seeds(20)) func haveTheValuesOfOthers(seed: UInt64) throws {
         var random = SeededGenerator(seed: seed)
-        let catalogue = Catalogue.standard, index = try #require(catalogue.structures(of: .interfaceCounters).first)
+        let catalogue = Catalogue.standard
+        let index = try #require(catalogue.structures(of: .interfaceCounters).first)
         let structure = catalogue.structures[Int(index)]
-        var table = StructureTable(key: StructureTable.Key(structure: StructureID(index: index), instance: 0), structure: structure)
+        var table = StructureTable(
+            key: StructureTable.Key(structure: StructureID(index: index), instance: 0), structure: structure)
         _ = table.openRow(source: 0, arrival: 1, expiry: .standard)
         var followed = table
         // The record's 22 words: the fourth is the port's speed, and counters start with the seventh.

@@ -63,7 +63,9 @@ import Testing
                     let now = poll(number, number < 4 + polls ? fault : nil)
                     for (name, value) in now {
                         let expected = truth[name] ?? -1
-                        #expect(abs(value - expected) <= 1e-9 * abs(expected), "\(layout.name).\(name) at \(number) from \(start)")
+                        #expect(
+                            abs(value - expected) <= 1e-9 * abs(expected),
+                            "\(layout.name).\(name) at \(number) from \(start)")
                     }
                     if number > 6 + polls { #expect(now.count == truth.count, "\(layout.name) at \(number)") }
                 }
@@ -87,7 +89,9 @@ import Testing
             sender.counters(
                 poll == 4
                     ? .interface(4, speed: 0)
-                    : .interface(4, speed: speed, inOctets: octets, outOctets: octets, inPackets: 1_000_000_000 + 2_000_000 * UInt32(poll)))
+                    : .interface(
+                        4, speed: speed, inOctets: octets, outOctets: octets,
+                        inPackets: 1_000_000_000 + 2_000_000 * UInt32(poll)))
             guard poll > 0 else { continue }
             #expect(sender.number("ifinoctets") == 1e8, "poll \(poll)")
             #expect(sender.number("ifoutoctets") == 1e8, "poll \(poll)")
@@ -100,9 +104,13 @@ import Testing
     @Test func zerosAfterARestart() {
         let sender = Sender()
         func poll(_ number: UInt32, _ octets: UInt64, _ frames: UInt32) {
-            sender.send(sequence: number, .counters(number, .port(4), [.interface(4, speed: 0, inOctets: octets, inPackets: frames)]))
+            sender.send(
+                sequence: number,
+                .counters(number, .port(4), [.interface(4, speed: 0, inOctets: octets, inPackets: frames)]))
         }
-        for number: UInt32 in 1...40 { poll(number, 1_000_000_000_000 + 2_000_000_000 * UInt64(number), 2_000_000 * number) }
+        for number: UInt32 in 1...40 {
+            poll(number, 1_000_000_000_000 + 2_000_000_000 * UInt64(number), 2_000_000 * number)
+        }
         poll(1, 0, 0)
         for number: UInt32 in 2...5 {
             poll(number, 1_000_000_000_000 + 2_000_000_000 * UInt64(40 + number), 2_000_000 * (40 + number))
@@ -118,12 +126,14 @@ import Testing
         #expect(sender.number("ifinoctets") == 0)
     }
 
-    /// Counters below 2³² that fall were cleared: agents with 32-bit counters in 64-bit fields have frames that belong to a wrap.
+    /// Counters below 2³² that fall were cleared: agents with 32-bit counters in 64-bit fields have frames that belong
+    /// to a wrap.
     @Test(arguments: [1_000_000_000, 10_000_000_000, 0] as [UInt64], [1_000_000_000, 3_500_000_000] as [UInt64])
     func clearedCounters(speed: UInt64, start: UInt64) {
         let sender = Sender()
         for poll: UInt64 in 0..<12 {
-            let octets = (poll < 5 ? start : 0) + 2_000_000 * poll, frames = (poll < 5 ? 1_000_000 : 0) + 2_000 * UInt32(poll)
+            let octets = (poll < 5 ? start : 0) + 2_000_000 * poll
+            let frames = (poll < 5 ? 1_000_000 : 0) + 2_000 * UInt32(poll)
             sender.counters(.interface(4, speed: speed, inOctets: octets, outOctets: octets, inPackets: frames))
             guard poll > 0 else { continue }
             #expect(sender.number("ifinoctets") == 1e5, "poll \(poll)")
@@ -135,7 +145,8 @@ import Testing
     @Test func aResetPortGoesOn() {
         let sender = Sender()
         let steps: [(total: UInt64, rate: Double)] = [
-            (100_000, 1_000), (2_000, 1_000), (22_000, 1_000), (52_000, 1_500), (90_000, 1_900), (150_000, 3_000), (156_000, 300),
+            (100_000, 1_000), (2_000, 1_000), (22_000, 1_000), (52_000, 1_500), (90_000, 1_900), (150_000, 3_000),
+            (156_000, 300),
         ]
         sender.counters(.interface(4, inOctets: 80_000))
         for step in steps {
@@ -146,7 +157,9 @@ import Testing
 
     @Test func customCounters() {
         let sender = Sender()
-        for (total, rate) in [(5_000_000, nil), (5_000_200, 10), (0, 10), (5_000_600, 10), (5_000_800, 10)] as [(UInt64, Double?)] {
+        for (total, rate) in [(5_000_000, nil), (5_000_200, 10), (0, 10), (5_000_600, 10), (5_000_800, 10)]
+            as [(UInt64, Double?)]
+        {
             sender.send(.custom("app", [("long", .counter64(total)), ("short", .counter32(UInt32(total)))]))
             #expect(sender.custom("long") == rate.map(MetricValue.number))
             #expect(sender.custom("short") == rate.map(MetricValue.number))
@@ -155,15 +168,16 @@ import Testing
 }
 
 @Suite struct WrongSpeeds {
-    /// The speed of a tunnel, a configured bandwidth, another unit, or none: the counters' rates remain valid, here 100 MB/s
-    /// and 100,000 frames per second.
+    /// The speed of a tunnel, a configured bandwidth, another unit, or none: the counters' rates remain valid, here 100
+    /// MB/s and 100,000 frames per second.
     @Test(arguments: [0, 9_600, 10_000, 10_000_000, 4_294_967_295, 1 << 60] as [UInt64])
     func hideNothing(speed: UInt64) {
         let sender = Sender()
         for poll: UInt64 in 0..<30 {
             sender.counters(
                 .interface(
-                    4, speed: speed, inOctets: 7 + 2_000_000_000 * poll, inPackets: UInt32.max &- 9_000_000 &+ 2_000_000 * UInt32(poll)))
+                    4, speed: speed, inOctets: 7 + 2_000_000_000 * poll,
+                    inPackets: UInt32.max &- 9_000_000 &+ 2_000_000 * UInt32(poll)))
             // The first step after 0 does not prove that the speed is wrong.
             guard poll > 0 else { continue }
             #expect(sender.number("ifinoctets") == 1e8, "poll \(poll)")
@@ -186,7 +200,9 @@ import Testing
     /// A rate above the port's speed is rejected if the number of frames does not confirm it.
     @Test func boundWhatNothingElseConfirms() {
         let sender = Sender()
-        for (octets, frames) in [(1, 1_000), (2, 2_000), (900_000_000_000, 3_000), (900_000_000_001, 4_000)] as [(UInt64, UInt32)] {
+        for (octets, frames) in [(1, 1_000), (2, 2_000), (900_000_000_000, 3_000), (900_000_000_001, 4_000)]
+            as [(UInt64, UInt32)]
+        {
             sender.counters(.interface(4, speed: 1_000_000_000, inOctets: octets * 1_000_000, inPackets: frames))
         }
         #expect(sender.number("ifinoctets") == 50_000)
@@ -226,14 +242,18 @@ import Testing
 @Suite struct CoarseClocks {
     @Test(arguments: [1.0, 2, 3, 5, 10, 15, 20], [0.0, 0.3, 0.999])
     func giveRightRates(interval: Double, phase: Double) {
-        let sender = Sender(), jitter = [0.0, 0.014, -0.011, 0.006, -0.014]
+        let sender = Sender()
+        let jitter = [0.0, 0.014, -0.011, 0.006, -0.014]
         var last = 0.0
         for poll in 0..<60 {
             let time = Double(poll) * interval + phase + 1 + jitter[poll % 5]
-            sender.counters(after: time - last, uptime: UInt32(time) * 1_000, .interface(4, inOctets: UInt64(time * 1e8)))
+            sender.counters(
+                after: time - last, uptime: UInt32(time) * 1_000, .interface(4, inOctets: UInt64(time * 1e8)))
             last = time
             guard poll > 1 else { continue }
-            #expect(sender.number("ifinoctets").map { abs($0 - 1e8) < 2e6 } == true, "poll \(poll): \(sender.number("ifinoctets") ?? 0)")
+            #expect(
+                sender.number("ifinoctets").map { abs($0 - 1e8) < 2e6 } == true,
+                "poll \(poll): \(sender.number("ifinoctets") ?? 0)")
         }
     }
 }

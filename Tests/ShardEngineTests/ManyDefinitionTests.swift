@@ -1,4 +1,5 @@
-// A change of one definition among many, in a process with many shards: its effects are computed once, not for each shard.
+// A change of one definition among many, in a process with many shards: its effects are computed once, not for each
+// shard.
 
 import FlowLanguage
 import Glibc

@@ -9,9 +9,12 @@ import Testing
 @Suite struct ManyThresholds {
     private static func threshold(_ number: Int, _ random: inout SeededGenerator) -> ActiveThreshold {
         let metric = ["rate", "last", "ifspeed"][number % 3]
-        let level = metric == "ifspeed" ? Double.random(in: 0...10_000, using: &random) : Double.random(in: 10...3_000, using: &random)
+        let level =
+            metric == "ifspeed"
+            ? Double.random(in: 0...10_000, using: &random) : Double.random(in: 10...3_000, using: &random)
         return ActiveThreshold(
-            name: "t\(number)", metric: metric, level: level, byFlow: random.chance(2), timeoutSeconds: [0, 0.5, 4][number / 3 % 3])
+            name: "t\(number)", metric: metric, level: level, byFlow: random.chance(2),
+            timeoutSeconds: [0, 0.5, 4][number / 3 % 3])
     }
 
     @Test(arguments: seeds(6)) func eachSaysWhatItWouldSayAlone(seed: UInt64) throws {
@@ -20,18 +23,22 @@ import Testing
         let flows = try [("rate", "bytes"), ("last", "last:bytes")].map {
             try ActiveFlow.named($0.0, FlowDefinition(keys: ["ipsource"], value: $0.1, t: 0.3))
         }
-        let together = Sender(), alone = thresholds.map { _ in Sender() }
+        let together = Sender()
+        let alone = thresholds.map { _ in Sender() }
         for sender in [together] + alone { sender.shard.setFlows(flows) }
         together.shard.setThresholds(thresholds)
         for (sender, threshold) in zip(alone, thresholds) { sender.shard.setThresholds([threshold]) }
         var events = 0
         for number in 1...150 as ClosedRange<UInt32> {
             let pause = Double.random(in: 0.01...(random.chance(10) ? 3 : 0.2), using: &random)
-            let key = UInt32.random(in: 1...3, using: &random), bytes = UInt32.random(in: 1...20, using: &random) * 50
-            let speed = UInt64.random(in: 1...10, using: &random) * 1_000, isCounter = random.chance(4)
+            let key = UInt32.random(in: 1...3, using: &random)
+            let bytes = UInt32.random(in: 1...20, using: &random) * 50
+            let speed = UInt64.random(in: 1...10, using: &random) * 1_000
+            let isCounter = random.chance(4)
             if number == 75 {
                 // States move with their thresholds.
-                together.shard.setThresholds([ActiveThreshold(name: "a", metric: "rate", level: 1e12)] + thresholds.dropFirst(3))
+                together.shard.setThresholds(
+                    [ActiveThreshold(name: "a", metric: "rate", level: 1e12)] + thresholds.dropFirst(3))
             }
             for sender in [together] + alone {
                 if isCounter {
@@ -62,7 +69,9 @@ import Testing
             Datagram(agent: sender.agent, sequence: number, uptime: number, [.packet(number, from: number % 10)]).bytes
         }
         let start = processorSeconds
-        for datagram in datagrams { sender.shard.ingest(datagram.span.bytes, udpSource: sender.agent, arrival: sender.now) }
+        for datagram in datagrams {
+            sender.shard.ingest(datagram.span.bytes, udpSource: sender.agent, arrival: sender.now)
+        }
         return processorSeconds - start
     }
 

@@ -19,11 +19,15 @@ import Testing
     }
 
     /// The prefetch must cover everything before the property, and at most one more cache line.
-    private func expect(_ size: Int, reaches property: String, of type: AnyClass, at sourceLocation: SourceLocation = #_sourceLocation)
+    private func expect(
+        _ size: Int, reaches property: String, of type: AnyClass, at sourceLocation: SourceLocation = #_sourceLocation
+    )
         throws
     {
         let begin = try #require(offset(of: property, in: type), sourceLocation: sourceLocation)
-        #expect((begin...begin + 64).contains(size), "\(type).\(property) begins at \(begin)", sourceLocation: sourceLocation)
+        #expect(
+            (begin...begin + 64).contains(size), "\(type).\(property) begins at \(begin)",
+            sourceLocation: sourceLocation)
     }
 
     @Test func partsOfShardsAndAgents() throws {

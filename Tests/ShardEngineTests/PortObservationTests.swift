@@ -7,7 +7,9 @@ import Wire
 @testable import ShardEngine
 
 @Suite struct PortObservations {
-    private func pair(_ number: UInt64) -> PortFrames.Pair { PortFrames.Pair(remote: MACAddress(number), local: MACAddress(1)) }
+    private func pair(_ number: UInt64) -> PortFrames.Pair {
+        PortFrames.Pair(remote: MACAddress(number), local: MACAddress(1))
+    }
 
     /// These sizes are in the manual's sizing formula.
     @Test func sizes() {
@@ -16,9 +18,11 @@ import Wire
     }
 
     @Test func aPairRetainsBothAddresses() {
-        let remote = MACAddress(0xF123_4567_89AB), local = MACAddress(0x8EDC_BA98_F654)
+        let remote = MACAddress(0xF123_4567_89AB)
+        let local = MACAddress(0x8EDC_BA98_F654)
         let pair = PortFrames.Pair(remote: remote, local: local)
-        #expect([pair.remote, pair.local, pair.mirrored.remote, pair.mirrored.local] == [remote, local, local, remote])
+        #expect(
+            [pair.remote, pair.local, pair.mirrored.remote, pair.mirrored.local] == [remote, local, local, remote])
     }
 
     @Test func aMovedCableIsTrustedAfterAMinuteAndAlternatingNeighborsAfterAnHour() {
@@ -28,7 +32,8 @@ import Wire
             return frames.isPointToPoint
         }
         let steps: [(neighbor: UInt64, second: Int64, expected: Bool)] = [
-            (2, 1, true), (3, 10, false), (3, 69, false), (3, 70, true), (2, 100, false), (2, 3699, false), (2, 3700, true),
+            (2, 1, true), (3, 10, false), (3, 69, false), (3, 70, true), (2, 100, false), (2, 3699, false),
+            (2, 3700, true),
             (4, 4000, false), (4, 4060, true),
         ]
         #expect(steps.map { isPointToPoint($0.neighbor, at: $0.second) } == steps.map(\.expected))

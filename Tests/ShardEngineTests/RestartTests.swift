@@ -1,5 +1,5 @@
-// The data of a restarted agent is used at once, whatever its device's uptime shows; duplicates and late datagrams are not
-// mistaken for a restart.
+// The data of a restarted agent is used at once, whatever its device's uptime shows; duplicates and late datagrams are
+// not mistaken for a restart.
 
 import Bytes
 import DatagramBuilding
@@ -10,13 +10,15 @@ import Testing
 @Suite struct Restarts {
     let sender = Sender()
 
-    /// The datagram of one second, from a port with 100 MB/s and 100,000 frames per second; counters are sent every twenty
-    /// seconds.
+    /// The datagram of one second, from a port with 100 MB/s and 100,000 frames per second; counters are sent every
+    /// twenty seconds.
     private func second(_ second: Int, number: UInt32, uptime: UInt32) -> Datagram {
         var samples: [Framed] = [.flow(number, .port(5), rate: 1_000, pool: number * 1_000)]
         if second % 20 == 10 {
             let octets = 986_000_000_000 + 100_000_000 * UInt64(second)
-            samples.append(.counters(number / 20 + 1, .port(5), [.interface(5, inOctets: octets, inPackets: 100_000 * UInt32(second))]))
+            samples.append(
+                .counters(
+                    number / 20 + 1, .port(5), [.interface(5, inOctets: octets, inPackets: 100_000 * UInt32(second))]))
         }
         return Datagram(sequence: number, uptime: uptime, samples)
     }
@@ -68,14 +70,18 @@ import Testing
     func lateOnesOfBefore(tick: UInt32, last: UInt32) {
         func number(_ number: UInt32, sentAt second: UInt32) {
             sender.sendRaw(
-                Datagram(sequence: number, uptime: tick * (second + 1_000), [.flow(number, .port(5), rate: 1_000, pool: number * 1_000)]))
+                Datagram(
+                    sequence: number, uptime: tick * (second + 1_000),
+                    [.flow(number, .port(5), rate: 1_000, pool: number * 1_000)]))
         }
         for back in (3..<40 as Range<UInt32>).reversed() {
             sender.wait(1)
             number(last - back, sentAt: 40 - back)
         }
         sender.wait(1)
-        for (sequence, second) in [(1, 41), (last - 2, 38), (2, 42), (last, 40), (3, 43), (last - 1, 39), (4, 44), (5, 45)]
+        for (sequence, second) in [
+            (1, 41), (last - 2, 38), (2, 42), (last, 40), (3, 43), (last - 1, 39), (4, 44), (5, 45),
+        ]
             as [(UInt32, UInt32)]
         {
             sender.wait(0.5)
@@ -124,7 +130,9 @@ import Testing
             sender.wait(1)
             let uptime = isWithoutUptime ? 0 : time * 1_000 + 1
             send(0, time, uptime: uptime, port: 1, octets: UInt64(time) * 1_000)
-            send(1, time + ahead, uptime: isWithoutUptime ? 0 : uptime + ahead * 1_000, port: 2, octets: UInt64(time) * 5_000)
+            send(
+                1, time + ahead, uptime: isWithoutUptime ? 0 : uptime + ahead * 1_000, port: 2,
+                octets: UInt64(time) * 5_000)
         }
         #expect(sender.number("ifinoctets", at: .port(1)) == 1_000)
         #expect(sender.number("ifinoctets", at: .port(2)) == 5_000)
@@ -133,8 +141,8 @@ import Testing
         #expect(sender.view()?.agent.statistics.restarts ?? 9 <= 2)
     }
 
-    /// Two agents of one device send as the same sub-agent, one of them without an uptime. Nothing tells their datagrams apart, but
-    /// each numbers the samples of its own ports.
+    /// Two agents of one device send as the same sub-agent, one of them without an uptime. Nothing tells their
+    /// datagrams apart, but each numbers the samples of its own ports.
     @Test(arguments: [200, 70_000] as [UInt32])
     func twoAgentsFromOneSource(ahead: UInt32) {
         for time: UInt32 in 1...80 {

@@ -30,9 +30,12 @@ import Testing
 
     /// swp1 and swp2 are the members of bond0 (10); swp3 has the subinterface 30.
     private func sendInterfaces() {
-        for (index, name) in [(1, "swp1"), (2, "swp2"), (3, "swp3"), (10, "bond0"), (11, "bond0.7"), (30, "swp3.100")] as [(UInt32, String)]
+        for (index, name) in [(1, "swp1"), (2, "swp2"), (3, "swp3"), (10, "bond0"), (11, "bond0.7"), (30, "swp3.100")]
+            as [(UInt32, String)]
         {
-            sender.counters(after: 0, of: .port(index), .portName(name), .record("lag_port_stats", ["attachedAggID": index < 3 ? 10 : 0]))
+            sender.counters(
+                after: 0, of: .port(index), .portName(name),
+                .record("lag_port_stats", ["attachedAggID": index < 3 ? 10 : 0]))
         }
     }
 
@@ -48,8 +51,10 @@ import Testing
 
     @Test(
         arguments: [
-            (3, 500, 600, "ingress"), (3, 30, 1, "ingress"), (3, 0, 0, "ingress"), (1, 10, 3, "ingress"), (10, 2, 3, "ingress"),
-            (1, 11, 10, "ingress"), (3, 1, 30, "egress"), (1, 3, 10, "egress"), (10, 3, 2, "egress"), (2, 3, 11, "egress"),
+            (3, 500, 600, "ingress"), (3, 30, 1, "ingress"), (3, 0, 0, "ingress"), (1, 10, 3, "ingress"),
+            (10, 2, 3, "ingress"),
+            (1, 11, 10, "ingress"), (3, 1, 30, "egress"), (1, 3, 10, "egress"), (10, 3, 2, "egress"),
+            (2, 3, 11, "egress"),
             (3, 0x3FFF_FFFF, 600, "egress"),
         ] as [(UInt32, UInt32, UInt32, String)])
     func samplesThatNameASubinterfaceOrLAG(port: UInt32, input: UInt32, output: UInt32, direction: String) throws {
@@ -73,7 +78,10 @@ import Testing
         #expect(flows == ["1: l", "2: l", "3: null", "10: l"])
         let view = try #require(sender.view())
         #expect(view.hosts().map(\.ifIndex) == [3])
-        #expect(view.agent.sortedSources.filter { view.portClass($0) == .core }.map { view.ifIndex(ofSource: $0) } == [1, 2, 10])
+        #expect(
+            view.agent.sortedSources.filter { view.portClass($0) == .core }.map { view.ifIndex(ofSource: $0) } == [
+                1, 2, 10,
+            ])
     }
 
     /// Open vSwitch reports an LACP key instead of an ifIndex, and two bridges may use the same.
@@ -81,7 +89,8 @@ import Testing
         try setTopology(linkAt: "p1")
         for (index, bridge, key) in [(1, 1, 3), (2, 1, 3), (3, 1, 0), (4, 2, 3)] as [(UInt32, UInt64, UInt64)] {
             sender.counters(
-                after: 0, of: .port(index), .interface(index), .portName("p\(index)"), .record("of_port", ["datapath_id": bridge]),
+                after: 0, of: .port(index), .interface(index), .portName("p\(index)"),
+                .record("of_port", ["datapath_id": bridge]),
                 .record("lag_port_stats", ["attachedAggID": key]))
         }
         let view = try #require(sender.view())
@@ -90,7 +99,9 @@ import Testing
 
     /// The pool wraps, a sample is lost, and the pool is reset: none of that changes the rate.
     @Test(arguments: outputs) func aSamplingRateOfZeroIsDerivedFromThePool(output: UInt32) throws {
-        sender.shard.setFlows([try ActiveFlow("f", value: "last:samplingrate"), try ActiveFlow("frames", value: "frames", t: 1)])
+        sender.shard.setFlows([
+            try ActiveFlow("f", value: "last:samplingrate"), try ActiveFlow("frames", value: "frames", t: 1),
+        ])
         for number: UInt32 in 1...20 where number != 9 {
             let pool = (number < 15 ? UInt32.max - 20_000 : 1 << 31) &+ 4_000 * number
             sender.send(after: 30, .sampled(number, .port(3), input: 3, output: output, rate: 0, pool: pool))

@@ -37,7 +37,8 @@ import Wire
         #expect(try restore(ShardSnapshot(of: sender.shard).pieces, .fifth) == sender.shard.arrivalsOfKeys)
     }
 
-    @Test(arguments: [SnapshotForm.first, .second, .third]) func areNotSentToEarlierReleases(form: SnapshotForm) throws {
+    @Test(arguments: [SnapshotForm.first, .second, .third]) func areNotSentToEarlierReleases(form: SnapshotForm) throws
+    {
         let unknown = form == .third ? ["istrimmed"] : ["istrimmed", "user", "ip6scitag"]
         let expected = sender.shard.arrivalsOfKeys.filter { !unknown.contains($0.key) }
         #expect(try restore(ShardSnapshot(of: sender.shard, form).pieces, form) == expected)

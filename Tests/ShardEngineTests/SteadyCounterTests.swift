@@ -12,7 +12,10 @@ import Testing
         sender.counters(
             .record(
                 "if_counters",
-                ["ifIndex": 4, "ifSpeed": speed, "ifInOctets": octets, "ifInUcastPkts": unicasts, "ifInMulticastPkts": multicasts]))
+                [
+                    "ifIndex": 4, "ifSpeed": speed, "ifInOctets": octets, "ifInUcastPkts": unicasts,
+                    "ifInMulticastPkts": multicasts,
+                ]))
     }
 
     /// Traffic that varies too much to be steady.
@@ -45,7 +48,9 @@ import Testing
     /// The frames freeze, from the start or later. A single leap of the octets is still not a rate.
     @Test(arguments: [0, 5] as [UInt64]) func framesThatFreeze(from: UInt64) {
         for number: UInt64 in 0..<16 {
-            poll(octets: 1 << 40 + 2_000_000_000 * number + (number < 10 ? 0 : 1 << 42), unicasts: 7 + 2_000_000 * min(number, from))
+            poll(
+                octets: 1 << 40 + 2_000_000_000 * number + (number < 10 ? 0 : 1 << 42),
+                unicasts: 7 + 2_000_000 * min(number, from))
             if number > 1 { #expect(sender.number("ifinoctets") == 1e8, "poll \(number)") }
         }
     }
@@ -53,7 +58,8 @@ import Testing
     /// The octets hardly move, leap or fall in every poll, while the frames speed up and wrap.
     @Test(arguments: [64, 1 << 58, 0 &- 1_000] as [UInt64], [0, 5] as [UInt64])
     func octetsThatBreak(step: UInt64, from: UInt64) {
-        var octets: UInt64 = 1 << 40, frames: UInt64 = 1 << 32 - 25_000_000
+        var octets: UInt64 = 1 << 40
+        var frames: UInt64 = 1 << 32 - 25_000_000
         for number: UInt64 in 0..<16 {
             let rate = 100_000 + 1_000 * number
             (octets, frames) = (octets &+ (number < from ? 2_000_000_000 : step), frames + 20 * rate)

@@ -1,5 +1,5 @@
-// Flow samples of the usual kind reach a shard whole. It must learn from them what it learns from samples that come in parts: here
-// from those whose first record is not the packet.
+// Flow samples of the usual kind reach a shard whole. It must learn from them what it learns from samples that come in
+// parts: here from those whose first record is not the packet.
 
 import Bytes
 import DatagramBuilding
@@ -19,7 +19,8 @@ import Testing
     @Test(arguments: Setting.allCases, seeds(3))
     func sameStateAsFromParts(_ setting: Setting, seed: UInt64) throws {
         let note = Comment(rawValue: "\(setting), seed \(seed)")
-        var random = SeededGenerator(seed: seed), now = 1_700_000_000 * second
+        var random = SeededGenerator(seed: seed)
+        var now = 1_700_000_000 * second
         let (whole, inParts) = (try shard(setting), try shard(setting))
         for number: UInt32 in 1...500 {
             now += .random(in: 1...second, using: &random)
@@ -27,7 +28,8 @@ import Testing
             let samples = (0..<UInt32.random(in: 1...12, using: &random)).map { sample(number &* 12 &+ $0, &random) }
             for (shard, place) in [(whole, 0), (inParts, 1)] {
                 let samples = samples.map { $0[place] }
-                let datagram = Datagram(agent: IPAddress(v4: 0xAC10_0002), sequence: number, uptime: 1_000 * number, samples)
+                let datagram = Datagram(
+                    agent: IPAddress(v4: 0xAC10_0002), sequence: number, uptime: 1_000 * number, samples)
                 shard.ingest(datagram.bytes.span.bytes, udpSource: IPAddress(v4: 1), arrival: now, weight: weight)
             }
             guard number % 50 == 0 else { continue }
@@ -47,19 +49,25 @@ import Testing
             return shard
         }
         let further = [
-            ("families", ["if:[first:stack:.:ip:ip6]:ip:ipsource:ip6source", "or:tcpdestinationport:udpdestinationport"]),
-            ("six", ["ip6source", "ip6destination"]), ("ports", ["macsource", "udpsourceport"]), ("vlans", ["vlan", "ipsource"]),
+            (
+                "families",
+                ["if:[first:stack:.:ip:ip6]:ip:ipsource:ip6source", "or:tcpdestinationport:udpdestinationport"]
+            ),
+            ("six", ["ip6source", "ip6destination"]), ("ports", ["macsource", "udpsourceport"]),
+            ("vlans", ["vlan", "ipsource"]),
         ]
         shard.setFlows(
             try shard.flows
                 + further.map { name, keys in
                     let definition = FlowDefinition(keys: keys, value: "bytes")
-                    return ActiveFlow(name: name, compiled: try CompiledFlow(definition, environment: FlowEnvironment(seed: 1)))
+                    return ActiveFlow(
+                        name: name, compiled: try CompiledFlow(definition, environment: FlowEnvironment(seed: 1)))
                 })
         return shard
     }
 
-    /// - Returns: a sample with its packet first, and with its packet last. Samples without a packet are the same twice.
+    /// - Returns: a sample with its packet first, and with its packet last. Samples without a packet are the same
+    ///   twice.
     private func sample(_ number: UInt32, _ random: inout SeededGenerator) -> [Framed] {
         let port = DataSource.port(.random(in: 1...4, using: &random))
         switch Int.random(in: 0..<16, using: &random) {
@@ -67,7 +75,8 @@ import Testing
         case 1: return Array(repeating: namedFlow(number), count: 2)
         default: break
         }
-        let bytes = packet(&random), frameBytes = UInt32.random(in: 0...1_500, using: &random)
+        let bytes = packet(&random)
+        let frameBytes = UInt32.random(in: 0...1_500, using: &random)
         let header = Framed(1) { record in
             for field in [1, frameBytes, 4, UInt32(bytes.count)] { record.u32(field) }
             record.fixed(bytes)
@@ -77,7 +86,9 @@ import Testing
             random.chance(3)
             ? Framed(3) { for field in [90, 6, 7, 8, 9, 10, 0, tag] { $0.u32(field) } }
             : Framed(1001) { for field in [tag, 0, tag, 0] { $0.u32(field) } }
-        return [[header, further], [further, header]].map { .flow(number, port, rate: 100 * tag, pool: number &* 100, $0) }
+        return [[header, further], [further, header]].map {
+            .flow(number, port, rate: 100 * tag, pool: number &* 100, $0)
+        }
     }
 
     private func namedFlow(_ number: UInt32) -> Framed {
@@ -99,12 +110,15 @@ import Testing
             case 1..<4: (17, udp(ports.0, ports.1, zeros(20)))
             default: (6, tcp(ports.0, ports.1, zeros(20)))
             }
-        let isIPv6 = random.chance(3), type = isIPv6 ? 0x86DD : 0x0800
+        let isIPv6 = random.chance(3)
+        let type = isIPv6 ? 0x86DD : 0x0800
         var packet = isIPv6 ? ipv6(number, payload) : ipv4(number, payload)
         // The last byte of the sender's address.
         packet[isIPv6 ? 23 : 15] = .random(in: 1...30, using: &random)
         let sender: Octets = macB.dropLast() + [packet[isIPv6 ? 23 : 15]]
-        let frame = random.chance(3) ? ethernet(0x8100, vlan(7, type, packet), from: sender) : ethernet(type, packet, from: sender)
+        let frame =
+            random.chance(3)
+            ? ethernet(0x8100, vlan(7, type, packet), from: sender) : ethernet(type, packet, from: sender)
         return random.chance(8) ? Octets(frame.prefix(.random(in: 0...frame.count, using: &random))) : frame
     }
 }

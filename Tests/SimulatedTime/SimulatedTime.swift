@@ -18,15 +18,21 @@ package final class SimulatedTime: Sendable {
 
     package var now: Int64 { start + state.withLock { $0.elapsed.nanoseconds } }
 
-    package var clock: JobClock { JobClock(now: { self.now }, elapsed: { self.state.withLock { $0.elapsed } }, sleep: sleep) }
+    package var clock: JobClock {
+        JobClock(now: { self.now }, elapsed: { self.state.withLock { $0.elapsed } }, sleep: sleep)
+    }
 
     /// The remaining time of each task that sleeps, the shortest first.
-    package var sleepers: [Duration] { state.withLock { state in state.sleepers.values.map { $0.end - state.elapsed }.sorted() } }
+    package var sleepers: [Duration] {
+        state.withLock { state in state.sleepers.values.map { $0.end - state.elapsed }.sorted() }
+    }
 
     package func advance(seconds: Double) {
         let due = state.withLock { state in
             state.elapsed += .seconds(seconds)
-            return state.sleepers.filter { $0.value.end <= state.elapsed }.keys.compactMap { state.sleepers.removeValue(forKey: $0) }
+            return state.sleepers.filter { $0.value.end <= state.elapsed }.keys.compactMap {
+                state.sleepers.removeValue(forKey: $0)
+            }
         }
         for sleeper in due { sleeper.wake.finish() }
     }

@@ -42,7 +42,9 @@ import Testing
     }
 
     @Test func abandonedComputationsEndOrNeverBegin() async throws {
-        let running = try await request("a"), queued = try await request("a", count: 200), shared = try await request("b", count: 2)
+        let running = try await request("a")
+        let queued = try await request("a", count: 200)
+        let shared = try await request("b", count: 2)
         for task in queued + [shared[0]] + running {
             task.cancel()
             await #expect(throws: CancellationError.self) { try await task.value }

@@ -37,7 +37,8 @@ private final class Election: Sendable {
     }
 
     @Test func aFailedJobKeepsItsScheduleAndIsLoggedOnce() async throws {
-        let supervisor = supervisor(), start = time.now
+        let supervisor = supervisor()
+        let start = time.now
         supervisor.start([
             Job("flaky", every: .seconds(10)) { _ in
                 trace.add("run")
@@ -116,8 +117,11 @@ private final class Election: Sendable {
                     trace.add($0.isStepped ? "\(name) \($0.dataTime() / 1_000_000)" : "\(name) live")
                 }
             })
-        for milliseconds: Int64 in [0, 200, 400, 600, 800, 1000, 1200, 100] { await supervisor.step(to: milliseconds * 1_000_000) }
-        #expect(trace.all == ["slow 0", "fast 0", "fast 400", "fast 800", "slow 1000", "fast 1200", "slow 100", "fast 100"])
+        for milliseconds: Int64 in [0, 200, 400, 600, 800, 1000, 1200, 100] {
+            await supervisor.step(to: milliseconds * 1_000_000)
+        }
+        #expect(
+            trace.all == ["slow 0", "fast 0", "fast 400", "fast 800", "slow 1000", "fast 1200", "slow 100", "fast 100"])
         supervisor.endStepping()
         await supervisor.step(to: .max)
         try #require(try await comesTrue { time.sleepers.count == 2 })

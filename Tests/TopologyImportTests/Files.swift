@@ -62,10 +62,13 @@ enum Files {
         """
     static let netBoxAPI = """
         {"count": 3, "next": null, "results": [
-         {"id": 1, "a_terminations": \(termination("leaf1", "swp49")), "b_terminations": \(termination("spine1", "Ethernet1/1")),
+         {"id": 1, "a_terminations": \(termination("leaf1", "swp49")), "b_terminations": \
+        \(termination("spine1", "Ethernet1/1")),
           "status": {"value": "connected"}},
-         {"id": 2, "a_terminations": \(termination("leaf1", "swp50")), "b_terminations": \(termination("spine1", "Ethernet1/2"))},
-         {"id": 3, "a_terminations": \(termination("leaf1", "swp1")), "b_terminations": \(termination("panel", "1", "dcim.frontport"))}]}
+         {"id": 2, "a_terminations": \(termination("leaf1", "swp50")), "b_terminations": \
+        \(termination("spine1", "Ethernet1/2"))},
+         {"id": 3, "a_terminations": \(termination("leaf1", "swp1")), "b_terminations": \
+        \(termination("panel", "1", "dcim.frontport"))}]}
         """
     static let lldp = """
         {"lldp": {"interface": [
@@ -77,7 +80,8 @@ enum Files {
          {"swp50": \(neighbor("spine1", "mac", "02:00:00:00:00:03", description: "Ethernet1/2"))}]}}
         """
     static let lldpJSON0 = """
-        {"lldp": [{"interface": [\(json0Interface("swp49", "Ethernet1/1")), \(json0Interface("swp50", "Ethernet1/2"))]}]}
+        {"lldp": [{"interface": [\(json0Interface("swp49", "Ethernet1/1")), \
+        \(json0Interface("swp50", "Ethernet1/2"))]}]}
         """
 
     static let all = [
@@ -88,10 +92,14 @@ enum Files {
         "pasted YAML": "```yaml\n\(containerlab)```".replacing(" ", with: "\u{A0}"),
     ]
 
-    static func neighbor(_ system: String?, _ type: String, _ id: String, description: String? = nil, via: String = "LLDP") -> String {
+    static func neighbor(
+        _ system: String?, _ type: String, _ id: String, description: String? = nil, via: String = "LLDP"
+    ) -> String {
         let chassis = #"{"id": {"type": "mac", "value": "02:00:00:00:00:01"}}"#
-        let named = system.map { #"{"\#($0)": \#(chassis)}"# } ?? chassis, text = description.map { "\"\($0)\"" } ?? "null"
-        return #"{"via": "\#(via)", "chassis": \#(named), "port": {"id": {"type": "\#(type)", "value": "\#(id)"}, "descr": \#(text)}}"#
+        let named = system.map { #"{"\#($0)": \#(chassis)}"# } ?? chassis
+        let text = description.map { "\"\($0)\"" } ?? "null"
+        return
+            #"{"via": "\#(via)", "chassis": \#(named), "port": {"id": {"type": "\#(type)", "value": "\#(id)"}, "descr": \#(text)}}"#
     }
 
     private static func termination(_ device: String, _ name: String, _ type: String = "dcim.interface") -> String {
@@ -100,7 +108,8 @@ enum Files {
 
     private static func json0Interface(_ port: String, _ remote: String) -> String {
         """
-        {"name": "\(port)", "via": "LLDP", "chassis": [{"id": [{"type": "mac", "value": "x"}], "name": [{"value": "spine1"}]}],
+        {"name": "\(port)", "via": "LLDP", "chassis": [{"id": [{"type": "mac", "value": "x"}], "name": [{"value": \
+        "spine1"}]}],
          "port": [{"id": [{"type": "mac", "value": "02:00:00:00:00:04"}], "descr": [{"value": "\(remote)"}]}]}
         """
     }

@@ -6,14 +6,20 @@ import NetworkTopology
 import Testing
 import TopologyImport
 
-private func imported(_ bytes: some Sequence<UInt8>, node: String? = "leaf1", into base: Topology = .empty) throws -> Topology {
-    let document = try TopologyFile(Array(bytes), format: nil, node: node).document(addingTo: base) { $0.hasPrefix("server") }
+private func imported(_ bytes: some Sequence<UInt8>, node: String? = "leaf1", into base: Topology = .empty) throws
+    -> Topology
+{
+    let document = try TopologyFile(Array(bytes), format: nil, node: node).document(addingTo: base) {
+        $0.hasPrefix("server")
+    }
     var warnings: [DefinitionWarning] = []
     return try Topology(json: document, &warnings)
 }
 
 extension Topology {
-    fileprivate var cables: Set<String> { Set(links.map { "\($0.end1.node):\($0.end1.port) \($0.end2.node):\($0.end2.port)" }) }
+    fileprivate var cables: Set<String> {
+        Set(links.map { "\($0.end1.node):\($0.end1.port) \($0.end2.node):\($0.end2.port)" })
+    }
 }
 
 enum Encoding: CaseIterable {
@@ -23,7 +29,8 @@ enum Encoding: CaseIterable {
         switch self {
         case .utf8: Array(text.utf8)
         case .utf8WithMark: Array(("\u{FEFF}" + text.replacing("\n", with: "\r\n")).utf8)
-        case .utf16: ("\u{FEFF}" + text.replacing("\n", with: "\r\n")).utf16.flatMap { [UInt8($0 & 0xFF), UInt8($0 >> 8)] }
+        case .utf16:
+            ("\u{FEFF}" + text.replacing("\n", with: "\r\n")).utf16.flatMap { [UInt8($0 & 0xFF), UInt8($0 >> 8)] }
         case .latin1: text.replacing("\n", with: "\r").unicodeScalars.map { UInt8($0.value) }
         }
     }
@@ -55,7 +62,9 @@ private let malformed: [(text: String, error: String)] = [
 ]
 
 @Suite struct ImportTests {
-    @Test(arguments: Files.all.keys.sorted(), Encoding.allCases) func formatIsRecognized(name: String, encoding: Encoding) throws {
+    @Test(arguments: Files.all.keys.sorted(), Encoding.allCases) func formatIsRecognized(
+        name: String, encoding: Encoding
+    ) throws {
         #expect(try imported(encoding.bytes(of: try #require(Files.all[name]))).cables == Files.links)
     }
 
@@ -63,11 +72,15 @@ private let malformed: [(text: String, error: String)] = [
         let warnings = try TopologyFile(
             Array((Files.netBoxView + "6,,swp54,Ethernet1/4,Planned,,leaf1,spine1,R1").utf8), format: nil, node: nil
         ).warnings
-        #expect(warnings.map { $0.prefix { $0 != "," } } == ["line 4 and 1 more: skipped", "line 5: skipped", "line 6: skipped"])
+        #expect(
+            warnings.map { $0.prefix { $0 != "," } } == [
+                "line 4 and 1 more: skipped", "line 5: skipped", "line 6: skipped",
+            ])
     }
 
     @Test func theViewFromTheOtherSideAddsNothing() throws {
-        let other = #"{"lldp": {"interface": {"Ethernet1/1": \#(Files.neighbor("Leaf1.example.com", "ifname", "swp49"))}}}"#
+        let other =
+            #"{"lldp": {"interface": {"Ethernet1/1": \#(Files.neighbor("Leaf1.example.com", "ifname", "swp49"))}}}"#
         #expect(try imported(other.utf8, node: "spine1", into: imported(Files.lldp.utf8)).cables == Files.links)
     }
 
@@ -82,9 +95,11 @@ private let malformed: [(text: String, error: String)] = [
             Files.neighbor("spine1", "local", "518", description: "swp2"),
             Files.neighbor("spine2", "mac", "02:00:00:00:00:03", description: "to leaf1"),
             Files.neighbor("spine2", "mac", "02:00:00:00:00:04", description: "leaf1:swp4"),
-            Files.neighbor("spine2", "ifalias", "uplink1"), Files.neighbor("server", "mac", "02:00:00:00:00:05", description: "enp3s0f1np1")
+            Files.neighbor("spine2", "ifalias", "uplink1"),
+            Files.neighbor("server", "mac", "02:00:00:00:00:05", description: "enp3s0f1np1")
         )
-        let topology = try imported(file), warnings = try TopologyFile(file, format: nil, node: "leaf1").warnings
+        let topology = try imported(file)
+        let warnings = try TopologyFile(file, format: nil, node: "leaf1").warnings
         #expect(topology.cables == ["leaf1:swp1 spine1:513", "leaf1:swp2 spine1:518"])
         #expect(topology.node(named: "spine1")?.ports.map(\.ifIndex) == [513, 518])
         #expect(warnings.count == 1 && warnings[0].contains("and 2 more: skipped"))
@@ -96,7 +111,8 @@ private let malformed: [(text: String, error: String)] = [
         var warnings: [DefinitionWarning] = []
         let first = try Topology(json: file.document(addingTo: .empty, excluding: { _ in false }), &warnings)
         let second = try Topology(
-            json: file.document(addingTo: first, interfaces: { $0 == "spine1" ? known : [] }, excluding: { _ in false }), &warnings)
+            json: file.document(
+                addingTo: first, interfaces: { $0 == "spine1" ? known : [] }, excluding: { _ in false }), &warnings)
         #expect(second.cables == ["leaf1:swp1 spine1:et-0/0/0"] && second.node(named: "spine1")?.ports.isEmpty == true)
     }
 
@@ -109,7 +125,10 @@ private let malformed: [(text: String, error: String)] = [
         let document = try TopologyFile(file, format: nil, node: "leaf1")
             .document(addingTo: .empty, interfaces: { $0 == "spine1" ? known : [] }, excluding: { _ in false })
         var warnings: [DefinitionWarning] = []
-        #expect(try Topology(json: document, &warnings).cables == ["leaf1:swp1 spine1:et-0/0/0", "leaf1:swp2 spine1:Ethernet0"])
+        #expect(
+            try Topology(json: document, &warnings).cables == [
+                "leaf1:swp1 spine1:et-0/0/0", "leaf1:swp2 spine1:Ethernet0",
+            ])
     }
 
     @Test func containerlabKindsNumberTheirPorts() throws {
@@ -123,7 +142,8 @@ private let malformed: [(text: String, error: String)] = [
     }
 
     @Test func mergingMovesACable() throws {
-        let moved = try imported("node1,port1,node2,port2\nleaf1,swp50,spine2,swp1".utf8, into: imported(Files.lldp.utf8))
+        let moved = try imported(
+            "node1,port1,node2,port2\nleaf1,swp50,spine2,swp1".utf8, into: imported(Files.lldp.utf8))
         #expect(moved.cables == ["leaf1:swp49 spine1:Ethernet1/1", "leaf1:swp50 spine2:swp1"])
     }
 
@@ -144,8 +164,12 @@ private let malformed: [(text: String, error: String)] = [
     }
 
     @Test func nestedAliasesAreBounded() throws {
-        let levels = (1...9).map { "l\($0): &l\($0) [\(Array(repeating: "*l\($0 - 1)", count: 10).joined(separator: ","))]\n" }
-        let error = try #require(throws: ImportError.self) { try imported(("l0: &l0 x\n" + levels.joined() + Files.containerlab).utf8) }
+        let levels = (1...9).map {
+            "l\($0): &l\($0) [\(Array(repeating: "*l\($0 - 1)", count: 10).joined(separator: ","))]\n"
+        }
+        let error = try #require(throws: ImportError.self) {
+            try imported(("l0: &l0 x\n" + levels.joined() + Files.containerlab).utf8)
+        }
         #expect(error.description.contains("too large when its aliases are expanded"))
     }
 }

@@ -17,7 +17,10 @@ private func withOpenSSLServer(
     let process = Process()
     process.executableURL = URL(fileURLWithPath: "/usr/bin/env")
     process.arguments =
-        ["openssl", "s_server", "-accept", "127.0.0.1:0", "-www", "-cert", files.certificatePath, "-key", files.keyPath] + options
+        [
+            "openssl", "s_server", "-accept", "127.0.0.1:0", "-www", "-cert", files.certificatePath, "-key",
+            files.keyPath,
+        ] + options
     process.standardOutput = FileHandle(forWritingAtPath: output)
     process.standardInput = FileHandle.nullDevice
     process.standardError = FileHandle.nullDevice
@@ -26,7 +29,10 @@ private func withOpenSSLServer(
     var port: Substring?
     _ = try await comesTrue {
         let text = try String(contentsOfFile: output, encoding: .utf8)
-        port = text.split(separator: "\n").first { $0.hasPrefix("ACCEPT 127.0.0.1:") && text.hasSuffix("\n") }?.split(separator: ":").last
+        port =
+            text.split(separator: "\n").first { $0.hasPrefix("ACCEPT 127.0.0.1:") && text.hasSuffix("\n") }?.split(
+                separator: ":"
+            ).last
         return port != nil
     }
     try await body(String(try #require(port)))
@@ -53,14 +59,19 @@ private func withOpenSSLServer(
             func expectFailure(_ files: PeerTLS, authorities: String?, _ cause: String) async throws {
                 try await withOpenSSLServer(files, in: directory) { port in
                     let client = try OutboundHTTPClient(authoritiesFile: authorities, isDirect: true)
-                    let error = await #expect(throws: OutboundError.self) { try await client.send("https://127.0.0.1:\(port)/") }
+                    let error = await #expect(throws: OutboundError.self) {
+                        try await client.send("https://127.0.0.1:\(port)/")
+                    }
                     #expect(error?.reason == .tls && error?.description.contains(cause) == true, "\(error as Any)")
                 }
             }
             try await expectFailure(
-                certificates.sign("elsewhere", names: "DNS:localhost"), authorities: certificates.authority, "subject name")
-            try await expectFailure(certificates.sign("expired", days: -1), authorities: certificates.authority, "certificate has expired")
-            try await expectFailure(certificates.sign("stranger"), authorities: nil, "unable to get local issuer certificate")
+                certificates.sign("elsewhere", names: "DNS:localhost"), authorities: certificates.authority,
+                "subject name")
+            try await expectFailure(
+                certificates.sign("expired", days: -1), authorities: certificates.authority, "certificate has expired")
+            try await expectFailure(
+                certificates.sign("stranger"), authorities: nil, "unable to get local issuer certificate")
         }
     }
 
@@ -71,17 +82,21 @@ private func withOpenSSLServer(
             let client = try await certificates.sign("client")
             let context = try await TLSContext(certificates.sign("server"), side: .server)
             let file = certificates.path("file")
-            try Data((0..<5_000_000).map { UInt8(truncatingIfNeeded: $0 &* 7 >> 3) }).write(to: URL(fileURLWithPath: file))
+            try Data((0..<5_000_000).map { UInt8(truncatingIfNeeded: $0 &* 7 >> 3) }).write(
+                to: URL(fileURLWithPath: file))
             let listener = try await ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
                 .childChannelInitializer { channel in
                     channel.eventLoop.makeCompletedFuture {
-                        try channel.pipeline.syncOperations.addHandlers([try TLSHandler(context), Echo(byteCount: 5_000_000)])
+                        try channel.pipeline.syncOperations.addHandlers([
+                            try TLSHandler(context), Echo(byteCount: 5_000_000),
+                        ])
                     }
                 }
                 .bind(host: "127.0.0.1", port: 0).get()
             let port = try #require(listener.localAddress?.port)
             let command = """
-                openssl s_client -quiet -verify_return_error -connect 127.0.0.1:\(port) -CAfile \(client.trustRootsPath ?? "") \
+                openssl s_client -quiet -verify_return_error -connect 127.0.0.1:\(port) -CAfile \
+                \(client.trustRootsPath ?? "") \
                 -cert \(client.certificatePath) -key \(client.keyPath) <\(file) 2>\(file).errors | cmp - \(file)
                 """
             let result = try await run("sh", ["-c", command])

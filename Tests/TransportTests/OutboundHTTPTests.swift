@@ -1,4 +1,5 @@
-// The HTTP client against Transport's server and faulty ones: complete and partial responses, connection reuse, deadlines.
+// The HTTP client against Transport's server and faulty ones: complete and partial responses, connection reuse,
+// deadlines.
 
 import FairWaiting
 import NIOCore
@@ -21,7 +22,8 @@ extension OutboundResponse {
 
 extension OutboundHTTPClient {
     func send(
-        _ url: String, method: String = "GET", bytesMax: Int = 1 << 20, _ change: (inout OutboundRequest) -> Void = { _ in }
+        _ url: String, method: String = "GET", bytesMax: Int = 1 << 20,
+        _ change: (inout OutboundRequest) -> Void = { _ in }
     ) async throws(OutboundError) -> OutboundResponse {
         var request = OutboundRequest(url, method: method, timeout: 600, responseBytesMax: bytesMax)
         change(&request)
@@ -87,7 +89,8 @@ extension OutboundHTTPClient {
     }
 
     @Test func directRequestsAreNotRedirected() async throws {
-        try await ScriptedServer.run(.init("HTTP/1.1 307 X\r\nlocation: /other\r\ncontent-length: 0\r\n\r\n")) { server in
+        try await ScriptedServer.run(.init("HTTP/1.1 307 X\r\nlocation: /other\r\ncontent-length: 0\r\n\r\n")) {
+            server in
             let status = try await client.send(server.url).status
             #expect(status == 307)
         }
@@ -98,7 +101,8 @@ extension OutboundHTTPClient {
         for offset in 1..<text.utf8.count {
             try await ScriptedServer.run(.init(text).split(at: offset)) { server in
                 let response = try await client.send(server.url)
-                #expect((response.status, response.headers.last?.value, response.text) == (200, "b", "abcde"), "\(offset)")
+                #expect(
+                    (response.status, response.headers.last?.value, response.text) == (200, "b", "abcde"), "\(offset)")
             }
         }
     }
@@ -137,7 +141,9 @@ extension OutboundHTTPClient {
 
     @Test func aSufficientPartEndsTheRequest() async throws {
         try await withServer { server in
-            let part = try await client.send("http://127.0.0.1:\(server.port)/megabytes?1000000") { $0.isSufficient = { $0.count > 5000 } }
+            let part = try await client.send("http://127.0.0.1:\(server.port)/megabytes?1000000") {
+                $0.isSufficient = { $0.count > 5000 }
+            }
             #expect(part.status == 200 && part.body.count > 5000)
             await server.responder.cancelled.wait()
         }
@@ -165,7 +171,9 @@ extension OutboundHTTPClient {
             for url in ["", rest, "gopher://" + rest, "http://\(rest)\r\nx: y", "http://\(rest) HTTP/1.1"] {
                 #expect(await failure { try await client.send(url) } == .other, "\(url)")
             }
-            #expect(await failure { try await client.send("http://" + rest) { $0.headers = [("x", "a\r\ny: b")] } } == .other)
+            #expect(
+                await failure { try await client.send("http://" + rest) { $0.headers = [("x", "a\r\ny: b")] } }
+                    == .other)
             for method in ["GET /other", "connect"] {
                 #expect(await failure { try await client.send("http://" + rest, method: method) } == .other)
             }

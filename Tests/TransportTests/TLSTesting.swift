@@ -15,7 +15,8 @@ struct TestCertificates {
     init(_ name: String = "authority", in parent: String) async throws {
         directory = "\(parent)/\(name)"
         try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
-        try await openssl(["req", "-x509", "-out", path("ca.pem"), "-days", "2", "-subj", "/CN=\(name)"] + newKey("ca"))
+        try await openssl(
+            ["req", "-x509", "-out", path("ca.pem"), "-days", "2", "-subj", "/CN=\(name)"] + newKey("ca"))
     }
 
     var authority: String { path("ca.pem") }
@@ -28,25 +29,31 @@ struct TestCertificates {
     ///   - roots: the authority that its owner trusts; this one if nil.
     ///   - rsaBits: the length of an RSA key; nil for an elliptic curve.
     func sign(
-        _ name: String, names: String = "DNS:localhost,IP:127.0.0.1", days: Int = 2, isAuthority: Bool = false, by issuer: String = "ca",
+        _ name: String, names: String = "DNS:localhost,IP:127.0.0.1", days: Int = 2, isAuthority: Bool = false,
+        by issuer: String = "ca",
         trusting roots: TestCertificates? = nil, rsaBits: Int? = nil
     ) async throws -> PeerTLS {
         try await openssl(
             [
-                "req", "-out", path("\(name).csr"), "-subj", "/CN=\(name)", "-addext", "subjectAltName=\(names)", "-addext",
+                "req", "-out", path("\(name).csr"), "-subj", "/CN=\(name)", "-addext", "subjectAltName=\(names)",
+                "-addext",
                 "basicConstraints=CA:\(isAuthority)",
             ] + newKey(name, rsaBits: rsaBits))
         try await openssl([
-            "x509", "-req", "-in", path("\(name).csr"), "-CA", path("\(issuer).pem"), "-CAkey", path("\(issuer).key"), "-CAcreateserial",
+            "x509", "-req", "-in", path("\(name).csr"), "-CA", path("\(issuer).pem"), "-CAkey", path("\(issuer).key"),
+            "-CAcreateserial",
             "-copy_extensions", "copy", "-days", "\(days)", "-out", path("\(name).pem"),
         ])
-        return PeerTLS(certificatePath: path("\(name).pem"), keyPath: path("\(name).key"), trustRootsPath: (roots ?? self).authority)
+        return PeerTLS(
+            certificatePath: path("\(name).pem"), keyPath: path("\(name).key"),
+            trustRootsPath: (roots ?? self).authority)
     }
 
     func path(_ file: String) -> String { "\(directory)/\(file)" }
 
     private func newKey(_ name: String, rsaBits: Int? = nil) -> [String] {
-        let kind = rsaBits.map { ["-newkey", "rsa:\($0)"] } ?? ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1"]
+        let kind =
+            rsaBits.map { ["-newkey", "rsa:\($0)"] } ?? ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1"]
         return kind + ["-nodes", "-keyout", path("\(name).key")]
     }
 }
@@ -125,7 +132,9 @@ struct TLSLink {
             for (from, to) in [(client, server), (server, client)] {
                 while var bytes = try from.channel.readOutbound(as: ByteBuffer.self) {
                     hasMoved = true
-                    while bytes.readableBytes > 0, var piece = bytes.readSlice(length: min(pieceBytes, bytes.readableBytes)) {
+                    while bytes.readableBytes > 0,
+                        var piece = bytes.readSlice(length: min(pieceBytes, bytes.readableBytes))
+                    {
                         spoil(&piece)
                         if to.channel.isActive { try to.channel.writeInbound(piece) }
                     }

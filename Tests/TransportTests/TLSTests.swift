@@ -9,7 +9,9 @@ import Testing
 @testable import Transport
 
 @Suite(.timeLimit(.minutes(15)), .enabled(if: hasOpenSSL, "openssl is not installed")) struct TLSTests {
-    private func withCertificates(_ body: (TestCertificates, _ client: PeerTLS, _ server: PeerTLS) async throws -> Void) async throws {
+    private func withCertificates(_ body: (TestCertificates, _ client: PeerTLS, _ server: PeerTLS) async throws -> Void)
+        async throws
+    {
         try await withTemporaryDirectory { directory in
             let certificates = try await TestCertificates(in: directory)
             try await body(certificates, certificates.sign("client"), certificates.sign("server"))
@@ -22,7 +24,9 @@ import Testing
             let (question, answer) = (String(repeating: "?", count: 20_000), String(repeating: "!", count: 40_000))
             link.client.send(question)  // before the handshake
             link.server.heard.answer = { context, _ in
-                if link.server.heard.text == question { context.writeAndFlush(NIOAny(ByteBuffer(string: answer)), promise: nil) }
+                if link.server.heard.text == question {
+                    context.writeAndFlush(NIOAny(ByteBuffer(string: answer)), promise: nil)
+                }
             }
             try link.carry(pieceBytes: pieceBytes)
             #expect(link.server.heard.text == question)
@@ -37,7 +41,8 @@ import Testing
         }
     }
 
-    /// Whatever happens to the bytes on their way: what arrives is the beginning of what was sent, and each side tells of one error.
+    /// Whatever happens to the bytes on their way: what arrives is the beginning of what was sent, and each side tells
+    /// of one error.
     @Test func spoiltBytes() async throws {
         try await withCertificates { _, client, server in
             let contexts = (try TLSContext(client, side: .client), try TLSContext(server, side: .server))
@@ -55,7 +60,8 @@ import Testing
                     defer { position += piece.readableBytes }
                     guard (position..<position + piece.readableBytes).contains(place) else { return }
                     if round % 2 == 0 {
-                        piece.setInteger(UInt8.random(in: 0...255, using: &random), at: piece.readerIndex + place - position)
+                        piece.setInteger(
+                            UInt8.random(in: 0...255, using: &random), at: piece.readerIndex + place - position)
                     } else {
                         piece = ByteBuffer(bytes: random.bytes(piece.readableBytes))
                     }
@@ -127,7 +133,9 @@ import Testing
             try peer.receive(ByteBuffer(), into: &nothing)
             while !peer.isReady {
                 try end.channel.writeInbound(peer.takeOutput())
-                while let bytes = try end.channel.readOutbound(as: ByteBuffer.self) { try peer.receive(bytes, into: &nothing) }
+                while let bytes = try end.channel.readOutbound(as: ByteBuffer.self) {
+                    try peer.receive(bytes, into: &nothing)
+                }
             }
             try end.channel.writeInbound(peer.takeOutput())
             end.channel.isWritable = false
@@ -145,16 +153,20 @@ import Testing
 
     @Test func names() async throws {
         try await withCertificates { certificates, client, _ in
-            let server = try await certificates.sign("names", names: "DNS:a.test,DNS:*.b.test,DNS:c*.test,IP:127.0.0.1,IP:::1")
+            let server = try await certificates.sign(
+                "names", names: "DNS:a.test,DNS:*.b.test,DNS:c*.test,IP:127.0.0.1,IP:::1")
             for (name, isRight) in [
-                ("a.test", true), ("A.TEST", true), ("a.test.", true), ("x.b.test", true), ("127.0.0.1", true), ("::1", true),
-                ("b.test", false), ("x.y.b.test", false), ("cd.test", false), ("127.0.0.2", false), ("::2", false), ("names", false),
+                ("a.test", true), ("A.TEST", true), ("a.test.", true), ("x.b.test", true), ("127.0.0.1", true),
+                ("::1", true),
+                ("b.test", false), ("x.y.b.test", false), ("cd.test", false), ("127.0.0.2", false), ("::2", false),
+                ("names", false),
             ] {
                 let link = try TLSLink(client, server, serverName: name)
                 link.server.send("hello")
                 try link.carry()
                 #expect(link.client.heard.text == (isRight ? "hello" : ""), "\(name)")
-                #expect(link.client.heard.errors.allSatisfy { "\($0)".contains("mismatch") }, "\(link.client.heard.errors)")
+                #expect(
+                    link.client.heard.errors.allSatisfy { "\($0)".contains("mismatch") }, "\(link.client.heard.errors)")
                 #expect(link.client.heard.errors.isEmpty == isRight, "\(name)")
             }
         }
@@ -164,10 +176,13 @@ import Testing
         try await withCertificates { certificates, client, server in
             let expired = try await certificates.sign("expired", days: -1)
             for (link, why) in [
-                (try TLSLink(client, expired), "certificate has expired"), (try TLSLink(expired, server), "CERTIFICATE_EXPIRED"),
+                (try TLSLink(client, expired), "certificate has expired"),
+                (try TLSLink(expired, server), "CERTIFICATE_EXPIRED"),
             ] {
                 try link.carry()
-                #expect(link.client.heard.errors.count == 1 && "\(link.client.heard.errors)".contains(why), "\(link.client.heard.errors)")
+                #expect(
+                    link.client.heard.errors.count == 1 && "\(link.client.heard.errors)".contains(why),
+                    "\(link.client.heard.errors)")
                 #expect(link.server.heard.errors.count == 1 && link.server.heard.errors.allSatisfy(isTLSFailure))
             }
         }
@@ -177,7 +192,8 @@ import Testing
     @Test func shortKeys() async throws {
         try await withTemporaryDirectory { directory in
             let certificates = try await TestCertificates(in: directory)
-            let link = try await TLSLink(certificates.sign("client", rsaBits: 1024), certificates.sign("server", rsaBits: 1024))
+            let link = try await TLSLink(
+                certificates.sign("client", rsaBits: 1024), certificates.sign("server", rsaBits: 1024))
             link.client.send("hello")
             try link.carry()
             #expect(link.server.heard.text == "hello" && link.server.heard.errors == [])
@@ -237,16 +253,24 @@ import Testing
             #expect(
                 complaint { $0.keyPath = server.keyPath }
                     == "the private key \(server.keyPath) does not match the certificate \(client.certificatePath)")
-            #expect(complaint { $0.keyPath = other } == "the private key \(other) does not match the certificate \(client.certificatePath)")
-            #expect(complaint { $0.keyPath = locked } == "\(locked): the key is encrypted: store it without a passphrase")
+            #expect(
+                complaint { $0.keyPath = other }
+                    == "the private key \(other) does not match the certificate \(client.certificatePath)")
+            #expect(
+                complaint { $0.keyPath = locked } == "\(locked): the key is encrypted: store it without a passphrase")
             #expect(complaint { $0.keyPath = "nowhere" } == "nowhere: No such file or directory")
             let truncated = "\(half): the file is truncated: its -----END line is missing or damaged"
             let format = "found: expected PEM, an ASCII file with a -----BEGIN line"
             #expect(complaint { $0.certificatePath = half } == truncated)
             #expect(complaint { $0.trustRootsPath = half } == truncated)
-            #expect(complaint { $0.trustRootsPath = client.keyPath } == "\(client.keyPath): no valid certificate \(format)")
-            #expect(complaint { $0.certificatePath = client.keyPath } == "\(client.keyPath): no valid certificate \(format)")
-            #expect(complaint { $0.keyPath = client.certificatePath } == "\(client.certificatePath): no valid private key \(format)")
+            #expect(
+                complaint { $0.trustRootsPath = client.keyPath } == "\(client.keyPath): no valid certificate \(format)")
+            #expect(
+                complaint { $0.certificatePath = client.keyPath } == "\(client.keyPath): no valid certificate \(format)"
+            )
+            #expect(
+                complaint { $0.keyPath = client.certificatePath }
+                    == "\(client.certificatePath): no valid private key \(format)")
         }
     }
 }

@@ -1,8 +1,8 @@
 import Queries
 import Wire
 
-/// A part of an answer, equal only to one with the same bits: a text, whose numbers have full precision, or a row. Rows are not turned
-/// into text unless a test fails, since reflection would take longer than the queries.
+/// A part of an answer, equal only to one with the same bits: a text, whose numbers have full precision, or a row. Rows
+/// are not turned into text unless a test fails, since reflection would take longer than the queries.
 struct AnswerLine: Equatable, ExpressibleByStringInterpolation, CustomStringConvertible {
     private let text: String
     private var row: Row?

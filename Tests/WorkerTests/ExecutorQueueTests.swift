@@ -37,7 +37,8 @@ import Worker
             let bytes = Datagram(agent: IPAddress(v4: agent), sequence: 1, uptime: 1_000, []).bytes
             UnsafeMutableRawBufferPointer(rebasing: batch.writableBytes[(index << 10)...]).copyBytes(from: bytes)
             batch.envelopes.append(
-                Envelope(offset: index << 10, byteCount: bytes.count, udpSource: IPAddress(v4: 1), arrival: time, shard: 0))
+                Envelope(
+                    offset: index << 10, byteCount: bytes.count, udpSource: IPAddress(v4: 1), arrival: time, shard: 0))
         }
         batch.whenFinished = { [finished] in finished.count.add(1, ordering: .relaxed) }
         batch.isDeferrable = true
@@ -56,7 +57,8 @@ import Worker
     @Test func historyQueriesSeeWaitingDatagrams() async throws {
         defer { stop() }
         history.store.beginHolding([0], .original)
-        let host = try #require(pool.history), second: Int64 = 1_000_000_000
+        let host = try #require(pool.history)
+        let second: Int64 = 1_000_000_000
         let coordinator = HistoryCoordinator(hosts: { [host] }, now: { 10 * second })
         for agent in 1...5 as ClosedRange<UInt32> {
             let time = Int64(agent) * second

@@ -25,7 +25,9 @@ import Testing
         for epoch: UInt64 in 1...2 {
             var map = ShardMap(
                 epoch: epoch, shardCount: 2, replicas: 1,
-                workers: [.init(name: "a", incarnation: 1, address: "a:1"), .init(name: "b", incarnation: 2, address: "b:1")])
+                workers: [
+                    .init(name: "a", incarnation: 1, address: "a:1"), .init(name: "b", incarnation: 2, address: "b:1"),
+                ])
             map.owners[0].primary = 0
             map.owners[1].primary = epoch == 1 ? 1 : 0
             map.owners[1].lostIn = epoch == 1 ? 0 : epoch
@@ -34,7 +36,8 @@ import Testing
 
         for (epoch, arrival) in [(1, 10), (2, 20)] as [(UInt64, Int64)] {
             let batch = await running.batches.takeSuspending()
-            batch.envelopes.append(Envelope(offset: 0, byteCount: 0, udpSource: IPAddress(v4: 1), arrival: arrival * second, shard: 0))
+            batch.envelopes.append(
+                Envelope(offset: 0, byteCount: 0, udpSource: IPAddress(v4: 1), arrival: arrival * second, shard: 0))
             running.admit(batch, .init(kind: .datagrams, epoch: epoch, number: epoch), from: 9) {}
             pool.accept(batch)
         }

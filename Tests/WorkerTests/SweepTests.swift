@@ -1,4 +1,5 @@
-// The memory of silent agents is freed soon after their last value has expired, and never while a query may still see them.
+// The memory of silent agents is freed soon after their last value has expired, and never while a query may still see
+// them.
 
 import Bytes
 import DatagramBuilding
@@ -14,7 +15,8 @@ import Worker
     private func arrival(_ agent: UInt32, _ number: UInt32, at seconds: Int64) -> Arrival {
         let datagram = Datagram(
             agent: IPAddress(v4: agent), sequence: number, uptime: UInt32(truncatingIfNeeded: seconds * 1_000),
-            [.counters(number, DataSource(classNumber: 0, index: 1), [.interface(1, inOctets: UInt64(number) * 1_000)])])
+            [.counters(number, DataSource(classNumber: 0, index: 1), [.interface(1, inOctets: UInt64(number) * 1_000)])]
+        )
         return Arrival(datagram: datagram, bytes: datagram.bytes, time: start + seconds * second)
     }
 
@@ -38,7 +40,8 @@ import Worker
 
     /// Datagrams whose clock lags by five minutes find the values that have not expired by that clock.
     @Test func agentsOfALaggingClockStayAsLong() async {
-        let process = Process(executors: 1, shards: 1), alone = Process(executors: 1, shards: 1)
+        let process = Process(executors: 1, shards: 1)
+        let alone = Process(executors: 1, shards: 1)
         defer { for process in [process, alone] { process.stop() } }
         let lag: Int64 = 300
         func answer(_ process: Process, at seconds: Int64) async -> String {

@@ -51,7 +51,11 @@ def pytest_configure():
     # The workers of xdist inherit the seed.
     os.environ["SEED"] = str(weirtest.SEED)
     # Programs that Tests/run.sh has unpacked are also found when pytest is called directly.
-    unpacked = [path for pattern in ("*/usr/bin", "*/usr/sbin", "*/usr/lib/frr") for path in sorted(weirtest.CACHE.glob(pattern))]
+    unpacked = [
+        path
+        for pattern in ("*/usr/bin", "*/usr/sbin", "*/usr/lib/frr")
+        for path in sorted(weirtest.CACHE.glob(pattern))
+    ]
     os.environ["PATH"] = os.pathsep.join(dict.fromkeys([*os.get_exec_path(), *map(str, unpacked)]))
 
 
@@ -68,7 +72,9 @@ def pytest_collection_modifyitems(config, items):
 def pytest_terminal_summary(terminalreporter):
     reports = [report for report in terminalreporter.stats.get("", []) if report.when == "teardown"]
     for kind in ("figure", "skipped check"):
-        lines = [f"{report.nodeid}: {value}" for report in reports for name, value in report.user_properties if name == kind]
+        lines = [
+            f"{report.nodeid}: {value}" for report in reports for name, value in report.user_properties if name == kind
+        ]
         if lines:
             terminalreporter.section(f"{kind}s")
             terminalreporter.line("\n".join(lines))

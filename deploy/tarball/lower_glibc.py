@@ -1,7 +1,7 @@
 """Rewrites ELF files of Debian 12 in place so that they load with glibc 2.34, which RHEL 9 has: lower_glibc.py FILE...
 
-Only five symbols are newer. Their references lose the version, and bind to an older glibc's function or to compat.c. Any other
-newer symbol fails the build, rather than the start on a user's machine.
+Only five symbols are newer. Their references lose the version, and bind to an older glibc's function or to compat.c.
+Any other newer symbol fails the build, rather than the start on a user's machine.
 """
 
 import re
@@ -22,8 +22,11 @@ def is_too_new(version: str) -> bool:
 
 
 def replace_requirements(path: str) -> None:
-    """The loader also checks versions that no symbol uses. Each becomes a duplicate of an older version of the same library."""
-    header, *libraries = run("readelf", "--version-info", "--wide", path).partition("Version needs section")[2].split("File: ")
+    """The loader also checks versions that no symbol uses. Each becomes a duplicate of an older version of the same
+    library."""
+    header, *libraries = (
+        run("readelf", "--version-info", "--wide", path).partition("Version needs section")[2].split("File: ")
+    )
     section = int(re.findall(r"Offset: (\w+)", header)[0], 16)
     with open(path, "r+b") as file:
         for library in libraries:
@@ -38,9 +41,15 @@ def replace_requirements(path: str) -> None:
 
 
 def lower(path: str) -> None:
-    symbols = {name for name, version in re.findall(r"(\w+)@(\S+)", run("nm", "--dynamic", "--undefined-only", path)) if is_too_new(version)}
+    symbols = {
+        name
+        for name, version in re.findall(r"(\w+)@(\S+)", run("nm", "--dynamic", "--undefined-only", path))
+        if is_too_new(version)
+    }
     if unknown := symbols - IN_OLDER_GLIBC - IN_COMPAT:
-        sys.exit(f"{path} needs a glibc newer than 2.{OLDEST_MINOR} for {', '.join(sorted(unknown))}: build on Debian 12, or extend compat.c")
+        sys.exit(
+            f"{path} needs a glibc newer than 2.{OLDEST_MINOR} for {', '.join(sorted(unknown))}: build on Debian 12, or extend compat.c"
+        )
     if symbols:
         run("patchelf", *(word for name in symbols for word in ("--clear-symbol-version", name)), path)
         replace_requirements(path)

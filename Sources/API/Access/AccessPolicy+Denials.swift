@@ -8,27 +8,37 @@ extension AccessPolicy {
         let caller = request.caller
         let cause = role == .protect ? route.permission.protectCondition.map { " because \($0)" } ?? "" : ""
         let requirement = "this request needs the role \(role.rawValue)\(cause)"
-        if caller.authentication == .script || role > Caller.roleLimit(request.http.headers.values(Caller.roleLimitHeader)) {
+        if caller.authentication == .script
+            || role > Caller.roleLimit(request.http.headers.values(Caller.roleLimitHeader))
+        {
             let when = role == .protect ? " with --apps-bgp no and while they serve a user without it" : ""
             return HTTPProblem(403, "\(requirement), which notifications lack, and which scripts lack\(when)")
         }
         guard caller.authentication == .anonymous else {
-            return HTTPProblem(403, "\(requirement); \(caller.name) has \(caller.role.map { "the role \($0.rawValue)" } ?? "no role")")
+            return HTTPProblem(
+                403, "\(requirement); \(caller.name) has \(caller.role.map { "the role \($0.rawValue)" } ?? "no role")")
         }
         if configuration.usersPath != nil, route.isPage, request.http.headers["accept"]?.contains("text/html") == true {
-            return HTTPProblem(302, "log in first", headers: ["location": AccessPolicy.loginLocation(from: request.http)])
+            return HTTPProblem(
+                302, "log in first", headers: ["location": AccessPolicy.loginLocation(from: request.http)])
         }
-        if configuration.usersPath != nil { return unauthorized("\(requirement): log in, or send a password or token", request.http) }
-        if configuration.proxy != nil { return unauthorized("\(requirement): connect through the sign-on proxy", request.http) }
+        if configuration.usersPath != nil {
+            return unauthorized("\(requirement): log in, or send a password or token", request.http)
+        }
+        if configuration.proxy != nil {
+            return unauthorized("\(requirement): connect through the sign-on proxy", request.http)
+        }
         if configuration.adminToken != nil {
-            return unauthorized("\(requirement): send the server's admin token as Authorization: Bearer TOKEN", request.http)
+            return unauthorized(
+                "\(requirement): send the server's admin token as Authorization: Bearer TOKEN", request.http)
         }
         if configuration.trustsLocalClients, let evidence = ProxyDetection.evidence(in: request.http) {
             return HTTPProblem(
                 403,
-                "\(requirement), which only direct clients on this machine have without credentials. This one seems to come from a proxy, "
-                    + "webhook or script, because \(evidence): connect to localhost directly, or start the server with --users-file FILE, "
-                    + "--admin-token-file FILE or --auth-proxy ADDRESS")
+                "\(requirement), which only direct clients on this machine have without credentials. This one "
+                    + "seems to come from a proxy, webhook or script, because \(evidence): connect to localhost "
+                    + "directly, or start the server with --users-file FILE, --admin-token-file FILE or --auth-proxy "
+                    + "ADDRESS")
         }
         return HTTPProblem(
             403,

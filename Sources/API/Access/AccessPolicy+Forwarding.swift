@@ -1,12 +1,13 @@
-// The caller of a request that a follower forwards to the leading coordinator. The follower has authenticated it and names it in
-// header fields of the stream, so credentials never cross the cluster network. The leader checks the permission again, because
-// only the leader knows the current definitions and scripts.
+// The caller of a request that a follower forwards to the leading coordinator. The follower has authenticated it and
+// names it in header fields of the stream, so credentials never cross the cluster network. The leader checks the
+// permission again, because only the leader knows the current definitions and scripts.
 
 package import HTTPRouter
 package import Transport
 
 extension AccessPolicy {
-    private static let user = "weir-user", role = "weir-role", authentication = "weir-authentication", client = "weir-client"
+    private static let user = "weir-user", role = "weir-role", authentication = "weir-authentication",
+        client = "weir-client"
 
     package static func forwardingHeaders(for caller: Caller) -> HTTPHeaderFields {
         [
@@ -22,11 +23,16 @@ extension AccessPolicy {
         else {
             // Version 0.1 names no caller. It has checked the admin token only for paths that begin exactly like this.
             let wasChecked = ["/bgp/", "/protection/"].contains(where: request.path.hasPrefix)
-            return .anonymous(role: configuration.hasUsers ? anonymousRole : wasChecked ? .protect : .write, address: follower)
+            return .anonymous(
+                role: configuration.hasUsers ? anonymousRole : wasChecked ? .protect : .write, address: follower)
         }
         let address = headers[AccessPolicy.client].flatMap { $0.isEmpty ? nil : $0 }
         // A follower that does not have the users file yet must not open the leader to everybody.
-        if authentication == .anonymous, configuration.hasUsers { return .anonymous(role: anonymousRole, address: address) }
-        return Caller(name: name, role: headers[AccessPolicy.role].flatMap(Role.init), authentication: authentication, address: address)
+        if authentication == .anonymous, configuration.hasUsers {
+            return .anonymous(role: anonymousRole, address: address)
+        }
+        return Caller(
+            name: name, role: headers[AccessPolicy.role].flatMap(Role.init), authentication: authentication,
+            address: address)
     }
 }

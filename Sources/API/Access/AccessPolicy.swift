@@ -1,5 +1,5 @@
-// Authentication on the public port: finds out who makes a request and with which role. `Router` compares that role with the
-// route's permission.
+// Authentication on the public port: finds out who makes a request and with which role. `Router` compares that role
+// with the route's permission.
 
 internal import Clocks
 internal import ClusterStore
@@ -38,24 +38,30 @@ package final class AccessPolicy: AccessControl {
     private let logger: Logger
     private let logThrottle = Mutex(LogThrottle())
 
-    /// Throws if the users file is unreadable or has a malformed line. After a reload such a line is only logged and ignored: the
-    /// rest of the file, revocations included, must still take effect.
+    /// Throws if the users file is unreadable or has a malformed line. After a reload such a line is only logged and
+    /// ignored: the rest of the file, revocations included, must still take effect.
     package init(_ configuration: Configuration, sessionKey: SessionKey, logger: Logger) throws {
         self.configuration = configuration
         self.sessionKey = sessionKey
         self.logger = logger
         audit = AuditLog(logger: logger)
         file = try configuration.usersPath.map { path in
-            if let problem = try UsersFile.read(path: path).problems.first { throw Credential.Invalid(description: "\(path): \(problem)") }
+            if let problem = try UsersFile.read(path: path).problems.first {
+                throw Credential.Invalid(description: "\(path): \(problem)")
+            }
             return try WatchedFile(path: path, sizeMax: UsersFile.bytesMax) { bytes in
                 let users = try UsersFile(bytes)
                 for problem in users.problems.prefix(10) {
-                    logger.error("Ignored a line of the users file", metadata: ["file": "\(path)", "error": "\(problem)"])
+                    logger.error(
+                        "Ignored a line of the users file", metadata: ["file": "\(path)", "error": "\(problem)"])
                 }
                 return users
             } onReload: { failure in
-                guard let failure else { return logger.notice("Reloaded the users file", metadata: ["file": "\(path)"]) }
-                logger.error("Failed to reload the users file; the previous users stay valid", metadata: ["error": "\(failure)"])
+                guard let failure else {
+                    return logger.notice("Reloaded the users file", metadata: ["file": "\(path)"])
+                }
+                logger.error(
+                    "Failed to reload the users file; the previous users stay valid", metadata: ["error": "\(failure)"])
             }
         }
     }
@@ -76,7 +82,8 @@ package final class AccessPolicy: AccessControl {
         if let caller = try configuration.proxy?.caller(of: request) { return caller }
         let address = clientAddress(of: request)
         let words = request.headers["authorization"]?.split(separator: " ", maxSplits: 1) ?? []
-        let scheme = words.first?.lowercased(), value = words.dropFirst().first?.drop { $0 == " " } ?? ""
+        let scheme = words.first?.lowercased()
+        let value = words.dropFirst().first?.drop { $0 == " " } ?? ""
         if scheme == "bearer", configuration.adminToken?.matches(value) == true {
             return Caller(name: "admin-token", role: .admin, authentication: .token, address: address)
         }
@@ -96,7 +103,8 @@ package final class AccessPolicy: AccessControl {
             guard let pair = Cryptography.decodeBase64(value), let colon = pair.firstIndex(of: UInt8(ascii: ":")) else {
                 throw unauthorized("malformed Basic credentials", request)
             }
-            let name = String(decoding: pair[..<colon], as: UTF8.self), password = String(decoding: pair[(colon + 1)...], as: UTF8.self)
+            let name = String(decoding: pair[..<colon], as: UTF8.self)
+            let password = String(decoding: pair[(colon + 1)...], as: UTF8.self)
             return caller(try await user(name, password: password, request), .password)
         default:
             if let user = try await sessionUser(of: request, for: route, in: users) { return caller(user, .session) }
@@ -112,19 +120,24 @@ package final class AccessPolicy: AccessControl {
     func user(_ name: String, password: String, _ request: HTTPRequest) async throws(HTTPProblem) -> Credential {
         guard let users else { throw .notFound("this server has no users: start it with --users-file FILE") }
         let address = clientAddress(of: request)
-        let verdict = await passwords.verify(password, of: name, in: users, client: address ?? "", now: Double(monotonicNow) / 1e9)
+        let verdict = await passwords.verify(
+            password, of: name, in: users, client: address ?? "", now: Double(monotonicNow) / 1e9)
         if verdict == .valid, let user = users.user(name) { return user }
         // An unknown name may be a password that was typed into the wrong field.
         logFailure(address: address, user: users.user(name)?.name)
         guard case .throttled(let seconds) = verdict else { throw unauthorized("wrong user name or password", request) }
-        throw HTTPProblem(429, "too many failed logins: try again in \(seconds) s", headers: ["retry-after": "\(seconds)"])
+        throw HTTPProblem(
+            429, "too many failed logins: try again in \(seconds) s", headers: ["retry-after": "\(seconds)"])
     }
 
-    private func sessionUser(of request: HTTPRequest, for route: Route, in users: UsersFile) async throws(HTTPProblem) -> Credential? {
+    private func sessionUser(of request: HTTPRequest, for route: Route, in users: UsersFile) async throws(HTTPProblem)
+        -> Credential?
+    {
         let cookies = SessionCookie.values(in: request.headers)
         // Links from other sites may open pages, but not the routes of applications, some of which act on a GET.
         guard !cookies.isEmpty, route.isPage || request.headers["sec-fetch-site"] != "cross-site" else { return nil }
-        let key = try await signingKey(), now = Int(StateClock(.machine).now / 1_000_000_000)
+        let key = try await signingKey()
+        let now = Int(StateClock(.machine).now / 1_000_000_000)
         return cookies.compactMap { SessionCookie.user(of: $0, in: users, now: now, key: key) }.first
     }
 
@@ -132,7 +145,8 @@ package final class AccessPolicy: AccessControl {
         do {
             return try await sessionKey.bytes()
         } catch {
-            throw HTTPProblem(503, "sessions are unavailable because the cluster store cannot be read (\(error.reason.rawValue))")
+            throw HTTPProblem(
+                503, "sessions are unavailable because the cluster store cannot be read (\(error.reason.rawValue))")
         }
     }
 
@@ -142,8 +156,10 @@ package final class AccessPolicy: AccessControl {
 
     private func logFailure(address: String?, user: String?) {
         let address = address ?? "unknown"
-        guard let suppressed = logThrottle.withLock({ $0.admit(address, nowSeconds: Double(monotonicNow) / 1e9) }) else { return }
+        guard let suppressed = logThrottle.withLock({ $0.admit(address, nowSeconds: Double(monotonicNow) / 1e9) })
+        else { return }
         logger.warning(
-            "Authentication failed", metadata: ["address": "\(address)", "user": "\(user ?? "-")", "suppressed": "\(suppressed)"])
+            "Authentication failed",
+            metadata: ["address": "\(address)", "user": "\(user ?? "-")", "suppressed": "\(suppressed)"])
     }
 }

@@ -29,12 +29,16 @@ package struct AccessRoutes: Sendable {
     private var login: Route {
         Route(
             .post, "/login", needs: .noCredentials, group: AccessRoutes.group, summary: "Start a session",
-            details: "Sets a cookie that is valid at every coordinator for \(SessionCookie.lifetimeSeconds / 3600) hours.",
+            details:
+                "Sets a cookie that is valid at every coordinator for \(SessionCookie.lifetimeSeconds / 3600) hours.",
             requestSchema: """
                 {"type":"object","required":["user","password"],"properties":{"user":{"type":"string"},"password":{"type":"string"}}}
                 """,
             answer: .nothing,
-            problems: [400: "malformed body", 401: "wrong user name or password", 404: "no users file", 429: "too many failed logins"]
+            problems: [
+                400: "malformed body", 401: "wrong user name or password", 404: "no users file",
+                429: "too many failed logins",
+            ]
         ) { request in
             // The parser's own error could quote the password.
             let body = request.http.body.readableBytesView.prefix(AccessRoutes.loginBytesMax)
@@ -43,12 +47,16 @@ package struct AccessRoutes: Sendable {
             else { throw HTTPProblem.badRequest(#"expected {"user":"…","password":"…"}"#) }
             let user = try await policy.user(name, password: password, request.http)
             let expiry = Int(StateClock(.machine).now / 1_000_000_000) + SessionCookie.lifetimeSeconds
-            return settingCookie(SessionCookie.value(for: user, expiry: expiry, key: try await policy.signingKey()), request)
+            return settingCookie(
+                SessionCookie.value(for: user, expiry: expiry, key: try await policy.signingKey()), request)
         }
     }
 
     private var logout: Route {
-        Route(.post, "/logout", needs: .noCredentials, group: AccessRoutes.group, summary: "Delete the session cookie", answer: .nothing) {
+        Route(
+            .post, "/logout", needs: .noCredentials, group: AccessRoutes.group, summary: "Delete the session cookie",
+            answer: .nothing
+        ) {
             settingCookie(nil, $0)
         }
     }
@@ -56,7 +64,8 @@ package struct AccessRoutes: Sendable {
     private func settingCookie(_ value: String?, _ request: RouteRequest) -> HTTPResponse {
         let isSecure = policy.configuration.usesTLS || request.http.headers["x-forwarded-proto"] == "https"
         return HTTPResponse(
-            status: 204, headers: ["set-cookie": SessionCookie.header(value, isSecure: isSecure), "cache-control": "no-store"])
+            status: 204,
+            headers: ["set-cookie": SessionCookie.header(value, isSecure: isSecure), "cache-control": "no-store"])
     }
 
     private var session: Route {
@@ -92,8 +101,10 @@ package struct AccessRoutes: Sendable {
         Route(
             .get, "/audit/json", needs: .protect, group: AccessRoutes.group, summary: "Get the audit log",
             details: """
-                Recent changes, the latest first, with the `previous` and the new `value` (null if there is none). Entries are stored \
-                in the data directory or the cluster store, and begin at the time in the header `Weir-Audit-Since` (milliseconds). The \
+                Recent changes, the latest first, with the `previous` and the new `value` (null if there is none). \
+                Entries are stored \
+                in the data directory or the cluster store, and begin at the time in the header `Weir-Audit-Since` \
+                (milliseconds). The \
                 server's log has all of them.
                 """,
             answer: .json(schema: AccessRoutes.objects)
@@ -116,7 +127,9 @@ package struct AccessRoutes: Sendable {
     }
 
     private func list<Item>(_ items: [Item], members: (Item, inout JSONWriter) -> Void) -> HTTPResponse {
-        .json(indent: indent) { json in json.array { json in for item in items { json.element { $0.object { members(item, &$0) } } } } }
+        .json(indent: indent) { json in
+            json.array { json in for item in items { json.element { $0.object { members(item, &$0) } } } }
+        }
     }
 
     private static func write(_ caller: Caller, _ json: inout JSONWriter) {

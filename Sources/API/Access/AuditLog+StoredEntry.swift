@@ -22,20 +22,28 @@ extension AuditLog.Entry {
 
     init?(id: String, stored: JSONValue) {
         func text(_ name: String) -> String? { if case .string(let text)? = stored.object?[name] { text } else { nil } }
-        func integer(_ name: String) -> Int? { if case .number(let number)? = stored.object?[name] { Int(exactly: number) } else { nil } }
+        func integer(_ name: String) -> Int? {
+            if case .number(let number)? = stored.object?[name] { Int(exactly: number) } else { nil }
+        }
         // Responses contain these verbatim.
         func json(_ name: String) -> String? {
-            text(name).flatMap { try? RelaxedJSON.parse(Array($0.utf8), sizeMax: AuditLog.valueBytesMax) }?.text(indent: 0)
+            text(name).flatMap { try? RelaxedJSON.parse(Array($0.utf8), sizeMax: AuditLog.valueBytesMax) }?.text(
+                indent: 0)
         }
-        guard let id = Int(id), (0..<1 << 53).contains(id), let timestamp = integer("timestamp"), let status = integer("status"),
-            (0...Int.max / 1_000_000).contains(timestamp), let user = text("user"), let method = text("method"), let path = text("path"),
+        guard let id = Int(id), (0..<1 << 53).contains(id), let timestamp = integer("timestamp"),
+            let status = integer("status"),
+            (0...Int.max / 1_000_000).contains(timestamp), let user = text("user"), let method = text("method"),
+            let path = text("path"),
             let authentication = text("authentication").flatMap(Caller.Authentication.init),
             let category = text("category").flatMap(AuditLog.Category.init)
         else { return nil }
         self.init(
             id: id, timestamp: Int64(timestamp),
-            caller: Caller(name: user, role: text("role").flatMap(Role.init), authentication: authentication, address: text("address")),
-            method: method, path: path, status: status, category: category, changesConfiguration: stored.object?["changed"] == .bool(true),
+            caller: Caller(
+                name: user, role: text("role").flatMap(Role.init), authentication: authentication,
+                address: text("address")),
+            method: method, path: path, status: status, category: category,
+            changesConfiguration: stored.object?["changed"] == .bool(true),
             previous: json("previous"), current: json("value"))
     }
 }

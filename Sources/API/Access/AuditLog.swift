@@ -1,4 +1,5 @@
-// Who changed what, when and from where. The server's log has every entry; the latest are also held in memory for the API.
+// Who changed what, when and from where. The server's log has every entry; the latest are also held in memory for the
+// API.
 
 internal import Bytes
 internal import Clocks
@@ -8,7 +9,8 @@ internal import Logging
 internal import Synchronization
 
 package final class AuditLog: Sendable {
-    /// Scripts, workloads, changes to definitions and changes to routers have a ring each, so that frequent ones cannot push out rare ones.
+    /// Scripts, workloads, changes to definitions and changes to routers have a ring each, so that frequent ones cannot
+    /// push out rare ones.
     enum Category: String, Sendable {
         case script, workload, write, protect
 
@@ -38,7 +40,9 @@ package final class AuditLog: Sendable {
         mutating func append(_ entry: Entry) {
             entries.append(entry)
             byteCount += entry.byteCount
-            while entries.count > AuditLog.entriesMax || byteCount > AuditLog.bytesMax { byteCount -= entries.removeFirst().byteCount }
+            while entries.count > AuditLog.entriesMax || byteCount > AuditLog.bytesMax {
+                byteCount -= entries.removeFirst().byteCount
+            }
         }
     }
 
@@ -63,7 +67,8 @@ package final class AuditLog: Sendable {
     /// Longer values are replaced by a note in memory, and cut in the log.
     static let valueBytesMax = 64 << 10, loggedBytesMax = 4 << 10
     private static let textMax = 512
-    /// An earlier process may have used IDs that it never stored, so those of a new one begin at least this much higher.
+    /// An earlier process may have used IDs that it never stored, so those of a new one begin at least this much
+    /// higher.
     private static let idGap = 10_000
 
     /// Unit: milliseconds since the Unix epoch.
@@ -87,7 +92,8 @@ package final class AuditLog: Sendable {
     /// The oldest first.
     func entries(fromID id: Int) -> [Entry] { state.withLock { $0 }.entries(fromID: id) }
 
-    /// Successful configuration changes, the latest first, without the users and values that the role `read` may not see.
+    /// Successful configuration changes, the latest first, without the users and values that the role `read` may not
+    /// see.
     /// - Parameter range: nanoseconds since the Unix epoch.
     package func changes(in range: Range<Int64>) -> [JSONValue] {
         entries.filter { $0.changesConfiguration && range.contains($0.timestamp * 1_000_000) }.map { entry in
@@ -99,13 +105,16 @@ package final class AuditLog: Sendable {
         }
     }
 
-    /// Replaces the entries with stored ones, in ascending order. Those from `id` on that the store lacks follow them with new IDs.
+    /// Replaces the entries with stored ones, in ascending order. Those from `id` on that the store lacks follow them
+    /// with new IDs.
     /// - Returns: the first of the new IDs.
     func restore(_ stored: [Entry], keepingFromID id: Int) -> Int {
         let timestamps = Dictionary(stored.map { ($0.id, $0.timestamp) }) { first, _ in first }
         return state.withLock { state in
             let unstored = state.entries(fromID: id).filter { timestamps[$0.id] != $0.timestamp }
-            let firstID = max(unstored.first?.id ?? state.nextID, stored.last.map { ($0.id / AuditLog.idGap + 2) * AuditLog.idGap } ?? 0)
+            let firstID = max(
+                unstored.first?.id ?? state.nextID,
+                stored.last.map { ($0.id / AuditLog.idGap + 2) * AuditLog.idGap } ?? 0)
             state = State()
             for entry in stored { state.append(entry, id: entry.id) }
             state.nextID = firstID
@@ -117,7 +126,8 @@ package final class AuditLog: Sendable {
     func record(_ change: AuditedChange) {
         let isScript = change.caller.authentication == .script
         let category: Category =
-            change.path.hasPrefix("/workload") ? .workload : isScript ? .script : change.role < .protect ? .write : .protect
+            change.path.hasPrefix("/workload")
+            ? .workload : isScript ? .script : change.role < .protect ? .write : .protect
         // Monitors and scripts repeat their definitions all the time.
         if change.previous != nil, change.previous == change.current, isScript || change.role < .protect { return }
         var entry = Entry(
@@ -131,7 +141,8 @@ package final class AuditLog: Sendable {
         state.withLock { $0.append(entry, id: $0.nextID) }
         var metadata: Logger.Metadata = [
             "user": "\(entry.caller.name)", "authentication": "\(entry.caller.authentication.rawValue)",
-            "address": "\(entry.caller.address ?? "-")", "method": "\(entry.method)", "path": "\(entry.path)", "status": "\(entry.status)",
+            "address": "\(entry.caller.address ?? "-")", "method": "\(entry.method)", "path": "\(entry.path)",
+            "status": "\(entry.status)",
         ]
         metadata["previous"] = entry.previous.map { "\(AuditLog.printable($0, bytesMax: AuditLog.loggedBytesMax))" }
         metadata["value"] = entry.current.map { "\(AuditLog.printable($0, bytesMax: AuditLog.loggedBytesMax))" }
@@ -145,7 +156,9 @@ package final class AuditLog: Sendable {
     }
 
     private static func printable(_ text: String, bytesMax: Int) -> String {
-        let kept = String(decoding: text.utf8.prefix(bytesMax), as: UTF8.self).unicodeScalars.map { $0.isPrintable ? Character($0) : "?" }
+        let kept = String(decoding: text.utf8.prefix(bytesMax), as: UTF8.self).unicodeScalars.map {
+            $0.isPrintable ? Character($0) : "?"
+        }
         return String(kept) + (text.utf8.count > bytesMax ? "…" : "")
     }
 }

@@ -92,8 +92,10 @@ package actor AuditStorage: PersistentService {
 
     /// Accounts for a stored entry, and returns the removals that make room for it.
     private func retain(_ entry: AuditLog.Entry) -> [(id: String, value: JSONValue?)] {
-        let byteCount = entry.stored.bytes(indent: 0).count, bytesMax = entry.category.isFrequent ? 200_000 : 900_000
-        var ring = retained.removeValue(forKey: entry.category) ?? Retained(), removals: [(id: String, value: JSONValue?)] = []
+        let byteCount = entry.stored.bytes(indent: 0).count
+        let bytesMax = entry.category.isFrequent ? 200_000 : 900_000
+        var ring = retained.removeValue(forKey: entry.category) ?? Retained()
+        var removals: [(id: String, value: JSONValue?)] = []
         ring.records.append(("\(entry.id)", byteCount))
         ring.byteCount += byteCount
         while ring.records.count > AuditLog.entriesMax || ring.byteCount > bytesMax {

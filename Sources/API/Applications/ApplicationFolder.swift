@@ -28,7 +28,9 @@ package struct ApplicationFolder: Hashable, Sendable {
 
     /// The applications in a folder, sorted by name; those that are neither pages nor scripts are left out.
     package static func all(in directory: String) -> [ApplicationFolder] {
-        fileNames(in: directory).filter(isName).ordered().compactMap { ApplicationFolder(directory: directory, name: $0) }
+        fileNames(in: directory).filter(isName).ordered().compactMap {
+            ApplicationFolder(directory: directory, name: $0)
+        }
     }
 
     package init?(directory: String, name: String) {
@@ -37,12 +39,15 @@ package struct ApplicationFolder: Hashable, Sendable {
         path = String(cString: resolved)
         self.name = name
         scriptPrefix = "scripts/"
-        scripts = fileNames(in: path + "/scripts").filter { $0.hasSuffix(".js") && ApplicationFolder.isName($0) }.ordered()
+        scripts = fileNames(in: path + "/scripts").filter { $0.hasSuffix(".js") && ApplicationFolder.isName($0) }
+            .ordered()
         hasPages = access(path + "/html", R_OK) == 0
         hasDescription = access(path + "/api.yml", R_OK) == 0
         guard hasPages || !scripts.isEmpty else { return nil }
         var header: [String: String] = [:]
-        for script in scripts { header.merge(ApplicationFolder.header(of: path + "/scripts/" + script)) { first, _ in first } }
+        for script in scripts {
+            header.merge(ApplicationFolder.header(of: path + "/scripts/" + script)) { first, _ in first }
+        }
         self.header = header
         stamp = ApplicationFolder.stamp(of: path + "/scripts", depth: 0)
     }
@@ -88,7 +93,9 @@ package struct ApplicationFolder: Hashable, Sendable {
             if status.st_mode & S_IFMT == S_IFDIR {
                 if depth < depthMax { hasher.combine(stamp(of: directory + "/" + name, depth: depth + 1)) }
             } else {
-                for number in [Int(status.st_size), status.st_mtim.tv_sec, status.st_mtim.tv_nsec] { hasher.combine(number) }
+                for number in [Int(status.st_size), status.st_mtim.tv_sec, status.st_mtim.tv_nsec] {
+                    hasher.combine(number)
+                }
             }
         }
         return hasher.finalize()

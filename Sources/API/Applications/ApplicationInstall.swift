@@ -21,7 +21,9 @@ package struct ApplicationInstall {
     package func install(_ source: String) throws(InstallError) -> ApplicationFolder {
         let stage = directory + "/.new-\(getpid())"
         try run("rm", ["-rf", stage])
-        guard mkdir(stage, 0o755) == 0 else { throw InstallError("cannot create \(stage): \(String(cString: strerror(errno)))") }
+        guard mkdir(stage, 0o755) == 0 else {
+            throw InstallError("cannot create \(stage): \(String(cString: strerror(errno)))")
+        }
         defer { _ = try? Subprocess("rm", ["-rf", stage]) }
         let name = try fetch(source, into: stage)
         guard ApplicationFolder.isName(name) else {
@@ -31,7 +33,8 @@ package struct ApplicationInstall {
         guard let found = ApplicationFolder(directory: stage, name: name) else {
             throw InstallError("\(name) is not an application: it has neither scripts/*.js nor html")
         }
-        let destination = directory + "/" + name, old = stage + "/.old"
+        let destination = directory + "/" + name
+        let old = stage + "/.old"
         if access(destination, F_OK) == 0, rename(destination, old) != 0 {
             throw InstallError("cannot replace \(destination): \(String(cString: strerror(errno)))")
         }
@@ -39,7 +42,9 @@ package struct ApplicationInstall {
             _ = rename(old, destination)
             throw InstallError("cannot create \(destination): \(String(cString: strerror(errno)))")
         }
-        guard let installed = ApplicationFolder(directory: directory, name: name) else { throw InstallError("cannot read \(destination)") }
+        guard let installed = ApplicationFolder(directory: directory, name: name) else {
+            throw InstallError("cannot read \(destination)")
+        }
         return installed
     }
 
@@ -64,10 +69,12 @@ package struct ApplicationInstall {
             return name
         }
         let parts = source.split(separator: "/")
-        let isShort = parts.count == 2 && parts.allSatisfy { ApplicationFolder.isName(String($0)) } && !source.contains(":")
+        let isShort =
+            parts.count == 2 && parts.allSatisfy { ApplicationFolder.isName(String($0)) } && !source.contains(":")
         guard isShort || source.contains("://") || source.contains("@") else {
             throw InstallError(
-                "\(source) not found: expected an archive, a directory, a git URL, or OWNER/NAME of a GitHub repository")
+                "\(source) not found: expected an archive, a directory, a git URL, or OWNER/NAME of a GitHub repository"
+            )
         }
         let url = isShort ? "https://github.com/" + source : source
         var name = url.lastPart
@@ -85,8 +92,12 @@ package struct ApplicationInstall {
     /// Unpacks an archive with one folder at its top, as GitHub makes them.
     private func unpack(_ archive: String, into stage: String) throws(InstallError) -> String {
         // macOS adds a file `._NAME` and a header for the extended attributes of each file.
-        let source = ["--exclude=._*", "--exclude=.DS_Store", "--exclude=__MACOSX", "--warning=no-unknown-keyword", "--file", archive]
-        let listing = try Subprocess("tar", ["--list", "--verbose", "--numeric-owner", "--quoting-style=escape"] + source)
+        let source = [
+            "--exclude=._*", "--exclude=.DS_Store", "--exclude=__MACOSX", "--warning=no-unknown-keyword", "--file",
+            archive,
+        ]
+        let listing = try Subprocess(
+            "tar", ["--list", "--verbose", "--numeric-owner", "--quoting-style=escape"] + source)
         guard listing.status == 0, !listing.output.isEmpty else {
             throw InstallError("\(archive) is not a tar archive: extract it and install the directory")
         }
@@ -94,18 +105,22 @@ package struct ApplicationInstall {
         for line in listing.output.split(separator: "\n") {
             // -rw-r--r-- 0/0 12 2026-01-01 00:00 name
             let fields = line.unicodeScalars.split(separator: " ", maxSplits: 5).map(Substring.init)
-            guard let kind = line.first, fields.count == 6 else { throw InstallError("cannot parse the listing of \(archive): \(line)") }
+            guard let kind = line.first, fields.count == 6 else {
+                throw InstallError("cannot parse the listing of \(archive): \(line)")
+            }
             guard kind == "-" || kind == "d" else {
                 throw InstallError("\(archive) contains a link or device file, which is not allowed: \(fields[5])")
             }
             let parts = fields[5].unicodeScalars.split(separator: "/").map(Substring.init).filter { $0 != "." }
             guard fields[5].unicodeScalars.first != "/", !parts.contains("..") else {
-                throw InstallError("\(archive) contains a path outside its directory, which is not allowed: \(fields[5])")
+                throw InstallError(
+                    "\(archive) contains a path outside its directory, which is not allowed: \(fields[5])")
             }
             if let top = parts.first { tops.insert(top) }
         }
         guard tops.count == 1, let top = tops.first.map(String.init) else {
-            throw InstallError("\(archive) has more than one top-level directory: extract it and install the application's directory")
+            throw InstallError(
+                "\(archive) has more than one top-level directory: extract it and install the application's directory")
         }
         try run("tar", ["--extract", "--no-same-owner", "--no-same-permissions", "--directory", stage] + source)
         let name = try repositoryName(inDirectoryName: top, archiveName: archive.lastPart)

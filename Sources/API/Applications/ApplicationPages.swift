@@ -16,15 +16,18 @@ struct ApplicationPages: Sendable {
         let own = (["'self'"] + hosts).joined(separator: " ")
         securityPolicy =
             "default-src \(own); script-src \(own) 'unsafe-inline' 'unsafe-eval'; style-src \(own) 'unsafe-inline'; "
-            + "img-src \(own) data: blob:; font-src \(own) data:; worker-src \(own) blob:; base-uri 'self'; frame-ancestors 'self'"
+            + "img-src \(own) data: blob:; font-src \(own) data:; worker-src \(own) blob:; base-uri 'self'; "
+            + "frame-ancestors 'self'"
     }
 
     func answer(_ request: RouteRequest, in folder: ApplicationFolder) async throws -> HTTPResponse {
         let missing = HTTPProblem.notFound("application \(folder.name) has no such file")
-        let parts = request.parameter("path").unicodeScalars.split(separator: "/", omittingEmptySubsequences: false).compactMap {
-            PercentCoding.decode(Substring($0))
-        }
-        guard !parts.map(\.unicodeScalars).contains(where: { $0.first == "." || $0.contains("/") || $0.contains("\0") }) else {
+        let parts = request.parameter("path").unicodeScalars.split(separator: "/", omittingEmptySubsequences: false)
+            .compactMap {
+                PercentCoding.decode(Substring($0))
+            }
+        guard !parts.map(\.unicodeScalars).contains(where: { $0.first == "." || $0.contains("/") || $0.contains("\0") })
+        else {
             throw missing
         }
         let path = parts.joined(separator: "/")
@@ -38,15 +41,19 @@ struct ApplicationPages: Sendable {
             var status = stat()
             guard stat(full, &status) == 0 else { throw missing }
             guard status.st_mode & S_IFMT != S_IFDIR else { return nil }
-            guard let bytes = try? Descriptor.file(path: full).readAll(sizeMax: ApplicationPages.fileBytesMax) else { throw missing }
+            guard let bytes = try? Descriptor.file(path: full).readAll(sizeMax: ApplicationPages.fileBytesMax) else {
+                throw missing
+            }
             return bytes
         }
         guard let bytes else {
             // Relative links of its page would not work without a `/` behind the folder's name.
-            return HTTPResponse(status: 302, headers: ["location": "./\(parts.last ?? "")/", "cache-control": "no-cache"])
+            return HTTPResponse(
+                status: 302, headers: ["location": "./\(parts.last ?? "")/", "cache-control": "no-cache"])
         }
         let document = StaticDocument(
-            contentType: ApplicationPages.contentType(of: file), securityPolicy: securityPolicy, ByteBuffer(bytes: bytes))
+            contentType: ApplicationPages.contentType(of: file), securityPolicy: securityPolicy,
+            ByteBuffer(bytes: bytes))
         return document.response(to: request.http)
     }
 

@@ -35,7 +35,8 @@ package final class ApplicationService: Sendable {
         package var graceSeconds = 20.0
 
         package init(
-            directory: String, secondsMax: Double, bytesMax: Int, properties: [String: String], applicationProperties: [String],
+            directory: String, secondsMax: Double, bytesMax: Int, properties: [String: String],
+            applicationProperties: [String],
             pageHosts: [String]
         ) {
             self.directory = directory
@@ -76,7 +77,8 @@ package final class ApplicationService: Sendable {
         if !configuration.applicationProperties.isEmpty, folders.isEmpty {
             let names = configuration.applicationProperties.ordered().joined(separator: " ")
             logger.warning(
-                "Unknown properties are ignored: they match no setting and no application is installed", metadata: ["names": "\(names)"])
+                "Unknown properties are ignored: they match no setting and no application is installed",
+                metadata: ["names": "\(names)"])
         }
     }
 
@@ -99,7 +101,8 @@ package final class ApplicationService: Sendable {
         let phases = hosts().map { (name: $0.name, phase: $0.state.phase) }
         return RunningScripts(
             loading: Set(phases.filter { $0.phase == .starting }.map(\.name)),
-            loaded: Set(phases.filter { $0.phase == .running || $0.phase == .done }.map(\.name)), graceSeconds: configuration.graceSeconds)
+            loaded: Set(phases.filter { $0.phase == .running || $0.phase == .done }.map(\.name)),
+            graceSeconds: configuration.graceSeconds)
     }
 
     /// Ends what has gone or changed, and starts what is new.
@@ -115,7 +118,8 @@ package final class ApplicationService: Sendable {
         }
         for folder in folders where running.withLock({ $0[folder.name] == nil }) {
             logger.notice(
-                "Starting application", metadata: ["name": "\(folder.name)", "scripts": "\(folder.scripts.joined(separator: " "))"])
+                "Starting application",
+                metadata: ["name": "\(folder.name)", "scripts": "\(folder.scripts.joined(separator: " "))"])
             start(folder, api: api)
         }
         changes.notify()
@@ -123,20 +127,25 @@ package final class ApplicationService: Sendable {
 
     private func start(_ folder: ApplicationFolder, api: Router) {
         let dependencies = ScriptHost.Dependencies(
-            secondsMax: configuration.secondsMax, bytesMax: configuration.bytesMax, isRestricted: !configuration.allowsBGP,
+            secondsMax: configuration.secondsMax, bytesMax: configuration.bytesMax,
+            isRestricted: !configuration.allowsBGP,
             answer: { [self] script, request, isRestricted in
                 if let response = await scriptAPI.answer(request, of: script, in: folder.name) { return response }
                 return await respond(to: request, of: script, isRestricted: isRestricted, api: api)
-            }, willStart: { [definitions] in await definitions.scriptWillStart($0) }, phaseChanges: changes, logger: logger)
+            }, willStart: { [definitions] in await definitions.scriptWillStart($0) }, phaseChanges: changes,
+            logger: logger)
         let hosts = folder.scripts.map { script in
             ScriptHost(
-                name: folder.scriptPrefix.isEmpty ? script : "\(folder.name)~\(script)", folder: folder, script: script, dependencies)
+                name: folder.scriptPrefix.isEmpty ? script : "\(folder.name)~\(script)", folder: folder, script: script,
+                dependencies)
         }
         let tasks = hosts.map { host in Task { await host.run() } }
         running.withLock { $0[folder.name] = Running(folder: folder, hosts: hosts, tasks: tasks) }
     }
 
-    private func respond(to request: HTTPRequest, of script: String, isRestricted: Bool, api: Router) async -> HTTPResponse {
+    private func respond(to request: HTTPRequest, of script: String, isRestricted: Bool, api: Router) async
+        -> HTTPResponse
+    {
         let (response, role) = await api.dispatch(
             request, as: Caller(name: script, role: isRestricted ? .write : .protect, authentication: .script))
         if role == .protect { bgpUsers.withLock { _ = $0.insert(script) } }
@@ -151,7 +160,8 @@ package final class ApplicationService: Sendable {
     /// An installed application; also one whose scripts run elsewhere.
     func folder(_ name: String) -> ApplicationFolder? {
         running.withLock { $0[name]?.folder }
-            ?? (ApplicationFolder.isName(name) ? ApplicationFolder(directory: configuration.directory, name: name) : nil)
+            ?? (ApplicationFolder.isName(name)
+                ? ApplicationFolder(directory: configuration.directory, name: name) : nil)
     }
 
     var folders: [ApplicationFolder] { ApplicationFolder.all(in: configuration.directory) }
@@ -178,7 +188,9 @@ package final class ApplicationService: Sendable {
 
     private func isInstalled(_ name: String) -> Bool {
         let parts = name.split(separator: "~").map(String.init)
-        guard parts.count == 2 else { return configuration.scriptFiles.contains { ApplicationFolder(script: $0)?.name == name } }
+        guard parts.count == 2 else {
+            return configuration.scriptFiles.contains { ApplicationFolder(script: $0)?.name == name }
+        }
         return folder(parts[0])?.scripts.contains(parts[1]) ?? false
     }
 

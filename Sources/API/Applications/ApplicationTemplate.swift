@@ -19,7 +19,9 @@ extension ApplicationInstall {
         } catch {
             throw InstallError("\(error)")
         }
-        guard let folder = ApplicationFolder(directory: directory, name: name) else { throw InstallError("cannot read \(destination)") }
+        guard let folder = ApplicationFolder(directory: directory, name: name) else {
+            throw InstallError("cannot read \(destination)")
+        }
         return folder
     }
 }
@@ -38,7 +40,8 @@ private enum ApplicationTemplate {
         setIntervalHandler(function (now) {
           var largest = activeFlows('ALL', 'NAME_protocols', 5, 1, 'edge');
           if (largest.length === 0) largest = activeFlows('ALL', 'NAME_protocols', 5, 1);
-          points.push({time: now, flows: largest.map(function (flow) { return {key: flow.key, value: flow.value * 8}; })});
+          points.push({time: now, flows: largest.map(function (flow) { return {key: flow.key, value: flow.value * 8}; \
+        })});
           if (points.length > 300) points.shift();
         }, 1);
 
@@ -67,7 +70,8 @@ private enum ApplicationTemplate {
         <canvas></canvas>
         <table></table>
         <script>
-          const colours = ['#2b6cb0', '#dd6b20', '#2f855a', '#b83280', '#6b46c1'], canvas = document.querySelector('canvas');
+          const colours = ['#2b6cb0', '#dd6b20', '#2f855a', '#b83280', '#6b46c1'], canvas = \
+        document.querySelector('canvas');
           let points = [];
 
           /** Rounds up to 1, 2 or 5 times a power of ten, for the top of the scale. */
@@ -77,15 +81,19 @@ private enum ApplicationTemplate {
           }
 
           function draw() {
-            const context = canvas.getContext('2d'), width = canvas.width = canvas.clientWidth, height = canvas.height = canvas.clientHeight;
-            const last = points[points.length - 1], top = ceiling(Math.max(1000, ...points.flatMap(point => point.flows.map(flow => flow.value))));
-            const x = time => width * (1 - (last.time - time) / 300000), y = value => height - 20 - value / top * (height - 40);
+            const context = canvas.getContext('2d'), width = canvas.width = canvas.clientWidth, height = canvas.height \
+        = canvas.clientHeight;
+            const last = points[points.length - 1], top = ceiling(Math.max(1000, ...points.flatMap(point => \
+        point.flows.map(flow => flow.value))));
+            const x = time => width * (1 - (last.time - time) / 300000), y = value => height - 20 - value / top * \
+        (height - 40);
             context.fillStyle = '#777';
             for (const value of [0, top / 2, top]) {
               context.fillRect(0, y(value), width, 0.5);
               context.fillText(value / 1e6 + ' Mbit/s', 0, y(value) - 4);
             }
-            for (const minutes of [1, 2, 3, 4]) context.fillText(minutes + ' min ago', x(last.time - minutes * 60000), height - 6);
+            for (const minutes of [1, 2, 3, 4]) context.fillText(minutes + ' min ago', x(last.time - minutes * 60000), \
+        height - 6);
 
             last.flows.forEach(({key}, index) => {
               context.beginPath();

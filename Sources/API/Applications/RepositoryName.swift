@@ -1,7 +1,7 @@
 // Derives an application's name from the top-level directory of a source archive.
 
-/// GitHub and GitLab name that directory `REPOSITORY-REF`, where the ref is a branch, a tag or a commit. GitHub's API names it
-/// `OWNER-REPOSITORY-COMMIT`, with an abbreviated commit.
+/// GitHub and GitLab name that directory `REPOSITORY-REF`, where the ref is a branch, a tag or a commit. GitHub's API
+/// names it `OWNER-REPOSITORY-COMMIT`, with an abbreviated commit.
 func repositoryName(inDirectoryName directory: String, archiveName: String) throws(InstallError) -> String {
     var words = directory.split(separator: "-", omittingEmptySubsequences: false)
     if words.count > 2, let last = words.last, last.count <= 12, isCommit(last) {

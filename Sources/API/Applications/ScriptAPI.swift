@@ -10,7 +10,8 @@ internal import Transport
 final class ScriptAPI: Sendable {
     private let store: any ScriptStore
     private let properties: [String: String]
-    /// Names without regard to case, and with `.`, `-` and `_` alike: a variable of the environment has neither dots nor hyphens.
+    /// Names without regard to case, and with `.`, `-` and `_` alike: a variable of the environment has neither dots
+    /// nor hyphens.
     private let normalizedProperties: [String: String]
     /// Values of `sharedSet` by application.
     private let shared = MemoryScriptStore()
@@ -18,7 +19,8 @@ final class ScriptAPI: Sendable {
     init(store: any ScriptStore, properties: [String: String]) {
         self.store = store
         self.properties = properties
-        normalizedProperties = Dictionary(properties.map { (ScriptAPI.normalized($0), $1) }, uniquingKeysWith: { first, _ in first })
+        normalizedProperties = Dictionary(
+            properties.map { (ScriptAPI.normalized($0), $1) }, uniquingKeysWith: { first, _ in first })
     }
 
     private static func normalized(_ name: String) -> String {

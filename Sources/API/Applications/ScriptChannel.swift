@@ -43,7 +43,8 @@ final class ScriptChannel: Sendable {
 
     /// The rest of the server's environment may hold secrets.
     private static let inheritedVariables = [
-        "TZ", "SSL_CERT_FILE", "SSL_CERT_DIR", "http_proxy", "https_proxy", "HTTPS_PROXY", "all_proxy", "ALL_PROXY", "no_proxy", "NO_PROXY",
+        "TZ", "SSL_CERT_FILE", "SSL_CERT_DIR", "http_proxy", "https_proxy", "HTTPS_PROXY", "all_proxy", "ALL_PROXY",
+        "no_proxy", "NO_PROXY",
     ]
 
     /// Starts this program again, with what it needs to run the script.

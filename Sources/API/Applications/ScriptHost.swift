@@ -52,7 +52,8 @@ final class ScriptHost: Sendable {
         self.name = name
         self.dependencies = dependencies
         options = ScriptProcess.LaunchOptions(
-            folder: folder.path, script: folder.scriptPrefix + script, secondsMax: dependencies.secondsMax, bytesMax: dependencies.bytesMax,
+            folder: folder.path, script: folder.scriptPrefix + script, secondsMax: dependencies.secondsMax,
+            bytesMax: dependencies.bytesMax,
             isRestricted: dependencies.isRestricted)
     }
 
@@ -60,7 +61,8 @@ final class ScriptHost: Sendable {
 
     // MARK: Life
 
-    /// Runs the script until the task is cancelled, or until it has ended in a way that would be the same the next time.
+    /// Runs the script until the task is cancelled, or until it has ended in a way that would be the same the next
+    /// time.
     func run() async {
         var backoffSeconds = 1
         while !Task.isCancelled {
@@ -100,13 +102,17 @@ final class ScriptHost: Sendable {
             channel.end()
         }
         let status = await channel.reap()
-        let signal = status & 0x7F, end = signal == 0 ? ScriptProcess.ExitStatus(rawValue: status >> 8 & 0xFF) : nil
+        let signal = status & 0x7F
+        let end = signal == 0 ? ScriptProcess.ExitStatus(rawValue: status >> 8 & 0xFF) : nil
         switch end {
         case .done: finish(.done, error: nil)
         case .failed, .noEngine: finish(.failed, error: nil)
         case .limit: finish(.waiting, error: nil)
         case nil where Task.isCancelled: finish(.done, error: nil)
-        case nil: finish(.waiting, error: "the process exited with \(signal == 0 ? "status \(status >> 8)" : "signal \(signal)")")
+        case nil:
+            finish(
+                .waiting, error: "the process exited with \(signal == 0 ? "status \(status >> 8)" : "signal \(signal)")"
+            )
         }
         return end
     }
@@ -176,28 +182,36 @@ final class ScriptHost: Sendable {
 
     /// Writes to the server's log, and keeps the line for the page. A script that says too much is cut short.
     private func log(_ level: String, _ text: String) {
-        let time = now, short = String(text.prefix(2000))
+        let time = now
+        let short = String(text.prefix(2000))
         let isWithinRateLimit = mutable.withLock { mutable in
-            if mutable.logSecond != time / 1000 { (mutable.logSecond, mutable.logBudget) = (time / 1000, ScriptHost.logLinesPerSecond) }
+            if mutable.logSecond != time / 1000 {
+                (mutable.logSecond, mutable.logBudget) = (time / 1000, ScriptHost.logLinesPerSecond)
+            }
             mutable.logBudget -= 1
-            if mutable.logBudget >= 0 { mutable.state.add(ScriptState.Line(milliseconds: time, level: level, text: short)) }
+            if mutable.logBudget >= 0 {
+                mutable.state.add(ScriptState.Line(milliseconds: time, level: level, text: short))
+            }
             return mutable.logBudget >= 0
         }
         guard isWithinRateLimit else { return }
-        dependencies.logger.log(level: Logger.Level(rawValue: level) ?? .info, "\(short)", metadata: ["script": "\(name)"])
+        dependencies.logger.log(
+            level: Logger.Level(rawValue: level) ?? .info, "\(short)", metadata: ["script": "\(name)"])
     }
 
     // MARK: Questions of the script
 
     private func answer(_ message: ScriptMessage) async -> ScriptMessage {
-        let parts = message.head.split(separator: " ", maxSplits: 1), target = parts.last ?? "/"
+        let parts = message.head.split(separator: " ", maxSplits: 1)
+        let target = parts.last ?? "/"
         let path = target.unicodeScalars.prefix { $0 != "?" }
         let query = target.unicodeScalars[path.endIndex...].dropFirst()
         var request = HTTPRequest(
             method: String(parts.first ?? "GET"), path: String(path), query: query.isEmpty ? nil : String(query),
             body: ByteBuffer(bytes: message.body))
         request.remoteAddress = name
-        let response = await dependencies.answer(name, request, dependencies.isRestricted || message.status == ScriptMessage.restricted)
+        let response = await dependencies.answer(
+            name, request, dependencies.isRestricted || message.status == ScriptMessage.restricted)
         do {
             return ScriptMessage(
                 .response, id: message.id, status: response.status, head: response.headers["content-type"] ?? "",
@@ -212,7 +226,9 @@ final class ScriptHost: Sendable {
     /// - Parameters:
     ///   - target: what follows the script in the URL, still encoded.
     ///   - isRestricted: whether the script may not change BGP or mitigation while it handles the request.
-    func send(_ method: String, _ target: String, _ body: [UInt8], isRestricted: Bool) async throws(HTTPProblem) -> Response {
+    func send(_ method: String, _ target: String, _ body: [UInt8], isRestricted: Bool) async throws(HTTPProblem)
+        -> Response
+    {
         let (id, channel, isFull) = mutable.withLock { mutable in
             mutable.lastID &+= 1
             mutable.state.requestsReceived += 1
@@ -223,10 +239,13 @@ final class ScriptHost: Sendable {
         guard let channel else {
             let state = state
             throw state.phase == .failed || state.phase == .done
-                ? HTTPProblem(state.error == nil ? 404 : 503, "\(name) is not running: \(state.error ?? "it has no handler")")
+                ? HTTPProblem(
+                    state.error == nil ? 404 : 503, "\(name) is not running: \(state.error ?? "it has no handler")")
                 : HTTPProblem(503, "\(name) is starting; try again", headers: ["retry-after": "1"])
         }
-        guard !isFull else { throw HTTPProblem(503, "\(name) has \(ScriptHost.pendingRequestsMax) pending requests; try again") }
+        guard !isFull else {
+            throw HTTPProblem(503, "\(name) has \(ScriptHost.pendingRequestsMax) pending requests; try again")
+        }
         let timeout = Task {
             try await Task.sleep(for: .seconds(ScriptHost.responseSecondsMax))
             cancelRequest(id)
@@ -239,14 +258,17 @@ final class ScriptHost: Sendable {
                     cancelRequest(id)
                 } else {
                     let status = isRestricted ? ScriptMessage.restricted : 0
-                    channel.send(ScriptMessage(.request, id: id, status: status, head: method + " " + target, body: body))
+                    channel.send(
+                        ScriptMessage(.request, id: id, status: status, head: method + " " + target, body: body))
                 }
             }
         } onCancel: {
             cancelRequest(id)
         }
         guard let answer else {
-            throw HTTPProblem(503, "\(name) did not respond: it has stopped or was busy for more than \(ScriptHost.responseSecondsMax) s")
+            throw HTTPProblem(
+                503,
+                "\(name) did not respond: it has stopped or was busy for more than \(ScriptHost.responseSecondsMax) s")
         }
         return answer
     }
@@ -271,7 +293,9 @@ extension HTTPBody {
             var all: [UInt8] = []
             while let piece = try await stream.next() {
                 all += piece.readableBytesView
-                guard all.count < ScriptMessage.bytesMax / 2 else { throw HTTPProblem(413, "the response is too large for a script") }
+                guard all.count < ScriptMessage.bytesMax / 2 else {
+                    throw HTTPProblem(413, "the response is too large for a script")
+                }
             }
             return all
         }

@@ -21,11 +21,14 @@ package final class MemoryScriptStore: ScriptStore {
     package init() {}
 
     package func read(_ key: String, of script: String) -> [UInt8]? { values.withLock { $0[script]?[key] } }
-    package func write(_ key: String, _ value: [UInt8]?, of script: String) { values.withLock { $0[script, default: [:]][key] = value } }
+    package func write(_ key: String, _ value: [UInt8]?, of script: String) {
+        values.withLock { $0[script, default: [:]][key] = value }
+    }
     package func keys(of script: String) -> [String] { values.withLock { ($0[script] ?? [:]).keys.ordered() } }
 }
 
-/// Keeps each value in a file, `store/APPLICATION~SCRIPT.js/KEY`. sFlow-RT has the same layout, but does not escape keys.
+/// Keeps each value in a file, `store/APPLICATION~SCRIPT.js/KEY`. sFlow-RT has the same layout, but does not escape
+/// keys.
 package final class FileScriptStore: ScriptStore {
     private let directory: String
     private let open = Mutex<[String: DataDirectory]>([:])
@@ -37,14 +40,17 @@ package final class FileScriptStore: ScriptStore {
         let folder = try folder(of: script)
         return try await onFileThread {
             for name in [FileScriptStore.fileName(key)] + FileScriptStore.unescapedName(key) {
-                if case .bytes(let bytes)? = try folder.read(name, sizeMax: FileScriptStore.valueBytesMax) { return bytes }
+                if case .bytes(let bytes)? = try folder.read(name, sizeMax: FileScriptStore.valueBytesMax) {
+                    return bytes
+                }
             }
             return nil
         }
     }
 
     package func write(_ key: String, _ value: [UInt8]?, of script: String) async throws {
-        let folder = try folder(of: script), name = FileScriptStore.fileName(key)
+        let folder = try folder(of: script)
+        let name = FileScriptStore.fileName(key)
         try await onFileThread {
             if let value { try folder.replace(name, with: value) } else { try folder.breakLock(name) }
             for old in FileScriptStore.unescapedName(key) { try folder.breakLock(old) }
@@ -68,8 +74,10 @@ package final class FileScriptStore: ScriptStore {
     static func fileName(_ key: String) -> String {
         key.utf8.map { byte in
             let isSafe =
-                (0x30...0x39).contains(byte) || (0x41...0x5A).contains(byte) || (0x61...0x7A).contains(byte) || "-_".utf8.contains(byte)
-            return isSafe ? String(UnicodeScalar(byte)) : "%" + (byte < 16 ? "0" : "") + String(byte, radix: 16, uppercase: true)
+                (0x30...0x39).contains(byte) || (0x41...0x5A).contains(byte) || (0x61...0x7A).contains(byte)
+                || "-_".utf8.contains(byte)
+            return isSafe
+                ? String(UnicodeScalar(byte)) : "%" + (byte < 16 ? "0" : "") + String(byte, radix: 16, uppercase: true)
         }.joined()
     }
 
@@ -80,9 +88,11 @@ package final class FileScriptStore: ScriptStore {
     }
 
     private static func key(_ fileName: String) -> String {
-        var bytes: [UInt8] = [], rest = Array(fileName.utf8)[...]
+        var bytes: [UInt8] = []
+        var rest = Array(fileName.utf8)[...]
         while let byte = rest.popFirst() {
-            let code = byte == UInt8(ascii: "%") ? UInt8(String(decoding: rest.prefix(2), as: UTF8.self), radix: 16) : nil
+            let code =
+                byte == UInt8(ascii: "%") ? UInt8(String(decoding: rest.prefix(2), as: UTF8.self), radix: 16) : nil
             if code != nil { rest = rest.dropFirst(2) }
             bytes.append(code ?? byte)
         }
@@ -90,7 +100,8 @@ package final class FileScriptStore: ScriptStore {
     }
 }
 
-/// Keeps the values of each script as one document in the store of a cluster, where the next leading coordinator finds them.
+/// Keeps the values of each script as one document in the store of a cluster, where the next leading coordinator finds
+/// them.
 package struct SharedScriptStore: ScriptStore {
     private let store: any ClusterStore
     private let deletionStore: any ClusterStore
@@ -119,22 +130,31 @@ package struct SharedScriptStore: ScriptStore {
             }
             do throws(StoreFault) {
                 _ = try await store.write(
-                    SharedScriptStore.storeKey(of: script), JSONValue.object(values).bytes(indent: 0), expecting: revision)
+                    SharedScriptStore.storeKey(of: script), JSONValue.object(values).bytes(indent: 0),
+                    expecting: revision)
                 return
             } catch {
-                guard error.reason == .conflict || error.isWorthAnotherTry, attempt < SharedScriptStore.attemptsMax else { throw error }
+                guard error.reason == .conflict || error.isWorthAnotherTry, attempt < SharedScriptStore.attemptsMax
+                else { throw error }
             }
         }
     }
 
-    package func keys(of script: String) async throws -> [String] { try await document(of: script).values.members.map(\.name).ordered() }
-
-    private func document(of script: String) async throws -> (values: JSONObject, revision: Revision?) {
-        guard let stored = try await store.read(SharedScriptStore.storeKey(of: script)) else { return (JSONObject(), nil) }
-        return (try RelaxedJSON.parse(stored.bytes, sizeMax: stored.bytes.count).object ?? JSONObject(), stored.revision)
+    package func keys(of script: String) async throws -> [String] {
+        try await document(of: script).values.members.map(\.name).ordered()
     }
 
-    /// The store's keys have neither `~` nor capital letters. A hash (FNV-1a, 64 bits) keeps names apart that look alike without them.
+    private func document(of script: String) async throws -> (values: JSONObject, revision: Revision?) {
+        guard let stored = try await store.read(SharedScriptStore.storeKey(of: script)) else {
+            return (JSONObject(), nil)
+        }
+        return (
+            try RelaxedJSON.parse(stored.bytes, sizeMax: stored.bytes.count).object ?? JSONObject(), stored.revision
+        )
+    }
+
+    /// The store's keys have neither `~` nor capital letters. A hash (FNV-1a, 64 bits) keeps names apart that look
+    /// alike without them.
     private static func storeKey(of script: String) -> String {
         let hash = script.utf8.reduce(0xCBF2_9CE4_8422_2325 as UInt64) { ($0 ^ UInt64($1)) &* 0x0000_0100_0000_01B3 }
         let name = script.lowercased().utf8.map { byte in

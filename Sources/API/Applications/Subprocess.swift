@@ -24,7 +24,8 @@ struct Subprocess {
         close(ends[1])
         defer { close(ends[0]) }
         guard error == 0 else { throw InstallError("cannot run \(name), which is required: apt-get install \(name)") }
-        var bytes: [UInt8] = [], piece = [UInt8](repeating: 0, count: 1 << 16)
+        var bytes: [UInt8] = []
+        var piece = [UInt8](repeating: 0, count: 1 << 16)
         while case let count = read(ends[0], &piece, piece.count), count > 0 { bytes += piece[..<count] }
         var state: Int32 = 0
         waitpid(process, &state, 0)

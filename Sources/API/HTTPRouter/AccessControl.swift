@@ -33,7 +33,9 @@ package struct NoAuthentication: AccessControl {
 
     package init(isReadOnly: Bool = false) { self.isReadOnly = isReadOnly }
 
-    package func identify(_ request: HTTPRequest, for route: Route) -> Caller { .anonymous(role: .admin, address: request.remoteAddress) }
+    package func identify(_ request: HTTPRequest, for route: Route) -> Caller {
+        .anonymous(role: .admin, address: request.remoteAddress)
+    }
 
     package func denial(of request: RouteRequest, needing role: Role, for route: Route) -> HTTPProblem {
         HTTPProblem(403, "this request needs the role \(role.rawValue)")

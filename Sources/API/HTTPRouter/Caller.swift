@@ -32,7 +32,9 @@ package struct Caller: Hashable, Sendable {
     package func has(_ needed: Role) -> Bool { role.map { $0 >= needed } ?? false }
 
     /// The highest role of a request with these values of `roleLimitHeader`, whatever its credentials.
-    package static func roleLimit(_ values: [String]) -> Role { values.map { $0 == "protect" ? .protect : .write }.min() ?? .admin }
+    package static func roleLimit(_ values: [String]) -> Role {
+        values.map { $0 == "protect" ? .protect : .write }.min() ?? .admin
+    }
 
     package func limited(to highest: Role) -> Caller {
         var caller = self

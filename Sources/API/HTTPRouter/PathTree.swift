@@ -1,5 +1,5 @@
-// Matches paths against patterns. The patterns are compiled into a tree of segments once; a look-up decodes each segment of the
-// path exactly once, and prefers a fixed name to a parameter.
+// Matches paths against patterns. The patterns are compiled into a tree of segments once; a look-up decodes each
+// segment of the path exactly once, and prefers a fixed name to a parameter.
 
 /// A segment of a path is not properly percent-encoded.
 struct MalformedPath: Error {
@@ -16,7 +16,9 @@ struct PathTree<Value: Sendable>: Sendable {
 
     /// The names of a pattern's parameters, in order.
     static func parameterNames(of pattern: String) -> [String] {
-        segments(pattern).filter { $0.hasPrefix("{") }.map { String($0.dropFirst().dropLast($0.hasSuffix("*}") ? 2 : 1)) }
+        segments(pattern).filter { $0.hasPrefix("{") }.map {
+            String($0.dropFirst().dropLast($0.hasSuffix("*}") ? 2 : 1))
+        }
     }
 
     mutating func insert(_ value: Value, at pattern: String) { insert(value, PathTree.segments(pattern)[...]) }
@@ -36,7 +38,9 @@ struct PathTree<Value: Sendable>: Sendable {
     ) -> (values: [Value], parameters: [String])? {
         guard let segment = segments.first else { return values.isEmpty ? nil : (values, parameters) }
         if let found = fixed[segment.decoded]?.find(segments.dropFirst(), parameters: parameters) { return found }
-        if let found = parameter.first?.find(segments.dropFirst(), parameters: parameters + [segment.decoded]) { return found }
+        if let found = parameter.first?.find(segments.dropFirst(), parameters: parameters + [segment.decoded]) {
+            return found
+        }
         return rest.first.map { ($0.values, parameters + [segments.map(\.encoded).joined(separator: "/")]) }
     }
 

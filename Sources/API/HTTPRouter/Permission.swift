@@ -16,11 +16,15 @@ package struct Permission: Sendable {
     package static let admin = Permission(.admin)
 
     /// For changes that can affect what is announced to routers, depending on the server's state.
-    package static func write(orProtectIf condition: String, _ test: @escaping @Sendable (RouteRequest) -> Bool) -> Permission {
+    package static func write(orProtectIf condition: String, _ test: @escaping @Sendable (RouteRequest) -> Bool)
+        -> Permission
+    {
         Permission(.write, condition, test)
     }
 
-    private init(_ role: Role?, _ condition: String? = nil, _ test: @escaping @Sendable (RouteRequest) -> Bool = { _ in false }) {
+    private init(
+        _ role: Role?, _ condition: String? = nil, _ test: @escaping @Sendable (RouteRequest) -> Bool = { _ in false }
+    ) {
         self.role = role
         protectCondition = condition
         needsProtect = test

@@ -7,12 +7,18 @@ package actor ResourceLocks {
     package init() {}
 
     package func lock(_ resource: [String]) async {
-        guard waiting[resource] != nil else { return waiting[resource] = [] }
+        guard waiting[resource] != nil else {
+            waiting[resource] = []
+            return
+        }
         await withCheckedContinuation { waiting[resource]?.append($0) }
     }
 
     package func unlock(_ resource: [String]) {
-        guard waiting[resource]?.isEmpty == false else { return waiting[resource] = nil }
+        guard waiting[resource]?.isEmpty == false else {
+            waiting[resource] = nil
+            return
+        }
         waiting[resource]?.removeFirst().resume()
     }
 }

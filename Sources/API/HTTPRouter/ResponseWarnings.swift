@@ -15,9 +15,12 @@ package final class ResponseWarnings: Sendable {
 
     package init() {}
 
-    /// - Parameter text: may hold words of the request. Characters that could break a header or a terminal are replaced by `?`.
+    /// - Parameter text: may hold words of the request. Characters that could break a header or a terminal are replaced
+    ///   by `?`.
     package func add(_ text: String) {
-        let plain = text.unicodeScalars.prefix(ResponseWarnings.lengthMax).map { (0x20...0x7E).contains($0.value) ? Character($0) : "?" }
+        let plain = text.unicodeScalars.prefix(ResponseWarnings.lengthMax).map {
+            (0x20...0x7E).contains($0.value) ? Character($0) : "?"
+        }
         texts.withLock { texts in
             if texts.count < ResponseWarnings.countMax, !texts.contains(String(plain)) { texts.append(String(plain)) }
         }
@@ -46,7 +49,9 @@ final class ResponseWarningLog: Sendable {
             logged.count < ResponseWarningLog.countMax && logged.insert(text).inserted ? logged.count : 0
         }
         guard count > 0 else { return }
-        logger.warning("Request accepted with a warning", metadata: ["warning": "\(text)", "client": "\(request.remoteAddress ?? "-")"])
+        logger.warning(
+            "Request accepted with a warning",
+            metadata: ["warning": "\(text)", "client": "\(request.remoteAddress ?? "-")"])
         if count == ResponseWarningLog.countMax { logger.warning("Further request warnings are suppressed") }
     }
 }

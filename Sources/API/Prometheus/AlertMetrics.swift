@@ -9,7 +9,8 @@ internal import Queries
 extension AlertService {
     /// - Parameter destinations: those that are defined. They start at 0, so that a first failure is an increase.
     func prometheusText(destinations: [String]) -> String {
-        let statistics = notifier.statistics, names = Set(destinations).union(statistics.keys).ordered()
+        let statistics = notifier.statistics
+        let names = Set(destinations).union(statistics.keys).ordered()
         guard !names.isEmpty else { return "" }
         var text = ""
         func add(_ name: String, _ type: String, _ help: String, by label: String, _ values: [(String, Int)]) {
@@ -17,13 +18,16 @@ extension AlertService {
             for (key, value) in values { text += "\(name){\(PrometheusText.labels([(label, key)]))} \(value)\n" }
         }
         func add(_ name: String, _ type: String, _ help: String, _ value: (Notifier.Statistics) -> Int) {
-            add("sflow_notifications_\(name)", type, help, by: "destination", names.map { ($0, statistics[$0].map(value) ?? 0) })
+            add(
+                "sflow_notifications_\(name)", type, help, by: "destination",
+                names.map { ($0, statistics[$0].map(value) ?? 0) })
         }
         add("sent_total", "counter", "Notifications that were delivered.", \.sent)
         add("failed_total", "counter", "Notifications that were given up.", \.failed)
         add("retries_total", "counter", "Failed attempts that were followed by another.", \.retries)
         add("queued", "gauge", "Notifications that are not delivered yet.", \.queued)
-        let firing = firing, sources: [AlertRule.Source] = [.threshold, .problem, .attack]
+        let firing = firing
+        let sources: [AlertRule.Source] = [.threshold, .problem, .attack]
         add(
             "sflow_alerts_firing", "gauge", "Alerts that fire.", by: "source",
             sources.map { source in (source.rawValue, firing.count { $0.rule.source == source }) })
@@ -31,7 +35,8 @@ extension AlertService {
         add(
             "sflow_incidents_open", "gauge", "Open incidents, including muted ones.", by: "state",
             [Symptom.State.failing, .unknown].map { state in (state.rawValue, open.count { $0.state == state }) })
-        text += PrometheusText.family("sflow_alerts_suppressed", help: "Conditions that do not alert because of the limits.", type: "gauge")
+        text += PrometheusText.family(
+            "sflow_alerts_suppressed", help: "Conditions that do not alert because of the limits.", type: "gauge")
         return text + "sflow_alerts_suppressed \(suppressedCount)\n"
     }
 }

@@ -9,7 +9,8 @@ package enum BGPRoute {
     /// - Parameter speaker: nil when BGP is off.
     package static func route(_ speaker: Speaker?) -> Route {
         Route(
-            .get, "/prometheus/bgp/txt", needs: .read, group: "Prometheus", summary: "BGP session, route and rule metrics",
+            .get, "/prometheus/bgp/txt", needs: .read, group: "Prometheus",
+            summary: "BGP session, route and rule metrics",
             details: """
                 The session state of `/bgp/neighbor/json`, as `sflow_bgp_neighbor_…` with the label `neighbor`. \
                 In a cluster each coordinator has its own sessions: scrape all of them. Empty when BGP is disabled.
@@ -43,7 +44,11 @@ private struct BGPText {
         add("routes_sent", "Routes advertised to the neighbor.", of: neighbors) { Double($0.advertisedRoutes) }
         add("rules_sent", "FlowSpec rules advertised to the neighbor.", of: neighbors) { Double($0.advertisedRules) }
         add(
-            "refused", "Routes and rules not advertised: over the neighbor's limits, of a family that was not negotiated, or held back.",
+            "refused",
+            """
+            Routes and rules not advertised: over the neighbor's limits, of a family that was not negotiated, or held \
+            back.
+            """,
             of: neighbors
         ) {
             Double($0.refusedCount)
@@ -51,7 +56,9 @@ private struct BGPText {
         add("received_total", "Prefixes and rules received in this session.", "counter", of: neighbors) {
             Double($0.announcedCount)
         }
-        add("withdrawn_total", "Prefixes and rules withdrawn by the neighbor in this session.", "counter", of: neighbors) {
+        add(
+            "withdrawn_total", "Prefixes and rules withdrawn by the neighbor in this session.", "counter", of: neighbors
+        ) {
             Double($0.withdrawnCount)
         }
         addTables(of: neighbors)
@@ -67,11 +74,16 @@ private struct BGPText {
     }
 
     private mutating func add(
-        _ name: String, _ help: String, _ type: String = "gauge", of neighbors: [Named], _ value: (NeighborStatus) -> Double
+        _ name: String, _ help: String, _ type: String = "gauge", of neighbors: [Named],
+        _ value: (NeighborStatus) -> Double
     ) {
         text += PrometheusText.family("sflow_bgp_neighbor_\(name)", help: help, type: type)
         for neighbor in neighbors {
-            text += "sflow_bgp_neighbor_\(name){\(PrometheusText.labels([("neighbor", neighbor.name)]))} \(value(neighbor.status))\n"
+            text +=
+                """
+                sflow_bgp_neighbor_\(name){\(PrometheusText.labels([("neighbor", neighbor.name)]))} \
+                \(value(neighbor.status))\n
+                """
         }
     }
 }

@@ -13,7 +13,11 @@ package enum FabricMetricsRoute {
     package static func route(_ monitor: FabricMonitor) -> Route {
         Route(
             .get, "/prometheus/fabric/txt", needs: .read, group: "Prometheus", summary: "Fabric problems",
-            details: "The problems of `/fabric/problems/json`: counts by kind and severity, and a series for each of the first 10,000.",
+            details:
+                """
+                The problems of `/fabric/problems/json`: counts by kind and severity, and a series for each of the \
+                first 10,000.
+                """,
             answer: .text(example: #"sflow_fabric_problems{kind="link_down",severity="critical"} 1"#)
         ) { _ in .text(text(await monitor.current())) }
     }
@@ -28,18 +32,25 @@ package enum FabricMetricsRoute {
             }
         }
         text += PrometheusText.family(
-            "sflow_fabric_problem_start_time_seconds", help: "Start of each current problem, as a Unix time.", type: "gauge")
+            "sflow_fabric_problem_start_time_seconds", help: "Start of each current problem, as a Unix time.",
+            type: "gauge")
         for problem in report.problems.prefix(problemsMax) {
             let location = problem.location
             let labels: [(name: String, value: String?)] = [
                 ("id", problem.id), ("kind", problem.kind.rawValue), ("severity", problem.severity.rawValue),
-                ("agent", location.agent?.description), ("node", location.node), ("ifindex", location.ifIndex?.description),
+                ("agent", location.agent?.description), ("node", location.node),
+                ("ifindex", location.ifIndex?.description),
                 ("port", location.port), ("link", problem.link),
             ]
             let known = labels.compactMap { label in label.value.map { (name: label.name, value: $0) } }
-            text += "sflow_fabric_problem_start_time_seconds{\(PrometheusText.labels(known))} \(problem.start / 1_000_000_000)\n"
+            text +=
+                """
+                sflow_fabric_problem_start_time_seconds{\(PrometheusText.labels(known))} \
+                \(problem.start / 1_000_000_000)\n
+                """
         }
-        text += PrometheusText.family("sflow_fabric_partial", help: "1 while the checks miss the agents of some shards.", type: "gauge")
+        text += PrometheusText.family(
+            "sflow_fabric_partial", help: "1 while the checks miss the agents of some shards.", type: "gauge")
         return text + "sflow_fabric_partial \(report.isComplete ? 0 : 1)\n"
     }
 }

@@ -11,12 +11,18 @@ package enum JobMetricsRoute {
     package static func route(_ monitor: GPUJobMonitor) -> Route {
         Route(
             .get, "/prometheus/jobs/txt", needs: .read, group: "Prometheus", summary: "GPU jobs",
-            details: "The jobs of `/jobs/json` that have not ended. Rates are means of the last five minutes; unknown values are omitted.",
+            details:
+                """
+                The jobs of `/jobs/json` that have not ended. Rates are means of the last five minutes; unknown \
+                values are omitted.
+                """,
             answer: .text(example: #"sflow_job_step_seconds{gpu_job="llm-7b"} 4.2"#)
         ) { _ in
-            let header = PrometheusText.family("sflow_jobs_known", help: "0 while the history cannot be read.", type: "gauge")
+            let header = PrometheusText.family(
+                "sflow_jobs_known", help: "0 while the history cannot be read.", type: "gauge")
             do {
-                let report = try await monitor.current(), pauses = report.jobs.isEmpty ? [:] : try await monitor.pauses()
+                let report = try await monitor.current()
+                let pauses = report.jobs.isEmpty ? [:] : try await monitor.pauses()
                 return .text(header + "sflow_jobs_known 1\n" + text(report, pauses))
             } catch is HistoryError {
                 return .text(header + "sflow_jobs_known 0\n")
@@ -46,7 +52,9 @@ package enum JobMetricsRoute {
         }
         gauge("nics", "NICs that exchange data.") { Double($0.nicCount) }
         gauge("bytes_per_second", "RDMA traffic within the job.") { $0.traffic.bitsPerSecond.map { $0 / 8 } }
-        gauge("storage_bytes_per_second", "RDMA traffic with other addresses.") { $0.traffic.storageBitsPerSecond.map { $0 / 8 } }
+        gauge("storage_bytes_per_second", "RDMA traffic with other addresses.") {
+            $0.traffic.storageBitsPerSecond.map { $0 / 8 }
+        }
         gauge("step_seconds", "The training step.") { $0.status == .stalled ? nil : $0.stepSeconds }
         gauge("baseline_step_seconds", "The step with which it is compared.", \.baselineSeconds)
         gauge("ecn_ratio", "The share of data packets with an ECN mark.") { $0.traffic.ecnPercent.map { $0 / 100 } }
@@ -58,7 +66,9 @@ package enum JobMetricsRoute {
             }
             return rates.allSatisfy { $0 == nil } ? nil : rates.reduce(0) { $0 + ($1 ?? 0) }.rounded()
         }
-        gauge("gpu_utilization_ratio", "The mean load of its hosts' GPUs.") { report.gpus(of: $0).utilization.map { $0 / 100 } }
+        gauge("gpu_utilization_ratio", "The mean load of its hosts' GPUs.") {
+            report.gpus(of: $0).utilization.map { $0 / 100 }
+        }
         gauge("gpu_power_watts", "The power of its hosts' GPUs.") { report.gpus(of: $0).watts }
         return text
     }

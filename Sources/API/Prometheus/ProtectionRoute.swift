@@ -16,7 +16,8 @@ package enum ProtectionRoute {
             .get, "/prometheus/protection/txt", needs: .read, group: "Prometheus",
             summary: "Attack and mitigation metrics",
             details: """
-                Labeled by attack kind, never by address. `sflow_ddos_protect_…` are the names that dashboards for sFlow-RT's ddos-protect use.
+                Labeled by attack kind, never by address. `sflow_ddos_protect_…` are the names that dashboards for \
+                sFlow-RT's ddos-protect use.
                 """,
             answer: .text(example: #"sflow_protection_attacks{kind="ntp"} 1"#)
         ) { _ in
@@ -30,7 +31,11 @@ package enum ProtectionRoute {
         Route(
             .get, "/app/ddos-protect/scripts/ddos.js/prometheus/txt", needs: .read, group: "Prometheus",
             summary: "Mitigation metrics at the path of sFlow-RT's ddos-protect",
-            details: "The `sflow_ddos_protect_…` metrics of `/prometheus/protection/txt`, unless that application is installed.",
+            details:
+                """
+                The `sflow_ddos_protect_…` metrics of `/prometheus/protection/txt`, unless that application is \
+                installed.
+                """,
             answer: .text(example: #"sflow_ddos_protect_controls{status="active"} 1"#)
         ) { _ in
             let sessions = await speaker?.statuses.map(\.status.isUp) ?? []
@@ -44,7 +49,9 @@ package enum ProtectionRoute {
     /// - Parameter sessions: for each BGP neighbour whether there is one.
     private static func text(_ report: ProtectionReport, sessions: [Bool]) -> String {
         var text = ""
-        func add(_ name: String, _ type: String, _ help: String, _ values: [(labels: [(String, String)], value: Double)]) {
+        func add(
+            _ name: String, _ type: String, _ help: String, _ values: [(labels: [(String, String)], value: Double)]
+        ) {
             guard !values.isEmpty else { return }
             text += PrometheusText.family(name, help: help, type: type)
             for (labels, value) in values {
@@ -55,7 +62,10 @@ package enum ProtectionRoute {
         let kinds = Set(FloodKind.names).union(report.begunCounts.keys).ordered()
         func ofKinds(_ value: (Load) -> Double) -> [(labels: [(String, String)], value: Double)] {
             kinds.map { kind in
-                ([("kind", kind)], report.attacks.reduce(0) { $0 + ($1.attack.key.kind.name == kind ? value($1.attack.load) : 0) })
+                (
+                    [("kind", kind)],
+                    report.attacks.reduce(0) { $0 + ($1.attack.key.kind.name == kind ? value($1.attack.load) : 0) }
+                )
             }
         }
         add("sflow_protection_attacks", "gauge", "Ongoing attacks.", ofKinds { _ in 1 })
@@ -69,16 +79,21 @@ package enum ProtectionRoute {
         ]
         add(
             "sflow_ddos_protect_controls", "gauge", "Attacks by mitigation state.",
-            states.map { name, states in ([("status", name)], Double(report.attacks.count { states.contains($0.status.state) })) })
+            states.map { name, states in
+                ([("status", name)], Double(report.attacks.count { states.contains($0.status.state) }))
+            })
         add(
-            "sflow_protection_mitigations", "gauge", "Ongoing attacks by the state of their mitigation; failed: it has reached no router.",
+            "sflow_protection_mitigations", "gauge",
+            "Ongoing attacks by the state of their mitigation; failed: it has reached no router.",
             ProtectionReport.State.allCases.map { state in
                 ([("state", state.rawValue)], Double(report.attacks.count { $0.status.state == state }))
             })
         add(
             "sflow_protection_stale_mitigations", "gauge", "Withdrawn rules and routes that routers may still apply.",
             [([], Double(Set(report.stale.map(\.name)).count))])
-        add("sflow_protection_enabled", "gauge", "1 while at least one prefix is protected.", [([], report.isDetecting ? 1 : 0)])
+        add(
+            "sflow_protection_enabled", "gauge", "1 while at least one prefix is protected.",
+            [([], report.isDetecting ? 1 : 0)])
         add(
             "sflow_protection_partial", "gauge", "1 while detection misses the samples of some shards.",
             [([], report.isDetecting && report.blindSpot != nil ? 1 : 0)])

@@ -14,11 +14,14 @@ enum ScrapeTargets {
 
     static func route(_ context: APIContext) -> Route {
         Route(
-            .get, "/prometheus/sd", needs: .read, group: "Prometheus", summary: "Get targets for Prometheus HTTP service discovery",
+            .get, "/prometheus/sd", needs: .read, group: "Prometheus",
+            summary: "Get targets for Prometheus HTTP service discovery",
             details:
                 """
-                Returns one target or, from \(sourcesMax) data sources upward, several targets that each cover a partition of the \
-                agents. All use the address of this request and differ in their `instance` label. The number of partitions is a power of \
+                Returns one target or, from \(sourcesMax) data sources upward, several targets that each cover a \
+                partition of the \
+                agents. All use the address of this request and differ in their `instance` label. The number of \
+                partitions is a power of \
                 two and rarely changes, and an agent always stays in the same partition.
                 """,
             answer: .json(schema: #"{"type":"array","items":{"type":"object"}}"#)

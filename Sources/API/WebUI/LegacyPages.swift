@@ -1,4 +1,5 @@
-// The `/html` forms of routes, which sFlow-RT served up to version 2. They lead to the console page that shows the same.
+// The `/html` forms of routes, which sFlow-RT served up to version 2. They lead to the console page that shows the
+// same.
 
 internal import HTTPRouter
 internal import Transport
@@ -11,16 +12,21 @@ enum LegacyPages {
             page("/flows/html", "flows") { [("name", $0.values("name").first)] },
             page("/flow/{name}/html", "flows") { [("name", $0.parameter("name"))] },
             page("/activeflows/{agents}/{name}/html", "flows") {
-                [("name", $0.parameter("name")), ("agents", $0.parameter("agents")), ("mode", $0.values("aggMode").first?.lowercased())]
+                [
+                    ("name", $0.parameter("name")), ("agents", $0.parameter("agents")),
+                    ("mode", $0.values("aggMode").first?.lowercased()),
+                ]
             },
             page("/agents/html", "agents") { [("agent", $0.values("agent").first)] },
             page("/metric/{agents}/html", "agents") { [("agent", $0.parameter("agents"))] },
             page("/metric/{agents}/{metrics}/html", "metrics", query: metricQuery),
             page("/table/{agents}/{metrics}/html", "metrics", query: metricQuery),
             page("/dump/{agents}/{metrics}/html", "metrics", query: metricQuery),
-            page("/threshold/html", "events"), page("/threshold/{name}/html", "events") { [("threshold", $0.parameter("name"))] },
+            page("/threshold/html", "events"),
+            page("/threshold/{name}/html", "events") { [("threshold", $0.parameter("name"))] },
             page("/events/html", "events") { [("threshold", $0.values("thresholdID").first)] },
-            page("/topology/html", "topology"), page("/apps/html", "applications"), page("/scripts/html", "applications"),
+            page("/topology/html", "topology"), page("/apps/html", "applications"),
+            page("/scripts/html", "applications"),
         ]
     }
 
@@ -30,7 +36,9 @@ enum LegacyPages {
         Route.Parameter("name", "Name of the definition.", example: "tcp"),
     ]
 
-    private static func page(_ path: String, _ name: String, query: @escaping @Sendable (RouteRequest) -> [(String, String?)] = { _ in [] })
+    private static func page(
+        _ path: String, _ name: String, query: @escaping @Sendable (RouteRequest) -> [(String, String?)] = { _ in [] }
+    )
         -> Route
     {
         // Relative, because a proxy may serve Weir below a prefix.
@@ -49,11 +57,13 @@ enum LegacyPages {
 
     /// A metric is written `NAME`, `STATISTIC:NAME`, or in tables `null:NAME` and `sort:NAME:COUNT`.
     @Sendable private static func metricQuery(_ request: RouteRequest) -> [(String, String?)] {
-        let parts = request.parameter("metrics").prefix { $0 != "," && $0 != ";" }.split(separator: ":").map(String.init)
+        let parts = request.parameter("metrics").prefix { $0 != "," && $0 != ";" }.split(separator: ":").map(
+            String.init)
         let metric = parts.count > 1 ? parts[1] : parts.first
         let statistic = parts.count > 1 && statistics.contains(parts[0]) ? parts[0] : "max"
         return [
-            ("metric", metric == "ALL" ? nil : metric), ("statistic", statistic), ("agents", request.parameter("agents")),
+            ("metric", metric == "ALL" ? nil : metric), ("statistic", statistic),
+            ("agents", request.parameter("agents")),
             ("filter", request.http.query),
         ]
     }

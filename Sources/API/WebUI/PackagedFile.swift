@@ -1,6 +1,6 @@
-// Libraries that pages of applications load from /inc/: Debian's packages have them, with their licences, and keep them patched. So
-// they are neither copied into this repository nor into the program, and a machine without them lacks nothing else. Which file is
-// where stands in libraries.txt.
+// Libraries that pages of applications load from /inc/: Debian's packages have them, with their licences, and keep them
+// patched. So they are neither copied into this repository nor into the program, and a machine without them lacks
+// nothing else. Which file is where stands in libraries.txt.
 
 internal import DataFiles
 internal import HTTPRouter
@@ -34,18 +34,26 @@ struct PackagedFile {
         guard let file = all[name] else { return nil }
         let parts = await onFileThread {
             // The archive of deploy/tarball.sh has them in share, beside the program's bin.
-            let prefix = (linkTarget("/proc/self/exe") ?? "").split(separator: "/").dropLast(2).map { "/" + $0 }.joined()
+            let prefix = (linkTarget("/proc/self/exe") ?? "").split(separator: "/").dropLast(2).map { "/" + $0 }
+                .joined()
             return file.paths.compactMap { path in
-                [prefix + path.dropFirst("/usr".count), path].lazy.compactMap { try? Descriptor.file(path: $0).readAll(sizeMax: bytesMax) }
-                    .first
+                [prefix + path.dropFirst("/usr".count), path].lazy.compactMap {
+                    try? Descriptor.file(path: $0).readAll(sizeMax: bytesMax)
+                }
+                .first
             }
         }
         guard parts.count == file.paths.count else {
             throw HTTPProblem.notFound(
-                "/inc/\(name) is provided by the Debian package \(file.package), which is not installed: apt-get install \(file.package)")
+                """
+                /inc/\(name) is provided by the Debian package \(file.package), which is not installed: apt-get \
+                install \(file.package)
+                """
+            )
         }
         let document = StaticDocument(
-            contentType: PageFiles.contentType(of: name), ByteBuffer(bytes: parts.joined(separator: [UInt8(ascii: "\n")])))
+            contentType: PageFiles.contentType(of: name),
+            ByteBuffer(bytes: parts.joined(separator: [UInt8(ascii: "\n")])))
         documents.withLock { $0[name] = document }
         return document
     }

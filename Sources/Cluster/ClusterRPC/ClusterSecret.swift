@@ -21,20 +21,25 @@ package final class ClusterSecret: Sendable {
 
     package init(path: String, isOptional: Bool, logger: Logger) throws {
         (self.isOptional, self.logger) = (isOptional, logger)
-        file = try WatchedFile(path: path, sizeMax: Secret.fileBytesMax, parse: { try Secret.list(in: $0) }) { failure in
+        file = try WatchedFile(path: path, sizeMax: Secret.fileBytesMax, parse: { try Secret.list(in: $0) }) {
+            failure in
             guard let failure else { return logger.notice("Reloaded the cluster secret") }
-            logger.error("Failed to reload the cluster secret; the previous one stays in use", metadata: ["error": "\(failure)"])
+            logger.error(
+                "Failed to reload the cluster secret; the previous one stays in use", metadata: ["error": "\(failure)"])
         }
     }
 
     var headers: HTTPHeaderFields { [ClusterSecret.headerName: ClusterSecret.scheme + (file.value.first?.text ?? "")] }
 
-    package func guarding(_ streams: any StreamAcceptor) -> any StreamAcceptor { Guarded(secret: self, streams: streams) }
+    package func guarding(_ streams: any StreamAcceptor) -> any StreamAcceptor {
+        Guarded(secret: self, streams: streams)
+    }
 
     private func check(_ stream: MessageStream) throws(StreamRefusal) {
         let given = stream.headers[ClusterSecret.headerName]?.dropFirst(ClusterSecret.scheme.count)
         if let given, file.value.contains(where: { $0.matches(given) }) { return }
-        let isAccepted = given == nil && isOptional, peer = stream.remoteAddress ?? "unknown"
+        let isAccepted = given == nil && isOptional
+        let peer = stream.remoteAddress ?? "unknown"
         let reason = given == nil ? "the cluster secret is missing" : "the cluster secret is wrong"
         let now = Double(NIODeadline.now().uptimeNanoseconds) / 1e9
         if let suppressed = throttle.withLock({ $0.admit(peer, nowSeconds: now) }) {
@@ -42,7 +47,9 @@ package final class ClusterSecret: Sendable {
                 isAccepted ? "Accepted a node without the cluster secret" : "Rejected a connection to the cluster port",
                 metadata: ["peer": "\(peer)", "reason": "\(reason)", "suppressed": "\(suppressed)"])
         }
-        if !isAccepted { throw StreamRefusal(status: 401, message: "\(reason): give all nodes the same --cluster-secret-file") }
+        if !isAccepted {
+            throw StreamRefusal(status: 401, message: "\(reason): give all nodes the same --cluster-secret-file")
+        }
     }
 
     private struct Guarded: StreamAcceptor {

@@ -1,7 +1,9 @@
-// Decides which coordinator a member tries next, and how long it waits for the connection. Pure: the caller measures the time.
+// Decides which coordinator a member tries next, and how long it waits for the connection. Pure: the caller measures
+// the time.
 //
-// A new leader waits only a few seconds for the workers. Meanwhile a load balancer, such as a Kubernetes service, still sends some
-// connections to the failed coordinator, where they time out. So attempts are short, and get longer only at an address that needs it.
+// A new leader waits only a few seconds for the workers. Meanwhile a load balancer, such as a Kubernetes service, still
+// sends some connections to the failed coordinator, where they time out. So attempts are short, and get longer only at
+// an address that needs it.
 
 internal import Transport
 
@@ -27,7 +29,9 @@ struct LeaderSearch {
 
     /// Selects the next address after an attempt, or the stream that it opened, has ended.
     /// - Returns: the pause before the next attempt, in seconds; nil if the coordinator has named the leader.
-    mutating func failed(_ error: PeerError, afterSeconds seconds: Double, using random: inout some RandomNumberGenerator) -> Double? {
+    mutating func failed(
+        _ error: PeerError, afterSeconds seconds: Double, using random: inout some RandomNumberGenerator
+    ) -> Double? {
         let timeout = connectTimeoutSeconds
         let hasTimedOut = error.reason == .unreachable && seconds >= timeout
         if hasTimedOut {

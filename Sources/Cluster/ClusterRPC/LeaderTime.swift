@@ -23,7 +23,9 @@ package enum LeaderTime {
                 guard let stream = try? await leader.open(ClusterPath.time) else { return }
                 let end = SteadyClock.sinceBoot
                 stream.cancel()
-                guard let time = stream.headers[ClusterPath.timeField].flatMap({ Int64($0) }), (0...Int64.max / 2).contains(time) else {
+                guard let time = stream.headers[ClusterPath.timeField].flatMap({ Int64($0) }),
+                    (0...Int64.max / 2).contains(time)
+                else {
                     return
                 }
                 SteadyClock.follow(leader: time, readBetween: begin, and: end)
@@ -35,5 +37,7 @@ package enum LeaderTime {
     }
 
     /// Answers a reading.
-    package static func tell(_ stream: MessageStream) { stream.accept(headers: [ClusterPath.timeField: "\(SteadyClock.now)"]) }
+    package static func tell(_ stream: MessageStream) {
+        stream.accept(headers: [ClusterPath.timeField: "\(SteadyClock.now)"])
+    }
 }

@@ -1,4 +1,5 @@
-// How workers get the routes that coordinators have from BGP neighbours: they ask for news, and say what they know already.
+// How workers get the routes that coordinators have from BGP neighbours: they ask for news, and say what they know
+// already.
 
 package import BGP
 package import Bytes
@@ -74,7 +75,9 @@ extension RoutePosition: WireCodable {
         writer.write(count)
     }
 
-    package init(from reader: inout WireReader) throws(WireError) { self.init(table: try reader.value(), count: try reader.value()) }
+    package init(from reader: inout WireReader) throws(WireError) {
+        self.init(table: try reader.value(), count: try reader.value())
+    }
 }
 
 extension AgentRoutes.Outline: WireCodable {
@@ -118,7 +121,9 @@ extension RoutedPrefix: WireCodable {
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
-        guard let prefix = AddressPrefix(try reader.value(), length: Int(try reader.byte())) else { throw reader.fault(.badValue) }
+        guard let prefix = AddressPrefix(try reader.value(), length: Int(try reader.byte())) else {
+            throw reader.fault(.badValue)
+        }
         self.init(prefix, path: try reader.value())
     }
 }

@@ -9,7 +9,8 @@ package enum Compression {
 
     /// - Parameter name: of the value, for errors.
     package static func compress(_ bytes: [UInt8], name: String) throws(StoreFault) -> [UInt8] {
-        let output = convert(bytes, bytesMax: .max, begin: { weir_deflate_init($0, 6, windowBits, 8) }, end: deflateEnd) {
+        let output = convert(bytes, bytesMax: .max, begin: { weir_deflate_init($0, 6, windowBits, 8) }, end: deflateEnd)
+        {
             deflate($0, Z_FINISH)
         }
         guard let output else { throw StoreFault(.rejected, "\(name) cannot be compressed: out of memory") }
@@ -20,16 +21,20 @@ package enum Compression {
         let output = convert(bytes, bytesMax: bytesMax, begin: { weir_inflate_init($0, windowBits) }, end: inflateEnd) {
             inflate($0, Z_NO_FLUSH)
         }
-        guard let output else { throw StoreFault(.damaged, "\(name) is corrupt: expected gzip data of at most \(bytesMax) bytes") }
+        guard let output else {
+            throw StoreFault(.damaged, "\(name) is corrupt: expected gzip data of at most \(bytesMax) bytes")
+        }
         return output
     }
 
     /// nil unless zlib consumes all input, reaches the end of the stream, and produces at most `bytesMax`.
     private static func convert(
-        _ input: [UInt8], bytesMax: Int, begin: (z_streamp?) -> Int32, end: (z_streamp?) -> Int32, step: (z_streamp?) -> Int32
+        _ input: [UInt8], bytesMax: Int, begin: (z_streamp?) -> Int32, end: (z_streamp?) -> Int32,
+        step: (z_streamp?) -> Int32
     ) -> [UInt8]? {
         // zlib retains the address of the stream.
-        let stream = z_streamp.allocate(capacity: 1), buffer = UnsafeMutableBufferPointer<UInt8>.allocate(capacity: 64 << 10)
+        let stream = z_streamp.allocate(capacity: 1)
+        let buffer = UnsafeMutableBufferPointer<UInt8>.allocate(capacity: 64 << 10)
         stream.initialize(to: z_stream())
         defer {
             _ = end(stream)
@@ -37,7 +42,8 @@ package enum Compression {
             buffer.deallocate()
         }
         return input.withUnsafeBufferPointer { input in
-            var output: [UInt8] = [], code = begin(stream)
+            var output: [UInt8] = []
+            var code = begin(stream)
             stream.pointee.next_in = UnsafeMutablePointer(mutating: input.baseAddress)
             stream.pointee.avail_in = UInt32(input.count)
             while code == Z_OK, output.count <= bytesMax {

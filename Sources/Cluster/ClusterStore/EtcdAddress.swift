@@ -58,8 +58,10 @@ package struct EtcdAddress: Hashable, Sendable {
             guard let (endpoint, user) = EtcdAddress.endpoint(url) else {
                 throw StoreFault(
                     .rejected,
-                    "invalid etcd endpoint \(text.unicodeScalars.contains("@") ? "number \(index + 1)" : shown(url)); expected http://HOST:2379 or "
-                        + "https://HOST:2379, optionally with a percent-encoded USER:PASSWORD@ before the host")
+                    "invalid etcd endpoint "
+                        + "\(text.unicodeScalars.contains("@") ? "number \(index + 1)" : shown(url)); expected "
+                        + "http://HOST:2379 or https://HOST:2379, optionally with a percent-encoded USER:PASSWORD@ "
+                        + "before the host")
             }
             endpoints.append(endpoint)
             if let user { try set(user) }
@@ -93,18 +95,21 @@ package struct EtcdAddress: Hashable, Sendable {
 
     /// Values are taken literally. An `&` that no `NAME=` follows is part of a file name.
     private static func parameters(_ query: Substring) throws(StoreFault) -> [String: String] {
-        var parameters: [String: String] = [:], last: String?
+        var parameters: [String: String] = [:]
+        var last: String?
         for item in query.split(separator: "&", omittingEmptySubsequences: false) {
             if let last, !item.contains("=") {
                 parameters[last]? += "&" + item
                 continue
             }
-            let name = String(item.prefix { $0 != "=" }), value = item.dropFirst(name.count + 1)
+            let name = String(item.prefix { $0 != "=" })
+            let value = item.dropFirst(name.count + 1)
             guard parameterNames.contains(name), !value.isEmpty, parameters[name] == nil else {
                 throw StoreFault(
                     .rejected,
-                    "unknown, empty or repeated etcd parameter\(query.unicodeScalars.contains("@") ? "" : " " + shown(name)); "
-                        + "valid parameters: \(parameterNames.joined(separator: ", "))")
+                    "unknown, empty or repeated etcd "
+                        + "parameter\(query.unicodeScalars.contains("@") ? "" : " " + shown(name)); valid parameters: "
+                        + "\(parameterNames.joined(separator: ", "))")
             }
             (parameters[name], last) = (String(value), name)
         }
@@ -117,8 +122,10 @@ package struct EtcdAddress: Hashable, Sendable {
         var authority = text.dropFirst(scheme.count).dropLast(text.hasSuffix("/") ? 1 : 0)
         var user: User?
         if let at = authority.lastIndex(of: "@") {
-            let parts = authority[..<at].split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false).map(percentDecoded)
-            guard parts.count == 2, let name = parts[0], let password = parts[1], !name.isEmpty, !password.isEmpty else { return nil }
+            let parts = authority[..<at].split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false).map(
+                percentDecoded)
+            guard parts.count == 2, let name = parts[0], let password = parts[1], !name.isEmpty, !password.isEmpty
+            else { return nil }
             user = User(name: name, password: .text(password))
             authority = authority[at...].dropFirst()
         }
@@ -144,7 +151,9 @@ package struct EtcdAddress: Hashable, Sendable {
         var bytes = Array(pieces[0].utf8)
         for piece in pieces.dropFirst() {
             let digits = piece.prefix(2)
-            guard digits.count == 2, digits.allSatisfy(\.isHexDigit), let byte = UInt8(digits, radix: 16) else { return nil }
+            guard digits.count == 2, digits.allSatisfy(\.isHexDigit), let byte = UInt8(digits, radix: 16) else {
+                return nil
+            }
             bytes += [byte] + piece.dropFirst(2).utf8
         }
         return String(validating: bytes, as: UTF8.self)

@@ -3,11 +3,13 @@
 internal import JSON
 
 extension EtcdGateway {
-    /// Read from the member's Prometheus metrics: before etcd 3.6 nothing else has the quota, and from then on the status call needs
-    /// the root role. nil if they are not served, or there is no quota.
+    /// Read from the member's Prometheus metrics: before etcd 3.6 nothing else has the quota, and from then on the
+    /// status call needs the root role. nil if they are not served, or there is no quota.
     func usage() async throws(StoreFault) -> StoreUsage? {
-        let response = try await web.send(WebRequest(method: .get, server: endpoints.current, path: "/metrics"), within: deadline)
-        guard response.status == 200, let capacity = EtcdGateway.gauge("etcd_server_quota_backend_bytes", in: response.body),
+        let response = try await web.send(
+            WebRequest(method: .get, server: endpoints.current, path: "/metrics"), within: deadline)
+        guard response.status == 200,
+            let capacity = EtcdGateway.gauge("etcd_server_quota_backend_bytes", in: response.body),
             // The file itself never shrinks, but etcd reuses its free pages.
             let used = EtcdGateway.gauge("etcd_mvcc_db_total_size_in_use_in_bytes", in: response.body), capacity > 0
         else { return nil }
@@ -34,7 +36,8 @@ extension EtcdGateway {
     /// Discards all superseded revisions of all keys, and returns when their space is free.
     func compact(before revision: Int64) async throws(StoreFault) {
         do throws(StoreFault) {
-            _ = try await call("/v3/kv/compaction", .object(["revision": .number64(revision), "physical": .bool(true)]))
+            _ = try await call(
+                "/v3/kv/compaction", .object(["revision": .number64(revision), "physical": .bool(true)]))
         } catch {
             guard error.message.contains("has been compacted") else { throw error }
         }

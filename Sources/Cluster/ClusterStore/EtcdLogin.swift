@@ -1,5 +1,6 @@
 // The authentication token of an etcd user, shared by all requests of a store (etcd documentation, "gRPC gateway",
-// "Authentication"). etcd does not say when a token expires, so it is replaced when a request is rejected because of it.
+// "Authentication"). etcd does not say when a token expires, so it is replaced when a request is rejected because of
+// it.
 
 internal import Clocks
 internal import DataFiles
@@ -29,12 +30,14 @@ actor EtcdLogin {
         self.time = time
     }
 
-    /// Whether etcd rejected a request because its token is missing, has expired, or predates a change of users or roles.
-    /// Streaming calls report this with status 200.
+    /// Whether etcd rejected a request because its token is missing, has expired, or predates a change of users or
+    /// roles. Streaming calls report this with status 200.
     static func needsNewToken(_ response: WebAnswer, token: String?) -> Bool {
         // With client certificates, a request without a token has the permissions of the gateway's own certificate.
         if token == nil, response.mentions("permission denied") { return true }
-        return ["invalid auth token", "user name is empty", "revision of auth store is old"].contains { response.mentions($0) }
+        return ["invalid auth token", "user name is empty", "revision of auth store is old"].contains {
+            response.mentions($0)
+        }
     }
 
     /// Logs in, unless another request has already replaced the rejected token.
@@ -82,7 +85,8 @@ actor EtcdLogin {
                 throw StoreFault(StoreError(cannot: "read the etcd password file \(path)", error))
             }
             let line = bytes.prefix { $0 != UInt8(ascii: "\n") && $0 != UInt8(ascii: "\r") }
-            guard line.count <= passwordBytesMax, !line.isEmpty, let password = String(validating: line, as: UTF8.self) else {
+            guard line.count <= passwordBytesMax, !line.isEmpty, let password = String(validating: line, as: UTF8.self)
+            else {
                 throw StoreFault(.rejected, "the first line of \(path) must be the etcd password")
             }
             return password

@@ -1,5 +1,5 @@
-// Whether a leader may still act as one, by the clock alone. A process that was suspended goes on before it hears that another has
-// taken over, and would answer from what it knew.
+// Whether a leader may still act as one, by the clock alone. A process that was suspended goes on before it hears that
+// another has taken over, and would answer from what it knew.
 
 internal import Clocks
 internal import Synchronization

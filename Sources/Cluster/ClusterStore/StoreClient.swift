@@ -31,7 +31,9 @@ struct StoreClient: Sendable {
     private let time: JobClock
 
     /// - Parameter authoritiesFile: PEM certificates that servers are checked against; nil: those of the system.
-    init(authoritiesFile: String?, certificate: (path: String, keyPath: String)? = nil, time: JobClock) throws(StoreFault) {
+    init(authoritiesFile: String?, certificate: (path: String, keyPath: String)? = nil, time: JobClock)
+        throws(StoreFault)
+    {
         do throws(OutboundError) {
             client = try OutboundHTTPClient(authoritiesFile: authoritiesFile, certificate: certificate, isDirect: true)
         } catch {
@@ -44,18 +46,26 @@ struct StoreClient: Sendable {
 
     /// The complete response, whatever its status.
     func send(_ request: WebRequest, within deadline: Duration) async throws(StoreFault) -> WebAnswer {
-        try await time.limit(request.server, to: deadline) { () throws(StoreFault) in try await send(request, until: nil) }
+        try await time.limit(request.server, to: deadline) { () throws(StoreFault) in
+            try await send(request, until: nil)
+        }
     }
 
     /// Returns when the received data is sufficient, exceeds the size of any notification, or the stream ends.
-    func receive(_ request: WebRequest, until isEnough: @escaping @Sendable ([UInt8]) -> Bool) async throws(StoreFault) {
+    func receive(_ request: WebRequest, until isEnough: @escaping @Sendable ([UInt8]) -> Bool) async throws(StoreFault)
+    {
         let status = try await send(request) { $0.count >= StoreClient.noticeBytesMax || isEnough($0) }.status
-        guard status == 200 else { throw StoreFault(.unreachable, "\(request.server) returned status \(status) for a watch request") }
+        guard status == 200 else {
+            throw StoreFault(.unreachable, "\(request.server) returned status \(status) for a watch request")
+        }
     }
 
-    private func send(_ request: WebRequest, until isSufficient: (@Sendable ([UInt8]) -> Bool)?) async throws(StoreFault) -> WebAnswer {
+    private func send(_ request: WebRequest, until isSufficient: (@Sendable ([UInt8]) -> Bool)?)
+        async throws(StoreFault) -> WebAnswer
+    {
         var outbound = OutboundRequest(
-            request.server + request.path, method: request.method.rawValue.uppercased(), timeout: StoreClient.timeoutSeconds,
+            request.server + request.path, method: request.method.rawValue.uppercased(),
+            timeout: StoreClient.timeoutSeconds,
             responseBytesMax: StoreClient.responseBytesMax)
         outbound.headers = request.headers + (request.body.isEmpty ? [] : [("content-type", "application/json")])
         outbound.body = request.body
@@ -67,7 +77,8 @@ struct StoreClient: Sendable {
             switch error.reason {
             case .tooLarge: throw StoreFault(.damaged, error.description)
             case .timeout, .cancelled: throw StoreFault(.timeout, error.description)
-            case .tls, .other: throw StoreFault(.unreachable, "\(request.server) is unreachable: \(shown(error.description))")
+            case .tls, .other:
+                throw StoreFault(.unreachable, "\(request.server) is unreachable: \(shown(error.description))")
             }
         }
     }

@@ -5,7 +5,8 @@ package struct StoreUsage: Hashable, Sendable {
     package let capacityBytes: Int
     /// Includes the data of others.
     package let usedBytes: Int
-    /// The size of etcd's file, free pages included. A write that would not fit beside it raises the alarm that blocks all writes.
+    /// The size of etcd's file, free pages included. A write that would not fit beside it raises the alarm that blocks
+    /// all writes.
     package var allocatedBytes = 0
 
     package init(capacityBytes: Int, usedBytes: Int) {

@@ -1,10 +1,13 @@
-// What the sFlow allow lists have rejected. Ingest nodes report it to the leader, so that `weir doctor` can name the devices.
+// What the sFlow allow lists have rejected. Ingest nodes report it to the leader, so that `weir doctor` can name the
+// devices.
 
 package import Wire
 
 package struct Admission: Hashable, Sendable {
     package enum Reason: String, Sendable {
-        case source = "source_not_allowed", agent = "agent_not_allowed", loop = "forwarding_loop"
+        case source = "source_not_allowed"
+        case agent = "agent_not_allowed"
+        case loop = "forwarding_loop"
     }
 
     package struct Rejection: Hashable, Sendable {
@@ -44,7 +47,8 @@ package struct Admission: Hashable, Sendable {
         rejectedByAgent &+= other.rejectedByAgent
         rejectedAsLoop &+= other.rejectedAsLoop
         for rejection in other.rejections {
-            if let index = rejections.firstIndex(where: { ($0.source, $0.agent) == (rejection.source, rejection.agent) }) {
+            if let index = rejections.firstIndex(where: { ($0.source, $0.agent) == (rejection.source, rejection.agent) }
+            ) {
                 rejections[index].datagrams &+= rejection.datagrams
             } else if rejections.count < Admission.rejectionsMax {
                 rejections.append(rejection)

@@ -11,7 +11,8 @@ package struct ForwardingStatistics: Hashable, Sendable {
     package var dropped: UInt64 = 0
     /// Datagrams that could not be sent: the name did not resolve, there was no route, or the socket's buffer was full.
     package var failed: UInt64 = 0
-    /// Datagrams that were not forwarded because they had been forwarded before, or would have returned to this process.
+    /// Datagrams that were not forwarded because they had been forwarded before, or would have returned to this
+    /// process.
     package var looped: UInt64 = 0
     /// ICMP errors in response to sent datagrams.
     package var unreachable: UInt64 = 0

@@ -1,4 +1,5 @@
-// Where a process receives sFlow. Ingest nodes report it to the leader, which shows it to users who configure their switches.
+// Where a process receives sFlow. Ingest nodes report it to the leader, which shows it to users who configure their
+// switches.
 
 package import Bytes
 package import Wire
@@ -27,6 +28,8 @@ extension SFlowListener: WireCodable {
     package init(from reader: inout WireReader) throws(WireError) {
         addresses = try reader.value()
         port = try reader.value()
-        guard addresses.count <= SFlowListener.addressesMax, (0...65_535).contains(port) else { throw reader.fault(.badValue) }
+        guard addresses.count <= SFlowListener.addressesMax, (0...65_535).contains(port) else {
+            throw reader.fault(.badValue)
+        }
     }
 }

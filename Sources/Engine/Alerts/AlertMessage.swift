@@ -1,6 +1,7 @@
 // An alert in the terms of each kind of receiver.
 //
-// Sources: Alertmanager's API v2 (`POST /api/v2/alerts`), PagerDuty's Events API v2, Slack's incoming webhooks, RFC 5424.
+// Sources: Alertmanager's API v2 (`POST /api/v2/alerts`), PagerDuty's Events API v2, Slack's incoming webhooks, RFC
+// 5424.
 
 internal import Bytes
 package import Definitions
@@ -27,18 +28,25 @@ package struct AlertMessage: Equatable, Sendable {
     }
 
     /// - Parameter now: by the machine's clock, also during a replay.
-    package init(_ alert: Incident, _ status: AlertStatus, to name: String, _ destination: NotificationDefinition, at now: Int64) {
+    package init(
+        _ alert: Incident, _ status: AlertStatus, to name: String, _ destination: NotificationDefinition, at now: Int64
+    ) {
         switch destination.format {
         case .json: self.init(text: alert.alertJSON(status).text(indent: 0))
         case .slack: self.init(text: JSONValue.object(JSONObject(["text": alert.slackText(status)])).text(indent: 0))
         case .alertmanager:
             // The severity is a label, so another severity is another alert, and the former one must end.
             let former = alert.recipients[name]?.severity ?? alert.severity
-            let ending = status == .resolved || former != alert.severity ? [alert.posted(.resolved, former, at: now)] : []
-            self.init(alertmanager: ending + (status == .firing ? [alert.posted(.firing, alert.severity, at: now)] : []), destination)
-        case .pagerduty: self.init(text: JSONValue.object(alert.pagerDutyEvent(status, key: destination.key ?? "")).text(indent: 0))
+            let ending =
+                status == .resolved || former != alert.severity ? [alert.posted(.resolved, former, at: now)] : []
+            self.init(
+                alertmanager: ending + (status == .firing ? [alert.posted(.firing, alert.severity, at: now)] : []),
+                destination)
+        case .pagerduty:
+            self.init(text: JSONValue.object(alert.pagerDutyEvent(status, key: destination.key ?? "")).text(indent: 0))
         case .syslog, .ddosProtect:
-            let severity = status == .resolved ? 5 : alert.severity == .critical ? 2 : alert.severity == .warning ? 4 : 6
+            let severity =
+                status == .resolved ? 5 : alert.severity == .critical ? 2 : alert.severity == .warning ? 4 : 6
             self.init(text: alert.syslogText(status), severity: severity)
         }
         if destination.format != .pagerduty { token = destination.key }
@@ -46,20 +54,26 @@ package struct AlertMessage: Equatable, Sendable {
 
     /// Repeats alerts that an Alertmanager has confirmed.
     package init(refreshing alerts: [Incident], to name: String, _ destination: NotificationDefinition, at now: Int64) {
-        self.init(alertmanager: alerts.map { $0.posted(.firing, $0.recipients[name]?.severity ?? $0.severity, at: now) }, destination)
+        self.init(
+            alertmanager: alerts.map { $0.posted(.firing, $0.recipients[name]?.severity ?? $0.severity, at: now) },
+            destination)
     }
 
     /// Shows that Weir is running. In Alertmanager it is an alert that fires until three of them are missed.
     package init(heartbeatTo destination: NotificationDefinition, url: String, at now: Int64) {
-        let seconds = destination.heartbeat ?? 0, summary = "Weir is running"
+        let seconds = destination.heartbeat ?? 0
+        let summary = "Weir is running"
         switch destination.format {
         case .alertmanager:
             let alert = JSONValue.posted(
-                labels: ["alertname": "weir_heartbeat", "severity": "none"], annotations: ["summary": summary], url: url,
+                labels: ["alertname": "weir_heartbeat", "severity": "none"], annotations: ["summary": summary],
+                url: url,
                 during: now...now + 3 * Int64(seconds) * 1_000_000_000)
             self.init(alertmanager: [alert], destination)
         case .syslog:
-            self.init(text: "status=heartbeat interval=\(seconds) url=\(AlertMessage.field(url))", severity: 6, identifier: "heartbeat")
+            self.init(
+                text: "status=heartbeat interval=\(seconds) url=\(AlertMessage.field(url))", severity: 6,
+                identifier: "heartbeat")
         default:
             let body = JSONObject([
                 "status": .string("heartbeat"), "summary": .string(summary), "time": .milliseconds(now),
@@ -84,7 +98,9 @@ package struct AlertMessage: Equatable, Sendable {
 
     /// A number with three significant digits and an SI prefix, such as `1.25G`.
     package static func scaled(_ number: Double) -> String {
-        guard number.isFinite, abs(number) >= 0.01, abs(number) < 1e18 else { return number == 0 ? "0" : "\(Float(number))" }
+        guard number.isFinite, abs(number) >= 0.01, abs(number) < 1e18 else {
+            return number == 0 ? "0" : "\(Float(number))"
+        }
         var (value, prefixes) = (number, ["", "k", "M", "G", "T", "P", "E"][...])
         while abs(value) >= 999.5 { (value, prefixes) = (value / 1000, prefixes.dropFirst()) }
         let factor: Double = abs(value) >= 100 ? 1 : abs(value) >= 10 ? 10 : abs(value) >= 1 ? 100 : 1000
@@ -94,13 +110,16 @@ package struct AlertMessage: Equatable, Sendable {
 
 extension JSONValue {
     /// An alert for Alertmanager.
-    fileprivate static func posted(labels: [String: String], annotations: [String: String], url: String, during period: ClosedRange<Int64>)
+    fileprivate static func posted(
+        labels: [String: String], annotations: [String: String], url: String, during period: ClosedRange<Int64>
+    )
         -> JSONValue
     {
         .object(
             JSONObject([
                 "labels": .object(JSONObject(labels)), "annotations": .object(JSONObject(annotations)),
-                "startsAt": .string(Timestamp.text(period.lowerBound)), "endsAt": .string(Timestamp.text(period.upperBound)),
+                "startsAt": .string(Timestamp.text(period.lowerBound)),
+                "endsAt": .string(Timestamp.text(period.upperBound)),
                 "generatorURL": .string(url),
             ]))
     }
@@ -113,7 +132,8 @@ extension Incident {
 
     fileprivate func posted(_ status: AlertStatus, _ severity: AlertSeverity, at now: Int64) -> JSONValue {
         var posted = Dictionary(
-            labels.map { (["dataSource": "datasource", "flowKey": "flow_key"][$0] ?? $0, $1) }, uniquingKeysWith: { $1 })
+            labels.map { (["dataSource": "datasource", "flowKey": "flow_key"][$0] ?? $0, $1) }, uniquingKeysWith: { $1 }
+        )
         posted["alertname"] = rule.name
         posted["source"] = rule.source.rawValue
         posted["severity"] = severity.rawValue
@@ -123,7 +143,8 @@ extension Incident {
         let description = isSuperseded ? ["The severity has changed to \(self.severity.rawValue)"] : details(status)
         let begin = min(start, now)
         return .posted(
-            labels: posted, annotations: ["summary": summary, "description": description.joined(separator: "\n")], url: url,
+            labels: posted, annotations: ["summary": summary, "description": description.joined(separator: "\n")],
+            url: url,
             during: begin...(status == .firing ? now + AlertMessage.validity : max(begin, min(end ?? now, now))))
     }
 
@@ -135,19 +156,22 @@ extension Incident {
         if count > lines.count + 1 { lines.append("and \(count - lines.count - 1) more") }
         guard !topFlows.isEmpty else { return lines }
         let labels = symptoms[0].condition.labels
-        let port = [labels["node"] ?? labels["agent"], labels["port"] ?? labels["dataSource"]].compactMap(\.self).joined(separator: " ")
+        let port = [labels["node"] ?? labels["agent"], labels["port"] ?? labels["dataSource"]].compactMap(\.self)
+            .joined(separator: " ")
         return lines + ["Largest flows on \(port):"] + flowTexts
     }
 
     fileprivate func slackText(_ status: AlertStatus) -> JSONValue {
-        // Otherwise a port's name could be a link or mention a channel. `replacing` would miss a delimiter that forms one
-        // `Character` with its neighbour, as after U+0600 or before U+0301.
+        // Otherwise a port's name could be a link or mention a channel. `replacing` would miss a delimiter that forms
+        // one `Character` with its neighbour, as after U+0600 or before U+0301.
         func escaped(_ text: String) -> String {
             let entities: [Unicode.Scalar: String] = ["&": "&amp;", "<": "&lt;", ">": "&gt;"]
             return text.unicodeScalars.map { entities[$0] ?? String($0) }.joined()
         }
         let title = "*[\(status.rawValue.uppercased())] \(rule.name)* (\(severity.rawValue))"
-        return .string((([title, summary] + details(status)).map(escaped) + ["<\(escaped(url))|Open in Weir>"]).joined(separator: "\n"))
+        return .string(
+            (([title, summary] + details(status)).map(escaped) + ["<\(escaped(url))|Open in Weir>"]).joined(
+                separator: "\n"))
     }
 
     fileprivate func pagerDutyEvent(_ status: AlertStatus, key: String) -> JSONObject {
@@ -156,8 +180,10 @@ extension Incident {
         guard status == .firing else { return event }
         let payload = JSONObject([
             "summary": .string("\(rule.name): \(summary)".shortened(to: 1024)), "severity": .string(severity.rawValue),
-            "source": .string(labels["node"] ?? labels["agent"] ?? labels["target"] ?? "weir"), "timestamp": .string(Timestamp.text(start)),
-            "component": labels["port"].map(JSONValue.string), "class": .string(rule.name), "custom_details": alertJSON(status),
+            "source": .string(labels["node"] ?? labels["agent"] ?? labels["target"] ?? "weir"),
+            "timestamp": .string(Timestamp.text(start)),
+            "component": labels["port"].map(JSONValue.string), "class": .string(rule.name),
+            "custom_details": alertJSON(status),
         ])
         event.set("payload", .object(payload))
         event.set("client", .string("Weir"))
@@ -167,7 +193,9 @@ extension Incident {
 
     fileprivate func syslogText(_ status: AlertStatus) -> String {
         var fields = [("status", status.rawValue), ("id", id), ("source", rule.source.rawValue), ("name", rule.name)]
-        fields += [("severity", severity.rawValue), ("count", "\(count)")] + labels.ordered { $0.key < $1.key }.map { ($0.key, $0.value) }
+        fields +=
+            [("severity", severity.rawValue), ("count", "\(count)")]
+            + labels.ordered { $0.key < $1.key }.map { ($0.key, $0.value) }
         fields.append(("summary", summary.shortened(to: 512)))
         if status == .resolved, let reason { fields.append(("reason", reason)) }
         if status == .firing, !topFlows.isEmpty { fields.append(("topFlows", flowTexts.joined(separator: "; "))) }

@@ -43,9 +43,11 @@ package struct AlertCondition: Equatable, Sendable {
     package var isExpiring = false
     /// Whether it is only the last known state, because its agent is no longer heard.
     package var isStale = false
-    /// Whether polls of its agent are missing, so that it may have ended unnoticed. A rule's duration then does not run out.
+    /// Whether polls of its agent are missing, so that it may have ended unnoticed. A rule's duration then does not run
+    /// out.
     package var isUnconfirmed = false
-    /// Whether it rests only on past events, like a flapping link that is up. The end of a mute does not make those news.
+    /// Whether it rests only on past events, like a flapping link that is up. The end of a mute does not make those
+    /// news.
     package var isDormant = false
     /// Conditions that have a subject in common have one cause.
     package var subjects: [String] = []
@@ -103,9 +105,11 @@ struct Mutes {
 
     func contains(_ condition: AlertCondition, of rule: AlertRule.Key) -> Bool {
         guard !definitions.isEmpty else { return false }
-        let locations = ([condition.location, condition.peer, AlertLocation(condition.labels)].compactMap(\.self) + condition.lags).map {
-            MuteDefinition.Location(agent: $0.agent, node: $0.node, ifIndex: $0.ifIndex, port: $0.port)
-        }
+        let locations =
+            ([condition.location, condition.peer, AlertLocation(condition.labels)].compactMap(\.self) + condition.lags)
+            .map {
+                MuteDefinition.Location(agent: $0.agent, node: $0.node, ifIndex: $0.ifIndex, port: $0.port)
+            }
         return definitions.contains { $0.matches(kind: rule.kind, locations: locations, at: now) }
     }
 }

@@ -28,8 +28,9 @@ struct Candidates: Sendable {
     ///   - conditions: those of the rule that belong to no incident.
     ///   - used: number of conditions in each class that incidents have.
     /// - Returns: the number of conditions that were left out because of the limit.
-    mutating func admit(_ conditions: [AlertCondition], of rule: AlertRule, used: [UrgencyClass: Int], _ mutes: Mutes, at now: Int64) -> Int
-    {
+    mutating func admit(
+        _ conditions: [AlertCondition], of rule: AlertRule, used: [UrgencyClass: Int], _ mutes: Mutes, at now: Int64
+    ) -> Int {
         let current = conditions.filter { !$0.isExpiring }
         // Missing data does not interrupt a duration.
         if rule.isComplete, !waiting.isEmpty {
@@ -39,8 +40,11 @@ struct Candidates: Sendable {
         func urgency(_ condition: AlertCondition) -> UrgencyClass {
             UrgencyClass(severity: condition.severity, isMuted: mutes.contains(condition, of: rule.key))
         }
-        var used = used, suppressed = 0
-        for condition in Array(ready.values) + current.filter({ waiting[$0.hash] != nil }) { used[urgency(condition), default: 0] += 1 }
+        var used = used
+        var suppressed = 0
+        for condition in Array(ready.values) + current.filter({ waiting[$0.hash] != nil }) {
+            used[urgency(condition), default: 0] += 1
+        }
         for var condition in current {
             if let known = ready[condition.hash] {
                 condition.since = known.since
@@ -49,7 +53,9 @@ struct Candidates: Sendable {
             }
             if waiting[condition.hash] == nil {
                 let urgency = urgency(condition)
-                guard used[urgency] ?? 0 < IncidentTracker.conditionsMax, waiting.count < 4 * IncidentTracker.conditionsMax else {
+                guard used[urgency] ?? 0 < IncidentTracker.conditionsMax,
+                    waiting.count < 4 * IncidentTracker.conditionsMax
+                else {
                     suppressed += 1
                     continue
                 }
@@ -76,14 +82,19 @@ struct Candidates: Sendable {
     /// The conditions that are due, the most severe first.
     mutating func takeReady(of rule: AlertRule, at now: Int64) -> [AlertCondition] {
         // The clock may have been set back.
-        guard now < lastReady || now - lastReady >= rule.groupWait || now - firstReady >= Candidates.groupWaitMax else { return [] }
+        guard now < lastReady || now - lastReady >= rule.groupWait || now - firstReady >= Candidates.groupWaitMax else {
+            return []
+        }
         defer { ready = [:] }
-        return ready.values.ordered { a, b in (b.severity, b.value ?? 0, a.scope, a.hash) < (a.severity, a.value ?? 0, b.scope, b.hash) }
+        return ready.values.ordered { a, b in
+            (b.severity, b.value ?? 0, a.scope, a.hash) < (a.severity, a.value ?? 0, b.scope, b.hash)
+        }
     }
 
     /// Divides conditions into the causes of separate incidents.
     static func groups(_ conditions: [AlertCondition], of rule: AlertRule) -> [[[AlertCondition]]] {
-        var causes: [[AlertCondition]] = [], causeOfSubject: [String: Int] = [:]
+        var causes: [[AlertCondition]] = []
+        var causeOfSubject: [String: Int] = [:]
         for condition in conditions {
             let index = condition.subjects.lazy.compactMap { causeOfSubject[$0] }.first ?? causes.count
             if index == causes.count { causes.append([]) }

@@ -12,20 +12,23 @@ extension Incident {
                 JSONObject([
                     "kind": .string(symptom.rule.kind), "severity": .string(symptom.condition.severity.rawValue),
                     "summary": .string(symptom.condition.summary), "state": .string(symptom.state.rawValue),
-                    "start": symptom.condition.since.map(JSONValue.milliseconds), "location": symptom.condition.location.json,
+                    "start": symptom.condition.since.map(JSONValue.milliseconds),
+                    "location": symptom.condition.location.json,
                     "peer": symptom.condition.peer?.json, "secondary": .bool(symptom.condition.isSecondary),
                     "end": symptom.end.map(JSONValue.milliseconds),
                 ]))
         }
         return .object(
             JSONObject([
-                "id": .string(id), "kind": .string(rule.kind), "name": .string(rule.name), "severity": .string(severity.rawValue),
+                "id": .string(id), "kind": .string(rule.kind), "name": .string(rule.name),
+                "severity": .string(severity.rawValue),
                 "start": .milliseconds(start), "end": end.map(JSONValue.milliseconds), "summary": .string(summary),
                 "location": self.symptoms[0].condition.location.json, "peer": self.symptoms[0].condition.peer?.json,
                 "state": .string(state.rawValue),
                 "reason": reason.map(JSONValue.string),
                 "count": .number(Double(count)), "symptoms": .array(symptoms), "severities": severitiesJSON,
-                "acknowledged": .bool(acknowledgement != nil), "acknowledgement": acknowledgement?.json, "muted": .bool(isMuted),
+                "acknowledged": .bool(acknowledgement != nil), "acknowledgement": acknowledgement?.json,
+                "muted": .bool(isMuted),
             ]))
     }
 
@@ -39,15 +42,21 @@ extension Incident {
         object.set("pending", .array(pending.ordered().map(JSONValue.string)))
         object.set("topFlows", topFlowsJSON)
         if let traffic {
-            object.set("traffic", .object(JSONObject(["agents": .string(traffic.agents), "filter": traffic.filter.map(JSONValue.string)])))
+            object.set(
+                "traffic",
+                .object(
+                    JSONObject(["agents": .string(traffic.agents), "filter": traffic.filter.map(JSONValue.string)])))
         }
         return .object(object)
     }
 
-    /// Selects the traffic of the first symptom: that of its port in the direction concerned, of its switch, or to an attack's target.
+    /// Selects the traffic of the first symptom: that of its port in the direction concerned, of its switch, or to an
+    /// attack's target.
     package var traffic: (agents: String, filter: String?)? {
         let labels = symptoms[0].condition.labels
-        if rule.source == .attack, let target = labels["target"], IPAddress(target) != nil || AddressPrefix(target) != nil {
+        if rule.source == .attack, let target = labels["target"],
+            IPAddress(target) != nil || AddressPrefix(target) != nil
+        {
             let family = target.utf8.contains(UInt8(ascii: ":")) ? "ip6" : "ip"
             return ("ALL", "\(family)destination=\(target)|\(family)source=\(target)")
         }
@@ -56,7 +65,8 @@ extension Incident {
 
     /// nil unless the first symptom is at a port.
     package var portFilter: String? {
-        let labels = symptoms[0].condition.labels, metric = labels["metric"] ?? ""
+        let labels = symptoms[0].condition.labels
+        let metric = labels["metric"] ?? ""
         guard let ifIndex = labels["dataSource"].flatMap({ UInt32($0) }), ifIndex > 0 else { return nil }
         if metric.hasPrefix("ifout") || labels["direction"] == "out" { return "outputifindex=\(ifIndex)" }
         if metric.hasPrefix("ifin") || labels["direction"] == "in" { return "inputifindex=\(ifIndex)" }
@@ -78,26 +88,36 @@ extension Incident {
     package func alertJSON(_ status: AlertStatus) -> JSONValue {
         let conditions = listed.map(\.condition).map { condition in
             JSONObject([
-                "summary": .string(condition.summary), "labels": .object(JSONObject(condition.labels)), "value": .finite(condition.value),
+                "summary": .string(condition.summary), "labels": .object(JSONObject(condition.labels)),
+                "value": .finite(condition.value),
             ])
         }
         return .object(
             JSONObject([
-                "status": .string(status.rawValue), "id": .string(id), "source": .string(rule.source.rawValue), "name": .string(rule.name),
+                "status": .string(status.rawValue), "id": .string(id), "source": .string(rule.source.rawValue),
+                "name": .string(rule.name),
                 "severity": .string(severity.rawValue), "summary": .string(summary), "start": .milliseconds(start),
                 "end": status == .resolved ? end.map(JSONValue.milliseconds) : nil,
-                "reason": status == .resolved ? reason.map(JSONValue.string) : nil, "labels": .object(JSONObject(labels)),
-                "count": .number(Double(count)), "conditions": .array(conditions.map(JSONValue.object)), "topFlows": topFlowsJSON,
+                "reason": status == .resolved ? reason.map(JSONValue.string) : nil,
+                "labels": .object(JSONObject(labels)),
+                "count": .number(Double(count)), "conditions": .array(conditions.map(JSONValue.object)),
+                "topFlows": topFlowsJSON,
                 "url": .string(url),
             ]))
     }
 
     var severitiesJSON: JSONValue {
-        .array(severities.map { .object(JSONObject(["time": .milliseconds($0.time), "severity": .string($0.severity.rawValue)])) })
+        .array(
+            severities.map {
+                .object(JSONObject(["time": .milliseconds($0.time), "severity": .string($0.severity.rawValue)]))
+            })
     }
 
     var topFlowsJSON: JSONValue {
-        .array(topFlows.map { .object(JSONObject(["key": .string($0.key), "bitsPerSecond": .number($0.bitsPerSecond.rounded())])) })
+        .array(
+            topFlows.map {
+                .object(JSONObject(["key": .string($0.key), "bitsPerSecond": .number($0.bitsPerSecond.rounded())]))
+            })
     }
 }
 

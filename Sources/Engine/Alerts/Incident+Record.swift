@@ -10,19 +10,26 @@ extension Incident {
         let unlisted = symptoms.dropFirst(Incident.symptomsListedMax).filter(\.isActiveCause).map { symptom in
             let location = symptom.condition.location
             return [
-                symptom.rule == rule ? "" : symptom.rule.name, String(symptom.condition.hash, radix: 36), location.agent, location.ifIndex,
+                symptom.rule == rule ? "" : symptom.rule.name, String(symptom.condition.hash, radix: 36),
+                location.agent, location.ifIndex,
             ]
             .map { $0 ?? "" }.joined(separator: " ")
         }
-        let recipients = recipients.mapValues { ($0.severity?.rawValue ?? "") + ($0.isAcknowledged ? " acknowledged" : "") }
+        let recipients = recipients.mapValues {
+            ($0.severity?.rawValue ?? "") + ($0.isAcknowledged ? " acknowledged" : "")
+        }
         return .object(
             JSONObject([
-                "id": .string(id), "source": .string(rule.source.rawValue), "name": .string(rule.name), "start": .milliseconds(start),
-                "end": end.map(JSONValue.milliseconds), "severities": severitiesJSON, "labels": .object(JSONObject(labels)),
+                "id": .string(id), "source": .string(rule.source.rawValue), "name": .string(rule.name),
+                "start": .milliseconds(start),
+                "end": end.map(JSONValue.milliseconds), "severities": severitiesJSON,
+                "labels": .object(JSONObject(labels)),
                 "groupSize": .number(Double(groupSize)), "count": .number(Double(count)),
                 "symptoms": .array(symptoms.prefix(Incident.symptomsListedMax).map(\.record)),
-                "unlisted": unlisted.isEmpty ? nil : .array(unlisted.map(JSONValue.string)), "topFlows": topFlowsJSON, "url": .string(url),
-                "reason": reason.map(JSONValue.string), "acknowledgement": acknowledgement?.json, "muted": isMuted ? .bool(true) : nil,
+                "unlisted": unlisted.isEmpty ? nil : .array(unlisted.map(JSONValue.string)), "topFlows": topFlowsJSON,
+                "url": .string(url),
+                "reason": reason.map(JSONValue.string), "acknowledgement": acknowledgement?.json,
+                "muted": isMuted ? .bool(true) : nil,
                 "recipients": .object(JSONObject(recipients)), "lastConfirmed": .milliseconds(lastConfirmed),
                 "deliveries": deliveries.isEmpty ? nil : deliveriesJSON,
             ]))
@@ -37,7 +44,9 @@ extension Incident {
         guard let rule = stored.rule, let severity = severities.last?.severity else { return nil }
         var symptoms = stored.objects("symptoms").compactMap { Symptom(record: $0, source: rule.source) }
         for case .string(let text) in stored.elements("unlisted") {
-            let words = text.split(separator: " ", omittingEmptySubsequences: false).map { $0.isEmpty ? nil : String($0) }
+            let words = text.split(separator: " ", omittingEmptySubsequences: false).map {
+                $0.isEmpty ? nil : String($0)
+            }
             guard words.count == 4, let hash = words[1].flatMap({ UInt64($0, radix: 36) }) else { return nil }
             var symptom = Symptom(AlertRule.Key(source: rule.source, name: words[0] ?? rule.name), hash: hash, severity)
             symptom.condition.location = AlertLocation(agent: words[2], ifIndex: words[3])
@@ -45,7 +54,9 @@ extension Incident {
         }
         guard symptoms.first?.condition.isSecondary == false else { return nil }
         self.init(stored, rule, severities, groupSize: groupSize, symptoms)
-        acknowledgement = stored["acknowledgement"]?.object.map { Acknowledgement(user: $0.text("user") ?? "", time: $0.time("time") ?? 0) }
+        acknowledgement = stored["acknowledgement"]?.object.map {
+            Acknowledgement(user: $0.text("user") ?? "", time: $0.time("time") ?? 0)
+        }
         isMuted = stored["muted"] == .bool(true)
         deliveries = stored.objects("deliveries").compactMap { one in
             guard let destination = one.text("destination"), let status = one.text("status").flatMap(AlertStatus.init),
@@ -56,19 +67,29 @@ extension Incident {
     }
 
     /// The members that both formats have.
-    private init?(_ stored: JSONObject, _ rule: AlertRule.Key, _ severities: [SeverityChange], groupSize: Int, _ symptoms: [Symptom]) {
-        guard let id = stored.text("id"), let start = stored.time("start"), let count = stored.integer("count"), !symptoms.isEmpty else {
+    private init?(
+        _ stored: JSONObject, _ rule: AlertRule.Key, _ severities: [SeverityChange], groupSize: Int,
+        _ symptoms: [Symptom]
+    ) {
+        guard let id = stored.text("id"), let start = stored.time("start"), let count = stored.integer("count"),
+            !symptoms.isEmpty
+        else {
             return nil
         }
         self.init(
-            id: id, rule: rule, start: start, end: stored.time("end"), severities: severities, labels: stored.texts("labels"),
-            groupSize: groupSize, count: count, symptoms: symptoms, lastConfirmed: stored.time("lastConfirmed") ?? start)
-        topFlows = stored.objects("topFlows").map { Flow(key: $0.text("key") ?? "", bitsPerSecond: $0.number("bitsPerSecond") ?? 0) }
+            id: id, rule: rule, start: start, end: stored.time("end"), severities: severities,
+            labels: stored.texts("labels"),
+            groupSize: groupSize, count: count, symptoms: symptoms, lastConfirmed: stored.time("lastConfirmed") ?? start
+        )
+        topFlows = stored.objects("topFlows").map {
+            Flow(key: $0.text("key") ?? "", bitsPerSecond: $0.number("bitsPerSecond") ?? 0)
+        }
         url = stored.text("url") ?? ""
         reason = stored.text("reason")
         recipients = stored.texts("recipients").mapValues { text in
             let words = text.split(separator: " ").map(String.init)
-            return Recipient(severity: words.first.flatMap(AlertSeverity.init), isAcknowledged: words.contains("acknowledged"))
+            return Recipient(
+                severity: words.first.flatMap(AlertSeverity.init), isAcknowledged: words.contains("acknowledged"))
         }
     }
 
@@ -79,7 +100,8 @@ extension Incident {
 
     /// nil if the document is damaged or has an unknown version.
     package static func migrate(alertDocument document: [UInt8]) -> [Incident]? {
-        guard let root = try? RelaxedJSON.parse(document, sizeMax: document.count).object, root["version"] == .number(1),
+        guard let root = try? RelaxedJSON.parse(document, sizeMax: document.count).object,
+            root["version"] == .number(1),
             case .array(let stored)? = root["alerts"]
         else { return nil }
         let incidents = stored.compactMap { $0.object.flatMap(Incident.init(alert:)) }
@@ -88,16 +110,21 @@ extension Incident {
 
     /// It has the first three conditions without their hashes, and the hashes of all that are not over.
     private init?(alert stored: JSONObject) {
-        guard let rule = stored.rule, let severity = stored.severity, let start = stored.time("start"), let count = stored.integer("count")
+        guard let rule = stored.rule, let severity = stored.severity, let start = stored.time("start"),
+            let count = stored.integer("count")
         else { return nil }
         var open = Set((stored.text("open") ?? "").split(separator: " ").compactMap { UInt64($0, radix: 36) })
         let described = stored.objects("conditions").enumerated().map { number, object in
-            let labels = object.texts("labels"), agent = labels["agent"], source = labels["dataSource"]
+            let labels = object.texts("labels")
+            let agent = labels["agent"]
+            let source = labels["dataSource"]
             let ids = [
                 [rule.name, agent, source, labels["direction"]].compactMap(\.self).joined(separator: ":"),
                 "\(agent ?? "") \(source ?? "") \(labels["flowKey"] ?? "")", "\(agent ?? "") \(source ?? "") ",
             ]
-            let hash = (count == 1 ? open.first : ids.map(stableHash).first(where: open.contains)).flatMap { open.remove($0) }
+            let hash = (count == 1 ? open.first : ids.map(stableHash).first(where: open.contains)).flatMap {
+                open.remove($0)
+            }
             var symptom = Symptom(rule, hash: hash ?? UInt64(number + 1), severity)
             symptom.state = hash == nil ? .resolved : .unknown
             symptom.condition.labels = labels
@@ -110,7 +137,8 @@ extension Incident {
         self.init(stored, rule, [SeverityChange(time: start, severity: severity)], groupSize: count, symptoms)
         var unresolved: Set<String> = []
         for case .string(let text) in stored.elements("unsent") {
-            let words = text.unicodeScalars.split(separator: " ", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
+            let words = text.unicodeScalars.split(separator: " ", maxSplits: 1, omittingEmptySubsequences: false).map(
+                String.init)
             guard words.count == 2, let status = AlertStatus(rawValue: words[0]) else { return nil }
             if status == .firing { recipients[words[1]] = Recipient() } else { unresolved.insert(words[1]) }
         }
@@ -125,9 +153,11 @@ extension Symptom {
                 "name": .string(rule.name), "hash": .string(String(condition.hash, radix: 36)),
                 "resolved": state == .resolved ? .bool(true) : nil, "end": end.map(JSONValue.milliseconds),
                 "severity": .string(condition.severity.rawValue), "summary": .string(condition.summary),
-                "labels": .object(JSONObject(condition.labels)), "location": condition.location.json, "peer": condition.peer?.json,
+                "labels": .object(JSONObject(condition.labels)), "location": condition.location.json,
+                "peer": condition.peer?.json,
                 "value": .finite(condition.value), "magnitude": .finite(condition.magnitude),
-                "start": condition.since.map(JSONValue.milliseconds), "subjects": .array(condition.subjects.map(JSONValue.string)),
+                "start": condition.since.map(JSONValue.milliseconds),
+                "subjects": .array(condition.subjects.map(JSONValue.string)),
                 "secondary": condition.isSecondary ? .bool(true) : nil,
             ]))
     }
@@ -135,7 +165,8 @@ extension Symptom {
     /// One of which nothing but its identity is known.
     fileprivate init(_ rule: AlertRule.Key, hash: UInt64, _ severity: AlertSeverity) {
         self.init(
-            rule: rule, condition: AlertCondition(id: "", scope: "", severity: severity, labels: [:]), state: .unknown, lastFailing: 0)
+            rule: rule, condition: AlertCondition(id: "", scope: "", severity: severity, labels: [:]), state: .unknown,
+            lastFailing: 0)
         condition.hash = hash
     }
 
@@ -163,7 +194,9 @@ extension JSONObject {
     fileprivate func number(_ name: String) -> Double? {
         if case .number(let number)? = self[name], number.isFinite { number } else { nil }
     }
-    fileprivate func elements(_ name: String) -> [JSONValue] { if case .array(let elements)? = self[name] { elements } else { [] } }
+    fileprivate func elements(_ name: String) -> [JSONValue] {
+        if case .array(let elements)? = self[name] { elements } else { [] }
+    }
     fileprivate func objects(_ name: String) -> [JSONObject] { elements(name).compactMap(\.object) }
     fileprivate func integer(_ name: String) -> Int? { number(name).flatMap { Int32(exactly: $0) }.map(Int.init) }
 
@@ -178,13 +211,16 @@ extension JSONObject {
 
     fileprivate func location(_ name: String) -> AlertLocation? {
         self[name]?.object.map {
-            AlertLocation(agent: $0.text("agent"), node: $0.text("node"), ifIndex: $0.text("ifindex"), port: $0.text("port"))
+            AlertLocation(
+                agent: $0.text("agent"), node: $0.text("node"), ifIndex: $0.text("ifindex"), port: $0.text("port"))
         }
     }
 
     fileprivate var severity: AlertSeverity? { text("severity").flatMap(AlertSeverity.init) }
 
     fileprivate var rule: AlertRule.Key? {
-        text("source").flatMap(AlertRule.Source.init).flatMap { source in text("name").map { AlertRule.Key(source: source, name: $0) } }
+        text("source").flatMap(AlertRule.Source.init).flatMap { source in
+            text("name").map { AlertRule.Key(source: source, name: $0) }
+        }
     }
 }

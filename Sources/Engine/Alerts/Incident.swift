@@ -1,4 +1,5 @@
-// An incident: one cause with its symptoms, from its start until there is evidence of recovery. Destinations know it as an alert.
+// An incident: one cause with its symptoms, from its start until there is evidence of recovery. Destinations know it as
+// an alert.
 
 package import Definitions
 
@@ -85,7 +86,8 @@ package struct Incident: Equatable, Sendable {
     package internal(set) var end: Int64?
     /// The first and the latest few; never empty.
     package internal(set) var severities: [SeverityChange]
-    /// Those that all causes share. They are the alert's identity in Alertmanager, so they must not change after the first message.
+    /// Those that all causes share. They are the alert's identity in Alertmanager, so they must not change after the
+    /// first message.
     package var labels: [String: String]
     /// Number of independent causes that began together.
     let groupSize: Int
@@ -120,14 +122,16 @@ package struct Incident: Equatable, Sendable {
     package var severity: AlertSeverity { severities[severities.count - 1].severity }
 
     package var state: Symptom.State {
-        end != nil ? .resolved : symptoms.contains { $0.state == .failing && !$0.condition.isSecondary } ? .failing : .unknown
+        end != nil
+            ? .resolved : symptoms.contains { $0.state == .failing && !$0.condition.isSecondary } ? .failing : .unknown
     }
 
     var listed: [Symptom] { symptoms.prefix(Incident.symptomsListedMax).filter(\.isDescribed) }
 
     /// The symptom that describes it best: the most severe cause that lasts.
     var leading: Symptom {
-        let causes = listed.filter(\.isActiveCause), highest = causes.map(\.condition.severity).max()
+        let causes = listed.filter(\.isActiveCause)
+        let highest = causes.map(\.condition.severity).max()
         return causes.first { $0.condition.severity == highest } ?? symptoms[0]
     }
 
@@ -158,11 +162,13 @@ package struct Incident: Equatable, Sendable {
     package func concerns(_ switches: Set<String>, ifIndexes: Set<String>) -> Bool {
         func matches(_ location: AlertLocation, _ symptom: Symptom) -> Bool {
             [location.agent, location.node].contains { $0.map(switches.contains) ?? false }
-                && (ifIndexes.isEmpty || location.ifIndex.map(ifIndexes.contains) ?? (symptom.rule.kind == Incident.silenceKind))
+                && (ifIndexes.isEmpty
+                    || location.ifIndex.map(ifIndexes.contains) ?? (symptom.rule.kind == Incident.silenceKind))
         }
         return outage != nil
             || symptoms.contains { symptom in
-                matches(symptom.condition.location, symptom) || symptom.condition.peer.map { matches($0, symptom) } ?? false
+                matches(symptom.condition.location, symptom)
+                    || symptom.condition.peer.map { matches($0, symptom) } ?? false
             }
     }
 
@@ -174,7 +180,8 @@ package struct Incident: Equatable, Sendable {
         for index in symptoms.indices where symptoms[index].state == .failing { symptoms[index].state = .unknown }
     }
 
-    /// The next message that brings a destination up to date. One that has missed the whole incident gets both of its ends.
+    /// The next message that brings a destination up to date. One that has missed the whole incident gets both of its
+    /// ends.
     /// - Parameter acceptsAcknowledgement: whether the destination's format has such a message.
     package func due(to destination: String, acceptsAcknowledgement: Bool) -> AlertStatus? {
         guard let recipient = recipients[destination] else { return nil }
@@ -182,7 +189,8 @@ package struct Incident: Equatable, Sendable {
         // Release 0.2 did not send changes of severity, or record them. They are sent once they are observed again.
         let isNews = recipient.severity == nil || severities.count > 1 || state == .failing
         if recipient.severity != severity, isNews, !isMuted { return .firing }
-        return acceptsAcknowledgement && recipient.severity != nil && acknowledgement != nil && !recipient.isAcknowledged
+        return acceptsAcknowledgement && recipient.severity != nil && acknowledgement != nil
+            && !recipient.isAcknowledged
             ? .acknowledged : nil
     }
 }
@@ -190,13 +198,15 @@ package struct Incident: Equatable, Sendable {
 extension Incident {
     /// - Parameter causes: at least one, each with the conditions that it has; all with their start.
     init(id: String, _ rule: AlertRule.Key, _ causes: [[AlertCondition]], observed: Int64) {
-        let conditions = causes.flatMap(\.self), start = conditions.compactMap(\.since).min() ?? observed
+        let conditions = causes.flatMap(\.self)
+        let start = conditions.compactMap(\.since).min() ?? observed
         self.init(
             id: id, rule: rule, start: start,
             severities: [SeverityChange(time: start, severity: conditions.map(\.severity).max() ?? .warning)],
             labels: conditions[0].labels.filter { name, value in causes.allSatisfy { $0[0].labels[name] == value } },
             groupSize: causes.count, count: conditions.count,
-            symptoms: conditions.map { Symptom(rule: rule, condition: $0, lastFailing: observed) }, lastConfirmed: observed)
+            symptoms: conditions.map { Symptom(rule: rule, condition: $0, lastFailing: observed) },
+            lastConfirmed: observed)
     }
 
     /// A new leader that could not load an incident derives the same ID, which lets receivers recognize the repetition.

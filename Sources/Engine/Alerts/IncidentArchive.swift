@@ -13,7 +13,8 @@ struct IncidentArchive: Sendable {
 
     func contains(_ id: String) -> Bool { ids.contains(id) }
 
-    /// - Returns: the IDs of the incidents that were removed to make room: the oldest of the severity that has the most.
+    /// - Returns: the IDs of the incidents that were removed to make room: the oldest of the severity that has the
+    ///   most.
     mutating func add(_ incident: Incident) -> [String] {
         incidents.append(incident)
         ids.insert(incident.id)

@@ -17,7 +17,9 @@ extension IncidentTracker {
             .ordered { ($1.start, $1.id) < ($0.start, $0.id) }
     }
 
-    package func incident(_ id: String) -> Incident? { active.first { $0.id == id } ?? archive.incidents.first { $0.id == id } }
+    package func incident(_ id: String) -> Incident? {
+        active.first { $0.id == id } ?? archive.incidents.first { $0.id == id }
+    }
 
     /// The latest periods in which switches sent nothing, by agent address. A current one ends at `Int64.max`.
     package var silences: [String: [Range<Int64>]] {
@@ -25,20 +27,29 @@ extension IncidentTracker {
         let periods = incidents.flatMap { incident in
             incident.symptoms.filter { $0.rule == incident.rule }.map { symptom in
                 let start = symptom.condition.since ?? incident.start
-                return (agent: symptom.condition.location.agent ?? "", period: start..<max(start, symptom.end ?? incident.end ?? .max))
+                return (
+                    agent: symptom.condition.location.agent ?? "",
+                    period: start..<max(start, symptom.end ?? incident.end ?? .max)
+                )
             }
         }
-        return periods.suffix(IncidentTracker.silencesMax).reduce(into: [:]) { $0[$1.agent, default: []].append($1.period) }
+        return periods.suffix(IncidentTracker.silencesMax).reduce(into: [:]) {
+            $0[$1.agent, default: []].append($1.period)
+        }
     }
 
     /// The periods in which Weir did not receive all datagrams. A current one ends at `Int64.max`.
     package var outages: [Range<Int64>] {
-        (pastOutages.values + active.compactMap(\.outage)).ordered { ($0.lowerBound, $0.upperBound) < ($1.lowerBound, $1.upperBound) }
+        (pastOutages.values + active.compactMap(\.outage)).ordered {
+            ($0.lowerBound, $0.upperBound) < ($1.lowerBound, $1.upperBound)
+        }
     }
 
-    /// Records an outage of the collector that was over before it could be reported, unless it is known. Nobody is notified.
+    /// Records an outage of the collector that was over before it could be reported, unless it is known. Nobody is
+    /// notified.
     package mutating func record(outage condition: AlertCondition, end: Int64) {
-        let rule = AlertRule.Key(source: .problem, name: Incident.outageKind), id = Incident.id(rule, condition)
+        let rule = AlertRule.Key(source: .problem, name: Incident.outageKind)
+        let id = Incident.id(rule, condition)
         // Two observers date the ends of one outage differently.
         let slack: Int64 = 20_000_000_000
         guard !archive.contains(id), let start = condition.since,
@@ -63,7 +74,10 @@ extension IncidentTracker {
     // MARK: Users
 
     package mutating func acknowledge(_ id: String, by user: String, at now: Int64) -> Outcome {
-        changeOpen(id) { $0.acknowledgement = $0.acknowledgement ?? Incident.Acknowledgement(user: user.shortened(to: 256), time: now) }
+        changeOpen(id) {
+            $0.acknowledgement =
+                $0.acknowledgement ?? Incident.Acknowledgement(user: user.shortened(to: 256), time: now)
+        }
     }
 
     /// For an incident whose recovery cannot be observed. A condition that is still reported opens a new one.
@@ -72,7 +86,9 @@ extension IncidentTracker {
     }
 
     private mutating func changeOpen(_ id: String, _ change: (inout Incident) -> Void) -> Outcome {
-        guard active.contains(where: { $0.id == id && $0.end == nil }) else { return contains(id) ? .alreadyResolved : .notFound }
+        guard active.contains(where: { $0.id == id && $0.end == nil }) else {
+            return contains(id) ? .alreadyResolved : .notFound
+        }
         amend(id, change)
         return .done
     }
@@ -80,7 +96,9 @@ extension IncidentTracker {
     // MARK: Destinations
 
     /// - Parameter severity: that of the message, which may be outdated by now.
-    package mutating func confirm(_ status: AlertStatus, of id: String, severity: AlertSeverity, to destination: String, at now: Int64) {
+    package mutating func confirm(
+        _ status: AlertStatus, of id: String, severity: AlertSeverity, to destination: String, at now: Int64
+    ) {
         amend(id) { incident in
             incident.note(Incident.Delivery(destination: destination, status: status, severity: severity, time: now))
             switch status {
@@ -93,7 +111,8 @@ extension IncidentTracker {
 
     /// For a destination that now leads to another receiver, which knows nothing.
     package mutating func repeatOpenIncidents(to destination: String) {
-        for position in active.indices where active[position].end == nil && active[position].recipients[destination] != nil {
+        for position in active.indices
+        where active[position].end == nil && active[position].recipients[destination] != nil {
             active[position].recipients[destination] = active[position].isMuted ? nil : Incident.Recipient()
             changed.insert(active[position].id)
         }
@@ -107,14 +126,20 @@ extension IncidentTracker {
         }
     }
 
-    /// Stops waiting for destinations to confirm resolved incidents that are too old or too many, the least severe first.
+    /// Stops waiting for destinations to confirm resolved incidents that are too old or too many, the least severe
+    /// first.
     /// - Returns: the destination of each incident that was given up.
     package mutating func giveUpUndelivered(at now: Int64) -> [String] {
-        let waiting = active.indices.filter { active[$0].end != nil }.ordered { (active[$0].severity, $0) < (active[$1].severity, $1) }
+        let waiting = active.indices.filter { active[$0].end != nil }.ordered {
+            (active[$0].severity, $0) < (active[$1].severity, $1)
+        }
         var destinations: [String] = []
         for (rank, position) in waiting.enumerated() {
             let resolved = active[position].lastConfirmed
-            guard rank < waiting.count - IncidentTracker.undeliveredMax || now - IncidentTracker.undeliveredAgeMax > resolved else {
+            guard
+                rank < waiting.count - IncidentTracker.undeliveredMax
+                    || now - IncidentTracker.undeliveredAgeMax > resolved
+            else {
                 continue
             }
             destinations += active[position].recipients.keys
@@ -162,7 +187,9 @@ extension IncidentTracker {
         var records: [String: JSONValue] = [:]
         for incident in active where changed.contains(incident.id) { records[incident.id] = incident.record }
         if records.count < changed.count {
-            for incident in archive.incidents where changed.contains(incident.id) { records[incident.id] = incident.record }
+            for incident in archive.incidents where changed.contains(incident.id) {
+                records[incident.id] = incident.record
+            }
         }
         return changed.ordered().map { ($0, records[$0]) }
     }

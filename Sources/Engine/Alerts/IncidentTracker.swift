@@ -1,4 +1,5 @@
-// Turns conditions into incidents. A symptom is failing while it is reported and unknown otherwise; only `conclude` resolves it.
+// Turns conditions into incidents. A symptom is failing while it is reported and unknown otherwise; only `conclude`
+// resolves it.
 //
 //     failing ◀──▶ unknown ──evidence of recovery──▶ resolved ──confirmed by all destinations──▶ archived
 //
@@ -10,7 +11,8 @@ package import Definitions
 package struct IncidentTracker: Sendable {
     /// Those that are open, and resolved ones that a destination has yet to confirm; the oldest first.
     package internal(set) var active: [Incident] = []
-    /// Number of conditions that the last update left out because of the limits. They open incidents when there is room.
+    /// Number of conditions that the last update left out because of the limits. They open incidents when there is
+    /// room.
     package private(set) var suppressedCount = 0
     var archive = IncidentArchive()
     /// The IDs of the incidents whose stored records are outdated.
@@ -33,11 +35,15 @@ package struct IncidentTracker: Sendable {
     ///   - rules: all of them, likely causes before their effects. Incidents of other rules are resolved.
     ///   - wallTime: the time for the ends of mutes, if it is not `now`.
     /// - Returns: the IDs of the incidents that it has opened.
-    package mutating func update(_ rules: [AlertRule], mutes: [MuteDefinition] = [], at now: Int64, wallTime: Int64? = nil) -> [String] {
+    package mutating func update(
+        _ rules: [AlertRule], mutes: [MuteDefinition] = [], at now: Int64, wallTime: Int64? = nil
+    ) -> [String] {
         let mutes = Mutes(definitions: mutes, now: wallTime ?? now)
         let byKey = Dictionary(rules.map { ($0.key, $0) }, uniquingKeysWith: { first, _ in first })
         var present: [Symptom.Key: AlertCondition] = [:]
-        for rule in rules { for condition in rule.conditions { present[Symptom.Key(rule: rule.key, hash: condition.hash)] = condition } }
+        for rule in rules {
+            for condition in rule.conditions { present[Symptom.Key(rule: rule.key, hash: condition.hash)] = condition }
+        }
         candidates = candidates.filter { byKey[$0.key] != nil }
         suppressedCount = 0
         var index = OpenIndex()
@@ -52,13 +58,17 @@ package struct IncidentTracker: Sendable {
         }
         let firstNew = active.count
         for rule in rules where !rule.conditions.isEmpty || candidates[rule.key] != nil {
-            let unowned = rule.conditions.compactMap { present.removeValue(forKey: Symptom.Key(rule: rule.key, hash: $0.hash)) }
-                .filter { !index.owned.contains(Symptom.Key(rule: rule.key, hash: $0.hash)) }
+            let unowned = rule.conditions.compactMap {
+                present.removeValue(forKey: Symptom.Key(rule: rule.key, hash: $0.hash))
+            }
+            .filter { !index.owned.contains(Symptom.Key(rule: rule.key, hash: $0.hash)) }
             place(unowned, of: rule, &index, mutes, at: now)
         }
         for position in active.indices where active[position].end == nil {
             updateSeverity(position, at: now)
-            if active[position].state == .failing { addRecipients(position, byKey[active[position].rule]?.destinations ?? [:]) }
+            if active[position].state == .failing {
+                addRecipients(position, byKey[active[position].rule]?.destinations ?? [:])
+            }
         }
         let opened = active[firstNew...].map(\.id)
         archiveFinished()
@@ -73,7 +83,9 @@ package struct IncidentTracker: Sendable {
     }
 
     /// The symptoms that need evidence of recovery.
-    package var unknownSymptoms: [Symptom] { active.flatMap { $0.end == nil ? $0.symptoms.filter { $0.state == .unknown } : [] } }
+    package var unknownSymptoms: [Symptom] {
+        active.flatMap { $0.end == nil ? $0.symptoms.filter { $0.state == .unknown } : [] }
+    }
 
     /// Resolves symptoms, and the incidents that have no other cause.
     package mutating func conclude(_ recoveries: [Symptom.Key: Recovery], at now: Int64) {
@@ -83,7 +95,9 @@ package struct IncidentTracker: Sendable {
                 active[position].symptoms[number].state = .resolved
                 active[position].symptoms[number].end = min(recovery.time, now)
                 noteSymptomChange(position)
-                guard !symptom.condition.isSecondary, recovery.time >= active[position].recovery?.time ?? .min else { continue }
+                guard !symptom.condition.isSecondary, recovery.time >= active[position].recovery?.time ?? .min else {
+                    continue
+                }
                 active[position].recovery = Recovery(at: min(recovery.time, now), because: recovery.reason)
             }
             if !active[position].symptoms.contains(where: \.isActiveCause) {
@@ -141,7 +155,8 @@ package struct IncidentTracker: Sendable {
         let causes = active[position].symptoms.lazy.filter { $0.isActiveCause && $0.isDescribed }
         let isMuted =
             causes.isEmpty
-            ? active[position].isMuted && !mutes.definitions.isEmpty : causes.allSatisfy { mutes.contains($0.condition, of: $0.rule) }
+            ? active[position].isMuted && !mutes.definitions.isEmpty
+            : causes.allSatisfy { mutes.contains($0.condition, of: $0.rule) }
         guard isMuted != active[position].isMuted else { return }
         let failing = causes.filter { $0.state == .failing }
         if !isMuted, !failing.isEmpty, failing.allSatisfy(\.condition.isDormant) { return }
@@ -152,9 +167,13 @@ package struct IncidentTracker: Sendable {
 
     private mutating func updateSeverity(_ position: Int, at now: Int64) {
         let current = active[position].severity
-        guard let severity = active[position].symptoms.lazy.filter(\.isActiveCause).map(\.condition.severity).max(), severity != current,
+        guard let severity = active[position].symptoms.lazy.filter(\.isActiveCause).map(\.condition.severity).max(),
+            severity != current,
             active[position].state == .failing
-        else { return active[position].milderSince = nil }
+        else {
+            active[position].milderSince = nil
+            return
+        }
         if severity < current {
             let since = min(active[position].milderSince ?? now, now)
             active[position].milderSince = since
@@ -167,22 +186,26 @@ package struct IncidentTracker: Sendable {
     /// Also covers destinations that were added since, or whose severity the incident has reached since.
     private mutating func addRecipients(_ position: Int, _ destinations: [String: AlertSeverity]) {
         guard !active[position].isMuted else { return }
-        for (name, lowest) in destinations where active[position].severity >= lowest && active[position].recipients[name] == nil {
+        for (name, lowest) in destinations
+        where active[position].severity >= lowest && active[position].recipients[name] == nil {
             active[position].recipients[name] = Incident.Recipient()
             changed.insert(active[position].id)
         }
     }
 
-    /// The record of a storm is large. Its symptoms are not worth a write each, since they are checked again after a restart.
+    /// The record of a storm is large. Its symptoms are not worth a write each, since they are checked again after a
+    /// restart.
     private mutating func noteSymptomChange(_ position: Int) {
         if active[position].symptoms.count <= Incident.symptomsListedMax { changed.insert(active[position].id) }
     }
 
     // MARK: Placing new conditions
 
-    private mutating func place(_ conditions: [AlertCondition], of rule: AlertRule, _ index: inout OpenIndex, _ mutes: Mutes, at now: Int64)
-    {
-        var state = candidates.removeValue(forKey: rule.key) ?? Candidates(), independent: [AlertCondition] = []
+    private mutating func place(
+        _ conditions: [AlertCondition], of rule: AlertRule, _ index: inout OpenIndex, _ mutes: Mutes, at now: Int64
+    ) {
+        var state = candidates.removeValue(forKey: rule.key) ?? Candidates()
+        var independent: [AlertCondition] = []
         defer { if !state.isEmpty { candidates[rule.key] = state } }
         for var condition in conditions {
             if condition.isSecondary, isBeyondMute(condition, index, mutes) {
@@ -190,12 +213,20 @@ package struct IncidentTracker: Sendable {
                 condition.subjects = []
             }
             let hasJoined = join(condition, of: rule, &index, mutes, at: now)
-            if hasJoined || condition.isSecondary { state.remove(condition.hash) } else { independent.append(condition) }
+            if hasJoined || condition.isSecondary {
+                state.remove(condition.hash)
+            } else {
+                independent.append(condition)
+            }
         }
-        suppressedCount += state.admit(independent, of: rule, used: index.conditionCounts[rule.key] ?? [:], mutes, at: now)
+        suppressedCount += state.admit(
+            independent, of: rule, used: index.conditionCounts[rule.key] ?? [:], mutes, at: now)
         let ready = state.takeReady(of: rule, at: now).filter { !join($0, of: rule, &index, mutes, at: now) }
-        // A group is notified or not as a whole, so it must not mix what is muted or merely informative with what is not.
-        let parts = Dictionary(grouping: ready) { (mutes.contains($0, of: rule.key) ? 2 : 0) + ($0.severity == .info ? 1 : 0) }
+        // A group is notified or not as a whole, so it must not mix what is muted or merely informative with what is
+        // not.
+        let parts = Dictionary(grouping: ready) {
+            (mutes.contains($0, of: rule.key) ? 2 : 0) + ($0.severity == .info ? 1 : 0)
+        }
         for (part, conditions) in parts.ordered(by: { $0.key < $1.key }) {
             for causes in Candidates.groups(Array(conditions.prefix(IncidentTracker.conditionsMax)), of: rule) {
                 open(causes, of: rule, isMuted: part >= 2, &index, at: now)
@@ -203,14 +234,18 @@ package struct IncidentTracker: Sendable {
         }
     }
 
-    /// Whether only muted incidents explain it, although it is somewhere else. Congestion that maintenance causes is news.
+    /// Whether only muted incidents explain it, although it is somewhere else. Congestion that maintenance causes is
+    /// news.
     private func isBeyondMute(_ condition: AlertCondition, _ index: OpenIndex, _ mutes: Mutes) -> Bool {
         let causes = condition.subjects.flatMap { index.incidentsOfSubject[$0] ?? [] }
-        return !causes.isEmpty && causes.allSatisfy { active[$0].isMuted && !mutes.contains(condition, of: active[$0].rule) }
+        return !causes.isEmpty
+            && causes.allSatisfy { active[$0].isMuted && !mutes.contains(condition, of: active[$0].rule) }
     }
 
     /// - Returns: whether an open incident has the same cause.
-    private mutating func join(_ condition: AlertCondition, of rule: AlertRule, _ index: inout OpenIndex, _ mutes: Mutes, at now: Int64)
+    private mutating func join(
+        _ condition: AlertCondition, of rule: AlertRule, _ index: inout OpenIndex, _ mutes: Mutes, at now: Int64
+    )
         -> Bool
     {
         let position = condition.subjects.flatMap { index.incidentsOfSubject[$0] ?? [] }.first { position in
@@ -218,7 +253,8 @@ package struct IncidentTracker: Sendable {
             guard incident.end == nil, incident.symptoms.count < IncidentTracker.conditionsMax else { return false }
             // A message about many links says nothing about another kind of fault on one of them.
             return condition.isSecondary
-                || (incident.groupSize == 1 || incident.rule == rule.key) && (incident.severity == .info) == (condition.severity == .info)
+                || (incident.groupSize == 1 || incident.rule == rule.key)
+                    && (incident.severity == .info) == (condition.severity == .info)
                     && incident.isMuted == mutes.contains(condition, of: rule.key)
         }
         guard let position else { return false }
@@ -237,18 +273,29 @@ package struct IncidentTracker: Sendable {
         return true
     }
 
-    private mutating func open(_ causes: [[AlertCondition]], of rule: AlertRule, isMuted: Bool, _ index: inout OpenIndex, at now: Int64) {
+    private mutating func open(
+        _ causes: [[AlertCondition]], of rule: AlertRule, isMuted: Bool, _ index: inout OpenIndex, at now: Int64
+    ) {
         let urgency = UrgencyClass(severity: causes[0][0].severity, isMuted: isMuted)
         let isRuleFull = index.incidentCounts[rule.key]?[urgency] ?? 0 >= IncidentTracker.openMax
-        if isRuleFull || rule.key.source == .threshold && index.thresholdCounts[urgency] ?? 0 >= IncidentTracker.openThresholdsMax {
+        if isRuleFull
+            || rule.key.source == .threshold && index.thresholdCounts[urgency] ?? 0 >= IncidentTracker.openThresholdsMax
+        {
             // Incidents of agents that are gone must not hold back what is failing now.
-            guard let oldest = index.unknown[rule.key]?[urgency]?.first else { return suppressedCount += causes.joined().count }
+            guard let oldest = index.unknown[rule.key]?[urgency]?.first else {
+                suppressedCount += causes.joined().count
+                return
+            }
             index.unknown[rule.key]?[urgency]?.removeFirst()
-            resolve(oldest, Recovery(at: now, because: "its state was unknown, and the limit of open incidents was reached"), at: now)
+            resolve(
+                oldest,
+                Recovery(at: now, because: "its state was unknown, and the limit of open incidents was reached"),
+                at: now)
         }
         var variant = 0
         while contains(Incident.id(rule.key, causes[0][0], variant: variant)) { variant += 1 }
-        var incident = Incident(id: Incident.id(rule.key, causes[0][0], variant: variant), rule.key, causes, observed: rule.observed ?? now)
+        var incident = Incident(
+            id: Incident.id(rule.key, causes[0][0], variant: variant), rule.key, causes, observed: rule.observed ?? now)
         incident.isMuted = isMuted
         index.add(incident, at: active.count)
         active.append(incident)
@@ -265,8 +312,12 @@ extension AlertCondition {
         if isSecondary || !current.isSecondary { severity = current.severity }
         magnitude = current.magnitude ?? magnitude
         // The far end of a LAG's member is known only while both ends are down.
-        if current.isSecondary == isSecondary, !current.subjects.allSatisfy(subjects.contains) { subjects = current.subjects }
-        if current.location.node != nil || location.node == nil && current.location.agent != nil { location = current.location }
+        if current.isSecondary == isSecondary, !current.subjects.allSatisfy(subjects.contains) {
+            subjects = current.subjects
+        }
+        if current.location.node != nil || location.node == nil && current.location.agent != nil {
+            location = current.location
+        }
         peer = current.peer ?? peer
         lags = current.lags
         isDormant = current.isDormant

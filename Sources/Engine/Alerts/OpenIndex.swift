@@ -5,7 +5,8 @@ internal import Definitions
 struct OpenIndex {
     private(set) var owned: Set<Symptom.Key> = []
     private(set) var incidentsOfSubject: [String: [Int]] = [:]
-    private(set) var incidentCounts: [AlertRule.Key: [UrgencyClass: Int]] = [:], conditionCounts: [AlertRule.Key: [UrgencyClass: Int]] = [:]
+    private(set) var incidentCounts: [AlertRule.Key: [UrgencyClass: Int]] = [:],
+        conditionCounts: [AlertRule.Key: [UrgencyClass: Int]] = [:]
     private(set) var thresholdCounts: [UrgencyClass: Int] = [:]
     /// The incidents whose state is unknown, the oldest first.
     var unknown: [AlertRule.Key: [UrgencyClass: [Int]]] = [:]
@@ -15,7 +16,9 @@ struct OpenIndex {
         incidentCounts[incident.rule, default: [:]][urgency, default: 0] += 1
         if incident.state == .unknown { unknown[incident.rule, default: [:]][urgency, default: []].append(position) }
         if incident.rule.source == .threshold { thresholdCounts[urgency, default: 0] += 1 }
-        for symptom in incident.symptoms where symptom.state != .resolved { add(symptom, isMuted: incident.isMuted, at: position) }
+        for symptom in incident.symptoms where symptom.state != .resolved {
+            add(symptom, isMuted: incident.isMuted, at: position)
+        }
     }
 
     mutating func add(_ symptom: Symptom, isMuted: Bool, at position: Int) {
@@ -23,6 +26,7 @@ struct OpenIndex {
         guard !symptom.condition.isSecondary else { return }
         for subject in symptom.condition.subjects { incidentsOfSubject[subject, default: []].append(position) }
         guard symptom.state == .failing else { return }
-        conditionCounts[symptom.rule, default: [:]][UrgencyClass(severity: symptom.condition.severity, isMuted: isMuted), default: 0] += 1
+        conditionCounts[symptom.rule, default: [:]][
+            UrgencyClass(severity: symptom.condition.severity, isMuted: isMuted), default: 0] += 1
     }
 }

@@ -5,7 +5,8 @@ package import JSON
 package import NetworkTopology
 package import Protection
 
-/// The type of one kind of definition. Everything that is the same for all its values is in the table of `DefinitionKind`.
+/// The type of one kind of definition. Everything that is the same for all its values is in the table of
+/// `DefinitionKind`.
 package protocol DefinitionValue: Equatable, Sendable {
     /// Parses the body of a PUT, or a part of a document.
     init(json: JSONValue, _ warnings: inout [DefinitionWarning]) throws(DefinitionError)
@@ -26,14 +27,17 @@ extension DefinitionValue {
     package func warnings(in scope: NameScope) -> [DefinitionWarning] { [] }
 
     static var kind: DefinitionKind {
-        guard let kind = kindsByType[ObjectIdentifier(self)] else { preconditionFailure("\(self) has no entry in DefinitionKind") }
+        guard let kind = kindsByType[ObjectIdentifier(self)] else {
+            preconditionFailure("\(self) has no entry in DefinitionKind")
+        }
         return kind
     }
 
     fileprivate func isEqual(to other: any DefinitionValue) -> Bool { self == other as? Self }
 }
 
-private let kindsByType = Dictionary(uniqueKeysWithValues: DefinitionKind.allCases.map { (ObjectIdentifier($0.valueType), $0) })
+private let kindsByType = Dictionary(
+    uniqueKeysWithValues: DefinitionKind.allCases.map { (ObjectIdentifier($0.valueType), $0) })
 
 /// One definition of any kind, parsed and checked on its own.
 package struct Definition: Equatable, Sendable {
@@ -42,7 +46,8 @@ package struct Definition: Equatable, Sendable {
 
     package init(_ value: any DefinitionValue) { self.value = value }
 
-    package init(_ kind: DefinitionKind, json: JSONValue, _ warnings: inout [DefinitionWarning]) throws(DefinitionError) {
+    package init(_ kind: DefinitionKind, json: JSONValue, _ warnings: inout [DefinitionWarning]) throws(DefinitionError)
+    {
         do throws(DefinitionError) {
             value = try kind.valueType.init(json: json, &warnings)
         } catch {
@@ -69,8 +74,8 @@ package enum DefinitionChange: Equatable, Sendable {
     case putByScript(name: String, Definition, script: String)
     /// Ends a script's ownership of a definition, and deletes it unless another script owns it too.
     case release(DefinitionID, script: String)
-    /// A flow definition that the server needs for a while, for instance for a scrape. It is shown like any other and not
-    /// stored. Refused if a user's definition has the name.
+    /// A flow definition that the server needs for a while, for instance for a scrape. It is shown like any other and
+    /// not stored. Refused if a user's definition has the name.
     case putTemporary(name: String, FlowDefinition)
     /// Removes such a flow, unless a user has defined one of the same name since.
     case deleteTemporary(name: String)

@@ -1,5 +1,5 @@
-// Definitions that belong to scripts. They exist as long as one of their scripts wants them, and a data directory does not store them.
-// A cluster store does, with their owners, so that routes stay advertised during a failover.
+// Definitions that belong to scripts. They exist as long as one of their scripts wants them, and a data directory does
+// not store them. A cluster store does, with their owners, so that routes stay advertised during a failover.
 
 internal import Bytes
 
@@ -22,14 +22,17 @@ extension DefinitionSet {
     package var definitionsByScript: [String: [DefinitionID]] {
         var found: [String: [DefinitionID]] = [:]
         for (kind, owned) in owners {
-            for (name, scripts) in owned { for script in scripts { found[script, default: []].append(DefinitionID(kind, name: name)) } }
+            for (name, scripts) in owned {
+                for script in scripts { found[script, default: []].append(DefinitionID(kind, name: name)) }
+            }
         }
         return found
     }
 
     /// Whether the definition exists and belongs neither to a script nor to the server.
     package func isUserDefined(_ kind: DefinitionKind, name: String) -> Bool {
-        definition(of: kind, name: name) != nil && owners[kind]?[name] == nil && !(kind == .flow && temporaryFlows.contains(name))
+        definition(of: kind, name: name) != nil && owners[kind]?[name] == nil
+            && !(kind == .flow && temporaryFlows.contains(name))
     }
 
     /// Whether all definitions of a kind that differ in another set belong to scripts, in both sets.
@@ -40,11 +43,12 @@ extension DefinitionSet {
         }
     }
 
-    /// The owners of a definition after a script has put it. A script that merely repeats a user's definition does not take it over,
-    /// except one that ends with its BGP session anyway.
+    /// The owners of a definition after a script has put it. A script that merely repeats a user's definition does not
+    /// take it over, except one that ends with its BGP session anyway.
     func owners(afterPutting definition: Definition, named name: String, by script: String) -> Set<String> {
         let kind = definition.kind
         let isRepeated = isUserDefined(kind, name: name) && self.definition(of: kind, name: name) == definition
-        return isRepeated && definition.terms?.isWhileUp != true ? [] : scripts(owning: kind, name: name).union([script])
+        return isRepeated && definition.terms?.isWhileUp != true
+            ? [] : scripts(owning: kind, name: name).union([script])
     }
 }

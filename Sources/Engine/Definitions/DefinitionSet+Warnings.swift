@@ -1,4 +1,5 @@
-// Names in a definition that do not exist so far: metrics, groups, maps. They may appear later, so most are only reported.
+// Names in a definition that do not exist so far: metrics, groups, maps. They may appear later, so most are only
+// reported.
 
 internal import Bytes
 package import FlowLanguage
@@ -16,13 +17,16 @@ extension ThresholdDefinition {
         // `agent` selects by address.
         let names =
             [("metric", metric)]
-            + filter.filter { $0.name != "agent" }.prefix(DefinitionWarning.countMax).map { (memberPlace("filter", $0.name), $0.name) }
+            + filter.filter { $0.name != "agent" }.prefix(DefinitionWarning.countMax).map {
+                (memberPlace("filter", $0.name), $0.name)
+            }
         return names.filter { scope.set.flows[$0.1] == nil && !scope.isCounter($0.1) }.map { place, name in
             // Prefer counters: a flow with a similar name means little, since `http` and `https` are different flows.
             let counter = slip(of: name, among: scope.counters)
             let meant = counter ?? slip(of: name, among: scope.suggests ? scope.set.names(of: .flow) : [])
             return DefinitionWarning(
-                DefinitionError(.badValue, at: place, "unknown metric \(shown(name))\(didYouMean(meant.map { [$0] } ?? []))"),
+                DefinitionError(
+                    .badValue, at: place, "unknown metric \(shown(name))\(didYouMean(meant.map { [$0] } ?? []))"),
                 isRefusal: counter != nil, missing: name)
         } + scope.set.absentDestinations(notify)
     }
@@ -45,17 +49,19 @@ extension DefinitionSet {
     package func warnings(
         about definition: Definition, counters: [String], suggests: Bool = true, isCounter: @escaping (String) -> Bool
     ) -> [DefinitionWarning] {
-        definition.value.warnings(in: NameScope(set: self, counters: counters, suggests: suggests, isCounter: isCounter))
+        definition.value.warnings(
+            in: NameScope(set: self, counters: counters, suggests: suggests, isCounter: isCounter))
     }
 
-    /// Names in flow definitions and thresholds that nothing has. For definitions from files, as a PUT is answered with them. A
-    /// metric that resembles no counter is left out: agents may name their own, and none has reported yet.
+    /// Names in flow definitions and thresholds that nothing has. For definitions from files, as a PUT is answered with
+    /// them. A metric that resembles no counter is left out: agents may name their own, and none has reported yet.
     package func absentNames(counters: [String], isCounter: @escaping (String) -> Bool) -> [DefinitionError] {
         // Only the first few are shown, and each suggestion costs a search.
         var suggestionsLeft = DefinitionWarning.countMax
         func named(_ kind: DefinitionKind, _ name: String, _ definition: Definition) -> [DefinitionError] {
             let found = warnings(
-                about: definition, counters: counters, suggests: kind == .flow && suggestionsLeft > 0, isCounter: isCounter)
+                about: definition, counters: counters, suggests: kind == .flow && suggestionsLeft > 0,
+                isCounter: isCounter)
             suggestionsLeft -= found.count
             return found.filter { $0.isRefusal || kind == .flow }.map { $0.error.inside("\(kind.name) \(shown(name))") }
         }
@@ -70,10 +76,12 @@ extension DefinitionSet {
             (compared.isOfMap ? maps[name]?.labels.map(\.label) : groups[name]?.labels.map(\.label)) ?? []
         }
         guard !labels.isEmpty, !labels.contains(compared.label) else { return nil }
-        let kind = compared.isOfMap ? "map" : "group", hint = didYouMean(closest(to: compared.label, among: labels))
+        let kind = compared.isOfMap ? "map" : "group"
+        let hint = didYouMean(closest(to: compared.label, among: labels))
         return DefinitionWarning(
             DefinitionError(
-                .badValue, at: "filter", "\(kind) \(shown(compared.tables[0])) has no label \(shown(compared.label))\(hint)"),
+                .badValue, at: "filter",
+                "\(kind) \(shown(compared.tables[0])) has no label \(shown(compared.label))\(hint)"),
             isRefusal: false)
     }
 
@@ -82,7 +90,10 @@ extension DefinitionSet {
             let message =
                 notifications[name] != nil
                 ? "the destination \(shown(name)) receives attacks only"
-                : "unknown destination \(shown(name))\(didYouMean(closest(to: name, among: notifications.keys.ordered())))"
+                : """
+                unknown destination \
+                \(shown(name))\(didYouMean(closest(to: name, among: notifications.keys.ordered())))
+                """
             return DefinitionWarning(DefinitionError(.badValue, at: "notify", message), isRefusal: false)
         }
     }
@@ -97,9 +108,11 @@ extension DefinitionSet {
 
     fileprivate func absent(_ names: [String], of kind: DefinitionKind, _ suggests: Bool) -> [DefinitionWarning] {
         names.filter { definition(of: kind, name: $0) == nil }.prefix(DefinitionWarning.countMax).map { name in
-            let hint = didYouMean(closest(to: name, among: suggests ? self.names(of: kind) : [])), what = kind.name
+            let hint = didYouMean(closest(to: name, among: suggests ? self.names(of: kind) : []))
+            let what = kind.name
             return DefinitionWarning(
-                DefinitionError(.badValue, at: "", "unknown \(what) \(shown(name)); it matches nothing until it is defined\(hint)"),
+                DefinitionError(
+                    .badValue, at: "", "unknown \(what) \(shown(name)); it matches nothing until it is defined\(hint)"),
                 isRefusal: false)
         }
     }

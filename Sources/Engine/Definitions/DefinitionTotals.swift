@@ -17,8 +17,12 @@ struct DefinitionTotals: Sendable {
 
     private mutating func count(_ definition: Definition, times factor: Int) {
         items.add(factor * definition.value.itemCount, to: definition.kind)
-        for collector in (definition.value as? FlowDefinition)?.ipfixCollectors ?? [] { collectors.add(factor, to: collector) }
-        if let neighbor = definition.terms?.onlySession { sessionBound.add(factor, to: DefinitionID(definition.kind, name: neighbor)) }
+        for collector in (definition.value as? FlowDefinition)?.ipfixCollectors ?? [] {
+            collectors.add(factor, to: collector)
+        }
+        if let neighbor = definition.terms?.onlySession {
+            sessionBound.add(factor, to: DefinitionID(definition.kind, name: neighbor))
+        }
     }
 }
 

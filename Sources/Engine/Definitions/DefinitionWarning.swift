@@ -2,8 +2,8 @@
 
 package import JSON
 
-/// A probable mistake. Some are reasons to refuse a new definition. A definition that was accepted earlier, and comes from a
-/// file or a store, stays active in any case, and the operator is warned.
+/// A probable mistake. Some are reasons to refuse a new definition. A definition that was accepted earlier, and comes
+/// from a file or a store, stays active in any case, and the operator is warned.
 package struct DefinitionWarning: Hashable, Sendable {
     package let error: DefinitionError
     /// Whether a new definition is refused because of it.
@@ -30,7 +30,9 @@ extension [DefinitionWarning] {
 }
 
 /// Parses a new definition, which is refused for probable mistakes.
-private func strictly<Value>(_ read: (inout [DefinitionWarning]) throws(DefinitionError) -> Value) throws(DefinitionError) -> Value {
+private func strictly<Value>(_ read: (inout [DefinitionWarning]) throws(DefinitionError) -> Value)
+    throws(DefinitionError) -> Value
+{
     var warnings: [DefinitionWarning] = []
     let value = try read(&warnings)
     if let refusal = warnings.refusal() { throw refusal }

@@ -15,8 +15,8 @@ package struct KindDescriptor: Sendable {
     var emptyValue: (any DefinitionValue)?
 
     package let category: DefinitionCategory
-    /// Documents contain other kinds only when they have definitions, since earlier releases reject unknown members. Other kinds
-    /// also have a route for several definitions at once.
+    /// Documents contain other kinds only when they have definitions, since earlier releases reject unknown members.
+    /// Other kinds also have a route for several definitions at once.
     package var isKnownToAllReleases = false
     /// Otherwise it is data that users and scripts share, whoever has loaded it.
     package var canBelongToScripts = false
@@ -24,7 +24,8 @@ package struct KindDescriptor: Sendable {
     package var needsBGP = false
 
     package let permission: ChangePermission
-    /// Members that no response contains, and their form in the audit log. A file with such members is readable only by its owner.
+    /// Members that no response contains, and their form in the audit log. A file with such members is readable only by
+    /// its owner.
     package var secrets: [String: AuditedSecret] = [:]
 
     /// Whether a definition may be longer than ordinary requests.
@@ -74,13 +75,14 @@ package struct KindDescriptor: Sendable {
         func check(_ count: Int) throws(DefinitionError) {
             guard count > maximum else { return }
             throw DefinitionError(
-                .limitExceeded, at: "", "at most \(maximum) \(subject) are allowed; delete some that are no longer needed")
+                .limitExceeded, at: "",
+                "at most \(maximum) \(subject) are allowed; delete some that are no longer needed")
         }
     }
 }
 
-/// Decides which nodes receive a kind besides the coordinators. Each category has its own size limit in a cluster store, so that none can
-/// crowd out another.
+/// Decides which nodes receive a kind besides the coordinators. Each category has its own size limit in a cluster
+/// store, so that none can crowd out another.
 package enum DefinitionCategory: String, CaseIterable, Sendable {
     /// Sent to workers.
     case analytics = "flows, thresholds, groups, maps and the topology"

@@ -1,4 +1,5 @@
-// Suppresses the notifications of matching incidents: `{"ports":["leaf1:swp3"],"kinds":["discards"],"end":"2027-01-01T06:00:00Z"}`.
+// Suppresses the notifications of matching incidents:
+// `{"ports":["leaf1:swp3"],"kinds":["discards"],"end":"2027-01-01T06:00:00Z"}`.
 
 internal import Bytes
 package import JSON
@@ -13,7 +14,9 @@ package struct MuteDefinition: DefinitionValue {
         /// - Parameter agent: the description of an `IPAddress`.
         package init(agent: String?, node: String?, ifIndex: String?, port: String?) {
             switches = [agent, node].compactMap(\.self)
-            ports = switches.flatMap { device in [ifIndex, port].compactMap { $0.map { Port(device: device, name: $0) } } }
+            ports = switches.flatMap { device in
+                [ifIndex, port].compactMap { $0.map { Port(device: device, name: $0) } }
+            }
         }
     }
 
@@ -24,8 +27,10 @@ package struct MuteDefinition: DefinitionValue {
 
     /// The kinds of incidents.
     package static let kinds = [
-        "switch_silent", "link_down", "link_flapping", "silent_loss", "optical_power", "errors", "discards", "pfc_pause", "saturation",
-        "ecmp_imbalance", "lag_imbalance", "miscabling", "sampling_mismatch", "collector_down", "ddos_attack", "threshold",
+        "switch_silent", "link_down", "link_flapping", "silent_loss", "optical_power", "errors", "discards",
+        "pfc_pause", "saturation",
+        "ecmp_imbalance", "lag_imbalance", "miscabling", "sampling_mismatch", "collector_down", "ddos_attack",
+        "threshold",
         "hash_collision", "rail_mismatch", "job_stalled", "job_slowed",
     ]
 
@@ -45,17 +50,22 @@ package struct MuteDefinition: DefinitionValue {
         if let end, now >= end * 1_000_000 { return false }
         guard kinds.isEmpty || kinds.contains(kind) else { return false }
         return switches.isEmpty && ports.isEmpty
-            || locations.contains { $0.switches.contains(where: switches.contains) || $0.ports.contains(where: ports.contains) }
+            || locations.contains {
+                $0.switches.contains(where: switches.contains) || $0.ports.contains(where: ports.contains)
+            }
     }
 
     package init(json: JSONValue, _ warnings: inout [DefinitionWarning]) throws(DefinitionError) {
-        let members = try MemberReader(json, at: "", what: #"an object such as {"switches":["leaf1"],"comment":"maintenance"}"#)
+        let members = try MemberReader(
+            json, at: "", what: #"an object such as {"switches":["leaf1"],"comment":"maintenance"}"#)
         // Ignoring a misspelt member would widen the mute.
         if let name = members.names.first(where: { !Self.members.contains($0) }) {
             throw DefinitionError(
-                .unknownMember, at: members.place(of: name), "unknown member; valid members: \(Self.members.joined(separator: ", "))")
+                .unknownMember, at: members.place(of: name),
+                "unknown member; valid members: \(Self.members.joined(separator: ", "))")
         }
-        var lists: [[String]] = [], ports: Set<Port> = []
+        var lists: [[String]] = []
+        var ports: Set<Port> = []
         for name in Self.listNames {
             let items = try members.list(name, countMax: DefinitionLimits.muteItems)
             for item in items { try checkLength(item, at: name, bytesMax: DefinitionLimits.valueBytes) }
@@ -66,7 +76,9 @@ package struct MuteDefinition: DefinitionValue {
         }
         for text in lists[1] { ports.formUnion(try Self.readings(ofPort: text)) }
         if let kind = lists[2].first(where: { !Self.kinds.contains($0) }) {
-            throw DefinitionError(.badValue, at: "kinds", "unknown kind \(shown(kind)); valid kinds: \(Self.kinds.joined(separator: ", "))")
+            throw DefinitionError(
+                .badValue, at: "kinds",
+                "unknown kind \(shown(kind)); valid kinds: \(Self.kinds.joined(separator: ", "))")
         }
         self.lists = lists
         self.ports = ports
@@ -79,7 +91,9 @@ package struct MuteDefinition: DefinitionValue {
 
     package var json: JSONValue {
         var object = JSONObject()
-        for (name, list) in zip(Self.listNames, lists) where !list.isEmpty { object.set(name, .array(list.map(JSONValue.string))) }
+        for (name, list) in zip(Self.listNames, lists) where !list.isEmpty {
+            object.set(name, .array(list.map(JSONValue.string)))
+        }
         if let end { object.set("end", .number(Double(end))) }
         if let comment { object.set("comment", .string(comment)) }
         return .object(object)
@@ -87,16 +101,20 @@ package struct MuteDefinition: DefinitionValue {
 
     /// The canonical form of an address, which may be in brackets.
     private static func address(_ text: Substring) -> String? {
-        IPAddress(String(text.hasPrefix("[") && text.hasSuffix("]") ? text.dropFirst().dropLast() : text))?.unmapped.description
+        IPAddress(String(text.hasPrefix("[") && text.hasSuffix("]") ? text.dropFirst().dropLast() : text))?.unmapped
+            .description
     }
 
-    /// Names of switches and of ports may contain both separators, so each separator gives a reading, unless one follows an address.
+    /// Names of switches and of ports may contain both separators, so each separator gives a reading, unless one
+    /// follows an address.
     private static func readings(ofPort text: String) throws(DefinitionError) -> [Port] {
         let scalars = text.unicodeScalars
-        var named: [Port] = [], addressed: [Port] = []
+        var named: [Port] = []
+        var addressed: [Port] = []
         // An IPv6 address has up to eight colons.
         for index in scalars.indices.filter({ scalars[$0] == ":" || scalars[$0] == " " }).prefix(9) {
-            let device = String(scalars[..<index]).trimmed, name = String(scalars[index...].dropFirst()).trimmed
+            let device = String(scalars[..<index]).trimmed
+            let name = String(scalars[index...].dropFirst()).trimmed
             guard !device.isEmpty, !name.isEmpty else { continue }
             guard let address = address(device[...]) else {
                 named.append(Port(device: device, name: name))
@@ -110,7 +128,8 @@ package struct MuteDefinition: DefinitionValue {
         }
         guard addressed.isEmpty else { return addressed }
         guard !named.isEmpty, address(text[...]) == nil else {
-            throw DefinitionError(.badValue, at: "ports", "expected SWITCH:PORT, such as leaf1:swp3 or 10.0.0.1:3, found \(shown(text))")
+            throw DefinitionError(
+                .badValue, at: "ports", "expected SWITCH:PORT, such as leaf1:swp3 or 10.0.0.1:3, found \(shown(text))")
         }
         return named
     }
@@ -122,7 +141,10 @@ package struct MuteDefinition: DefinitionValue {
         let hint = number.map { (1..<validEnds.lowerBound).contains($0) } == true ? ", which looks like seconds" : ""
         throw DefinitionError(
             .badValue, at: "end",
-            "expected epoch milliseconds or an RFC 3339 time such as 2027-01-01T06:00:00Z, before the year 2262; found \(shown(text))\(hint)"
+            """
+            expected epoch milliseconds or an RFC 3339 time such as 2027-01-01T06:00:00Z, before the year 2262; found \
+            \(shown(text))\(hint)
+            """
         )
     }
 }

@@ -1,11 +1,14 @@
-// Notification destinations as users define them. The URL and the key are secrets: no message and no response repeats them.
+// Notification destinations as users define them. The URL and the key are secrets: no message and no response repeats
+// them.
 
 package import JSON
 
 package enum AlertSeverity: String, CaseIterable, Comparable, Sendable {
     case info, warning, critical
 
-    package static func < (lower: AlertSeverity, higher: AlertSeverity) -> Bool { allCases.prefix { $0 != higher }.contains(lower) }
+    package static func < (lower: AlertSeverity, higher: AlertSeverity) -> Bool {
+        allCases.prefix { $0 != higher }.contains(lower)
+    }
 }
 
 /// A webhook or a syslog server.
@@ -15,7 +18,8 @@ package enum NotificationAddress: Hashable, Sendable {
     case syslog(scheme: String, host: String, port: Int)
 
     package init(_ url: String) throws(DefinitionError) {
-        let scheme = String(url.prefix { $0 != ":" }), rest = url.dropFirst(scheme.count)
+        let scheme = String(url.prefix { $0 != ":" })
+        let rest = url.dropFirst(scheme.count)
         guard rest.hasPrefix("://"), ["http", "https", "udp", "tcp", "tls"].contains(scheme) else {
             throw DefinitionError(.badValue, at: "", "expected udp://HOST, tcp://HOST, tls://HOST or a URL")
         }
@@ -24,12 +28,17 @@ package enum NotificationAddress: Hashable, Sendable {
             return
         }
         // HOST, HOST:PORT, [IPV6] or [IPV6]:PORT
-        let text = rest.dropFirst(3), isBracketed = text.hasPrefix("["), end = text.firstIndex(of: isBracketed ? "]" : ":")
+        let text = rest.dropFirst(3)
+        let isBracketed = text.hasPrefix("[")
+        let end = text.firstIndex(of: isBracketed ? "]" : ":")
         let host = (isBracketed ? text.dropFirst() : text)[..<(end ?? text.endIndex)]
         let suffix = end.map { text[$0...].drop { $0 == "]" } } ?? ""
         guard !host.isEmpty, suffix.isEmpty || suffix.hasPrefix(":"),
-            let port = suffix.isEmpty ? (scheme == "tls" ? 6514 : 514) : Int(suffix.dropFirst()), (1...65_535).contains(port)
-        else { throw DefinitionError(.badValue, at: "", "expected HOST or HOST:PORT after the scheme of a syslog server") }
+            let port = suffix.isEmpty ? (scheme == "tls" ? 6514 : 514) : Int(suffix.dropFirst()),
+            (1...65_535).contains(port)
+        else {
+            throw DefinitionError(.badValue, at: "", "expected HOST or HOST:PORT after the scheme of a syslog server")
+        }
         self = .syslog(scheme: scheme, host: String(host), port: port)
     }
 
@@ -58,9 +67,11 @@ package struct NotificationDefinition: DefinitionValue, Hashable {
     private static let secretBytesMax = 4096
 
     package init(json: JSONValue, _ warnings: inout [DefinitionWarning]) throws(DefinitionError) {
-        let members = try MemberReader(json, at: "", what: #"an object such as {"url":"https://example.com/hook","format":"json"}"#)
+        let members = try MemberReader(
+            json, at: "", what: #"an object such as {"url":"https://example.com/hook","format":"json"}"#)
         members.warnAboutOthers(than: NotificationDefinition.members, &warnings)
-        url = try members.requiredText("url", meaning: "the URL of a webhook or syslog server; it is required in every PUT")
+        url = try members.requiredText(
+            "url", meaning: "the URL of a webhook or syslog server; it is required in every PUT")
         try NotificationDefinition.checkSecret(url, at: "url")
         do throws(DefinitionError) { address = try NotificationAddress(url) } catch { throw error.inside("url") }
         guard url.split(separator: "/", omittingEmptySubsequences: false)[2] != "" else {

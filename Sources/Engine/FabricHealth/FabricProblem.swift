@@ -7,13 +7,26 @@ package struct FabricProblem: Hashable, Sendable {
     /// In the order in which problems of equal severity are ranked: likely causes before their symptoms.
     package enum Kind: String, CaseIterable, Sendable {
         case collectorDown = "collector_down"
-        case switchSilent = "switch_silent", linkDown = "link_down", linkFlapping = "link_flapping", silentLoss = "silent_loss"
-        case opticalPower = "optical_power", errors, discards, pfcPause = "pfc_pause", saturation
-        case ecmpImbalance = "ecmp_imbalance", lagImbalance = "lag_imbalance", miscabling
-        case hashCollision = "hash_collision", railMismatch = "rail_mismatch", jobStalled = "job_stalled", jobSlowed = "job_slowed"
+        case switchSilent = "switch_silent"
+        case linkDown = "link_down"
+        case linkFlapping = "link_flapping"
+        case silentLoss = "silent_loss"
+        case opticalPower = "optical_power"
+        case errors, discards
+        case pfcPause = "pfc_pause"
+        case saturation
+        case ecmpImbalance = "ecmp_imbalance"
+        case lagImbalance = "lag_imbalance"
+        case miscabling
+        case hashCollision = "hash_collision"
+        case railMismatch = "rail_mismatch"
+        case jobStalled = "job_stalled"
+        case jobSlowed = "job_slowed"
         case samplingMismatch = "sampling_mismatch"
 
-        var isCongestion: Bool { [.discards, .pfcPause, .saturation, .ecmpImbalance, .lagImbalance, .hashCollision].contains(self) }
+        var isCongestion: Bool {
+            [.discards, .pfcPause, .saturation, .ecmpImbalance, .lagImbalance, .hashCollision].contains(self)
+        }
         /// The `node` of such a problem's location is the job.
         package var isOfJob: Bool { self == .jobStalled || self == .jobSlowed }
         package var affectsJobs: Bool { !isOfJob && self != .collectorDown && self != .samplingMismatch }
@@ -93,7 +106,8 @@ package struct FabricProblem: Hashable, Sendable {
     package let evidence: [Evidence]
     /// What it is about. Problems that have a subject in common have one cause.
     package internal(set) var subjects: [String] = []
-    /// Whether another problem explains it. `subjects` are then that problem's. It is also set while a cause may yet show.
+    /// Whether another problem explains it. `subjects` are then that problem's. It is also set while a cause may yet
+    /// show.
     package var isSymptom = false
     package internal(set) var origin: Origin?
     package var job: JobDetails?
@@ -105,10 +119,12 @@ package struct FabricProblem: Hashable, Sendable {
 
     /// - Parameter variant: distinguishes problems of one kind at one location.
     package init(
-        _ kind: Kind, _ severity: Severity, at location: Location, variant: String? = nil, start: Int64, _ summary: String,
+        _ kind: Kind, _ severity: Severity, at location: Location, variant: String? = nil, start: Int64,
+        _ summary: String,
         evidence: KeyValuePairs<String, Double> = [:]
     ) {
-        id = [kind.rawValue, location.agent?.description, location.ifIndex?.description, variant].compactMap { $0 }.joined(separator: ":")
+        id = [kind.rawValue, location.agent?.description, location.ifIndex?.description, variant].compactMap { $0 }
+            .joined(separator: ":")
         self.kind = kind
         self.severity = severity
         self.location = location
@@ -120,15 +136,20 @@ package struct FabricProblem: Hashable, Sendable {
     /// A cable's errors, loss and optics have one cause, and so have the signs of its congestion.
     /// - Parameter peers: by default `peer`.
     package mutating func findSubjects(peers: [Location]? = nil) {
-        subjects = ([location] + (peers ?? [peer].compactMap(\.self))).map(kind.isCongestion ? Subject.congestion : Subject.signal)
+        subjects = ([location] + (peers ?? [peer].compactMap(\.self))).map(
+            kind.isCongestion ? Subject.congestion : Subject.signal)
     }
 
     package var json: JSONValue {
         .members([
-            "id": .string(id), "kind": .string(kind.rawValue), "severity": .string(severity.rawValue), "start": .time(start),
-            "summary": .string(summary), "location": location.json, "peer": peer?.json, "link": link.map(JSONValue.string),
-            "evidence": .object(evidence.reduce(into: JSONObject()) { $0.set($1.name, .number($1.value)) }), "origin": origin?.json,
-            "job": job.map { _ in .string(location.node) }, "suspects": job.map { .array($0.suspects.map(JSONValue.string)) },
+            "id": .string(id), "kind": .string(kind.rawValue), "severity": .string(severity.rawValue),
+            "start": .time(start),
+            "summary": .string(summary), "location": location.json, "peer": peer?.json,
+            "link": link.map(JSONValue.string),
+            "evidence": .object(evidence.reduce(into: JSONObject()) { $0.set($1.name, .number($1.value)) }),
+            "origin": origin?.json,
+            "job": job.map { _ in .string(location.node) },
+            "suspects": job.map { .array($0.suspects.map(JSONValue.string)) },
             "checked": job?.json,
         ])
     }
@@ -169,7 +190,8 @@ extension FabricProblem.Origin {
 extension FabricProblem.JobDetails {
     fileprivate var json: JSONValue {
         .members([
-            "switches": .count(switches), "ports": .count(ports), "uncheckedPorts": .count(uncheckedPorts), "complete": .bool(isComplete),
+            "switches": .count(switches), "ports": .count(ports), "uncheckedPorts": .count(uncheckedPorts),
+            "complete": .bool(isComplete),
             "kinds": .array(FabricProblem.Kind.allCases.filter(\.affectsJobs).map { .string($0.rawValue) }),
         ])
     }
@@ -180,7 +202,9 @@ extension [FabricProblem] {
     var ranked: [FabricProblem] {
         let kinds = map { FabricProblem.Kind.allCases.firstIndex(of: $0.kind) ?? 0 }
         return indices.ordered { a, b in
-            (self[b].severity, kinds[a], self[b].start, self[a].id) < (self[a].severity, kinds[b], self[a].start, self[b].id)
+            (self[b].severity, kinds[a], self[b].start, self[a].id) < (
+                self[a].severity, kinds[b], self[a].start, self[b].id
+            )
         }.map { self[$0] }
     }
 }

@@ -4,7 +4,9 @@ package import Bytes
 internal import ShardEngine
 
 extension FabricSurvey {
-    package func isServer(_ agent: IPAddress) -> Bool { inventory.indexOfAgent[agent].map { inventory.devices[$0].isHost } ?? false }
+    package func isServer(_ agent: IPAddress) -> Bool {
+        inventory.indexOfAgent[agent].map { inventory.devices[$0].isHost } ?? false
+    }
 
     /// Whether a discovered link ends at the port or at its LAG.
     package func hasDiscoveredLink(_ agent: IPAddress, _ ifIndex: UInt32) -> Bool {

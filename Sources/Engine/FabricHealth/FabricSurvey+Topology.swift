@@ -13,8 +13,8 @@ extension FabricSurvey {
         return .object(document.object)
     }
 
-    /// The configured topology with the discovered links that it lacks, and without the links that those contradict. Links that were
-    /// not discovered remain: they may be idle, down or unmonitored. nil if nothing would change.
+    /// The configured topology with the discovered links that it lacks, and without the links that those contradict.
+    /// Links that were not discovered remain: they may be idle, down or unmonitored. nil if nothing would change.
     package var adoptedTopology: JSONValue? {
         guard !differences.isEmpty else { return nil }
         var document = TopologyDocument(topology.document)
@@ -28,7 +28,8 @@ extension FabricSurvey {
     package var coverage: JSONValue {
         .members([
             "topology": .string(topologySource), "agents": .count(inventory.devices.count), "ports": .count(portCount),
-            "links": .count(topology.links.isEmpty ? links.count : topology.links.count), "linksMonitored": .count(peers.count / 2),
+            "links": .count(topology.links.isEmpty ? links.count : topology.links.count),
+            "linksMonitored": .count(peers.count / 2),
             "linksCheckedForLoss": .count(lossWindows.count / 2),
         ])
     }
@@ -37,7 +38,8 @@ extension FabricSurvey {
 extension LinkEvidence {
     fileprivate var json: JSONValue {
         .members([
-            "type": .string(kind.rawValue), "lastSeen": .time(seen), "mac1": addresses.first.map { .string($0.description) },
+            "type": .string(kind.rawValue), "lastSeen": .time(seen),
+            "mac1": addresses.first.map { .string($0.description) },
             "mac2": addresses.last.map { .string($0.description) }, "samples": samples.map(JSONValue.count),
         ])
     }
@@ -48,7 +50,8 @@ private struct TopologyDocument {
     private let original: JSONObject
     private var nodes: JSONObject, links: JSONObject
     /// The ports to add to each node, in order.
-    private var added: [(node: String, agent: IPAddress?, ports: [FabricProblem.Location])] = [], indexOfNode: [String: Int] = [:]
+    private var added: [(node: String, agent: IPAddress?, ports: [FabricProblem.Location])] = [],
+        indexOfNode: [String: Int] = [:]
 
     init(_ document: JSONObject) {
         original = document
@@ -77,7 +80,8 @@ private struct TopologyDocument {
     }
 
     var object: JSONObject {
-        var document = original, nodes = nodes
+        var document = original
+        var nodes = nodes
         for (name, agent, ends) in added {
             var node = nodes[name]?.object ?? JSONObject()
             var ports = node["ports"]?.object ?? JSONObject()

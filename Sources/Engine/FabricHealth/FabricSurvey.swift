@@ -40,7 +40,8 @@ package struct FabricSurvey: Sendable {
     private(set) var rails = RailCabling()
 
     init(
-        _ devices: [DeviceState], isComplete: Bool, topology: Topology, reported: [PolledDevice], stored: StoredInventory,
+        _ devices: [DeviceState], isComplete: Bool, topology: Topology, reported: [PolledDevice],
+        stored: StoredInventory,
         after previous: FabricSurvey?,
         at now: Int64
     ) {
@@ -50,9 +51,13 @@ package struct FabricSurvey: Sendable {
         let inventory = Inventory(devices, stored: stored)
         self.inventory = inventory
         portCount = devices.reduce(0) { $0 + $1.ports.count }
-        hasRDMA = devices.contains { device in device.ports.indices.contains { device.ports[$0].frames.traits.contains(.rdma) } }
-        agentOfNode = Dictionary(stored.switches.compactMap { agent, record in record.node.map { ($0, agent) } }, uniquingKeysWith: min)
-        confirmed = LinkDiscovery(inventory: inventory, stored: stored, now: now).links(reported: reported).filter { link in
+        hasRDMA = devices.contains { device in
+            device.ports.indices.contains { device.ports[$0].frames.traits.contains(.rdma) }
+        }
+        agentOfNode = Dictionary(
+            stored.switches.compactMap { agent, record in record.node.map { ($0, agent) } }, uniquingKeysWith: min)
+        confirmed = LinkDiscovery(inventory: inventory, stored: stored, now: now).links(reported: reported).filter {
+            link in
             !stored.hasLAGLink(containing: link, inventory)
                 && !link.ends.contains { end in
                     inventory.physicalPorts(end).allSatisfy { stored.isRetired(devices[end.device].agent, $0.ifIndex) }
@@ -60,7 +65,9 @@ package struct FabricSurvey: Sendable {
         }
         differences = inventory.differences(confirmed, from: topology)
         addRememberedLinks(of: stored)
-        links = topology.links.isEmpty ? (confirmed + remembered).ordered { $0.ends[0] < $1.ends[0] } : inventory.configuredLinks(topology)
+        links =
+            topology.links.isEmpty
+            ? (confirmed + remembered).ordered { $0.ends[0] < $1.ends[0] } : inventory.configuredLinks(topology)
         for (index, link) in links.enumerated() {
             for end in link.ends { for port in [end] + (inventory.lags[end] ?? []) { linkAt[port] = index } }
             for end in link.ends { linksOfSwitch[devices[end.device].agent, default: []].append(index) }
@@ -86,15 +93,21 @@ package struct FabricSurvey: Sendable {
         }
         for (agent, record) in stored.switches {
             for (ifIndex, link) in record.links {
-                let ends = [inventory.endpoint(agent, ifIndex), inventory.endpoint(link.peer, link.peerIfIndex)].compactMap(\.self)
+                let ends = [inventory.endpoint(agent, ifIndex), inventory.endpoint(link.peer, link.peerIfIndex)]
+                    .compactMap(\.self)
                 guard ends.count == 2,
-                    ends.allSatisfy({ end in ([end] + inventory.physicalPorts(end)).allSatisfy { confirmedAt[$0] == nil } })
+                    ends.allSatisfy({ end in
+                        ([end] + inventory.physicalPorts(end)).allSatisfy { confirmedAt[$0] == nil }
+                    })
                 else { continue }
                 let evidence = [LinkEvidence(kind: .inventory, seen: link.lastSeen)]
-                remembered.append(FabricLink(name: FabricLink.name(ends.map(inventory.location)), ends: ends, evidence: evidence))
+                remembered.append(
+                    FabricLink(name: FabricLink.name(ends.map(inventory.location)), ends: ends, evidence: evidence))
             }
         }
-        let down = remembered.filter { $0.ends.flatMap(inventory.physicalPorts).contains { inventory.counters($0)?.status != .up } }
+        let down = remembered.filter {
+            $0.ends.flatMap(inventory.physicalPorts).contains { inventory.counters($0)?.status != .up }
+        }
         discovered = down.isEmpty ? confirmed : (confirmed + down).ordered { $0.ends[0] < $1.ends[0] }
     }
 
@@ -103,7 +116,8 @@ package struct FabricSurvey: Sendable {
         var found: [Endpoint] = []
         for (index, device) in inventory.devices.enumerated() {
             guard let used = stored.switches[device.agent]?.usedPorts else { continue }
-            for port in device.ports.indices where device.ports[port].counters.status == .down && !device.ports[port].counters.hasChanged {
+            for port in device.ports.indices
+            where device.ports[port].counters.status == .down && !device.ports[port].counters.hasChanged {
                 let end = Endpoint(device: index, ifIndex: device.ports[port].ifIndex)
                 if used.contains(end.ifIndex), linkAt[end] == nil { found.append(end) }
             }
@@ -117,7 +131,9 @@ package struct FabricSurvey: Sendable {
     /// A link that rests on equal counters cannot show a loss.
     private func isVerified(_ link: FabricLink) -> Bool {
         guard let seen = link.evidence.map(\.seen).max() else { return true }
-        let changes = link.ends.flatMap(inventory.physicalPorts).compactMap(inventory.counters).filter { $0.hasChanged && $0.status == .up }
+        let changes = link.ends.flatMap(inventory.physicalPorts).compactMap(inventory.counters).filter {
+            $0.hasChanged && $0.status == .up
+        }
         return ![.inventory, .counters].contains(link.evidence[0].kind) && changes.allSatisfy { $0.statusSince <= seen }
     }
 
@@ -145,7 +161,9 @@ package struct FabricSurvey: Sendable {
     }
 
     /// `configured`, `discovered` or `none`.
-    package var topologySource: String { !topology.links.isEmpty ? "configured" : links.isEmpty ? "none" : "discovered" }
+    package var topologySource: String {
+        !topology.links.isEmpty ? "configured" : links.isEmpty ? "none" : "discovered"
+    }
 
     /// The link at a port or at its LAG, and the other end.
     func link(at port: Endpoint) -> (name: String, peer: Endpoint?)? {

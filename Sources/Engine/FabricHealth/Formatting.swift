@@ -19,7 +19,8 @@ extension Double {
 extension JSONValue {
     /// An object without the members that are nil.
     package static func members(_ members: KeyValuePairs<String, JSONValue?>) -> JSONValue {
-        .object(members.reduce(into: JSONObject()) { object, member in member.value.map { object.set(member.key, $0) } })
+        .object(
+            members.reduce(into: JSONObject()) { object, member in member.value.map { object.set(member.key, $0) } })
     }
 
     /// Milliseconds since the Unix epoch.

@@ -41,8 +41,10 @@ package struct Inventory: Sendable {
                 }
             }
             for port in device.ports.indices {
-                let former = device.ports[port].counters.status == .up ? nil : record?.lagOfMember[device.ports[port].ifIndex]
-                guard let lag = device.ports[port].aggregation?.ifIndex ?? former, lag != device.ports[port].ifIndex else { continue }
+                let former =
+                    device.ports[port].counters.status == .up ? nil : record?.lagOfMember[device.ports[port].ifIndex]
+                guard let lag = device.ports[port].aggregation?.ifIndex ?? former, lag != device.ports[port].ifIndex
+                else { continue }
                 lags[Endpoint(device: index, ifIndex: lag), default: []].append(
                     Endpoint(device: index, ifIndex: device.ports[port].ifIndex))
             }
@@ -50,7 +52,9 @@ package struct Inventory: Sendable {
         self.lags = lags
     }
 
-    func endpoint(_ agent: IPAddress, _ ifIndex: UInt32) -> Endpoint? { indexOfAgent[agent].map { Endpoint(device: $0, ifIndex: ifIndex) } }
+    func endpoint(_ agent: IPAddress, _ ifIndex: UInt32) -> Endpoint? {
+        indexOfAgent[agent].map { Endpoint(device: $0, ifIndex: ifIndex) }
+    }
 
     /// The index of a port in its device's `ports`.
     func index(of endpoint: Endpoint) -> Int? { devices[endpoint.device].index(ofPort: endpoint.ifIndex) }
@@ -58,7 +62,9 @@ package struct Inventory: Sendable {
     subscript(endpoint: Endpoint) -> PortState? { index(of: endpoint).map { devices[endpoint.device].ports[$0] } }
 
     /// nil for a LAG without counters of its own.
-    func counters(_ endpoint: Endpoint) -> PortPoll? { index(of: endpoint).map { devices[endpoint.device].ports[$0].counters } }
+    func counters(_ endpoint: Endpoint) -> PortPoll? {
+        index(of: endpoint).map { devices[endpoint.device].ports[$0].counters }
+    }
 
     /// The members of a LAG, or else the port itself.
     func physicalPorts(_ endpoint: Endpoint) -> [Endpoint] { lags[endpoint] ?? [endpoint] }
@@ -66,14 +72,17 @@ package struct Inventory: Sendable {
     /// The port's LAG if that has several members, or else the port itself.
     func logicalPort(_ port: PortState, of device: Int) -> Endpoint {
         let lag = port.aggregation.map { Endpoint(device: device, ifIndex: $0.ifIndex) }
-        return lag.flatMap { lags[$0, default: []].count > 1 ? $0 : nil } ?? Endpoint(device: device, ifIndex: port.ifIndex)
+        return lag.flatMap { lags[$0, default: []].count > 1 ? $0 : nil }
+            ?? Endpoint(device: device, ifIndex: port.ifIndex)
     }
 
     func location(_ endpoint: Endpoint) -> FabricProblem.Location {
-        let ports = devices[endpoint.device].ports, index = index(of: endpoint)
+        let ports = devices[endpoint.device].ports
+        let index = index(of: endpoint)
         var location = FabricProblem.Location(
             agent: devices[endpoint.device].agent, node: index.flatMap { ports[$0].node } ?? names[endpoint.device],
-            ifIndex: endpoint.ifIndex, port: index.flatMap { ports[$0].name } ?? formerPortNames[endpoint] ?? String(endpoint.ifIndex))
+            ifIndex: endpoint.ifIndex,
+            port: index.flatMap { ports[$0].name } ?? formerPortNames[endpoint] ?? String(endpoint.ifIndex))
         if let members = lags[endpoint], location.port == String(endpoint.ifIndex) {
             let listed = members.prefix(4).map { self[$0]?.name ?? String($0.ifIndex) }
             location.label = "LAG " + listed.joined(separator: "+") + (members.count > listed.count ? "+…" : "")
@@ -84,16 +93,19 @@ package struct Inventory: Sendable {
     /// Names an agent or one of its ports, as far as they are known.
     package func location(agent: IPAddress, ifIndex: UInt32?) -> FabricProblem.Location {
         guard let device = indexOfAgent[agent] else {
-            return FabricProblem.Location(agent: agent, node: agent.description, ifIndex: ifIndex, port: ifIndex?.description)
+            return FabricProblem.Location(
+                agent: agent, node: agent.description, ifIndex: ifIndex, port: ifIndex?.description)
         }
-        return ifIndex.map { location(Endpoint(device: device, ifIndex: $0)) } ?? FabricProblem.Location(agent: agent, node: names[device])
+        return ifIndex.map { location(Endpoint(device: device, ifIndex: $0)) }
+            ?? FabricProblem.Location(agent: agent, node: names[device])
     }
 }
 
 extension DeviceState {
     /// Binary search.
     func index(ofPort ifIndex: UInt32) -> Int? {
-        var low = 0, high = ports.count
+        var low = 0
+        var high = ports.count
         while low < high {
             let middle = (low + high) / 2
             if ports[middle].ifIndex < ifIndex { low = middle + 1 } else { high = middle }
@@ -104,6 +116,7 @@ extension DeviceState {
     /// Even if a datagram was lost.
     var hasPolledAllPorts: Bool { pollingInterval > 0 && lastArrival - firstArrival > 2 * pollingInterval }
 
-    /// Whether it has missed two polls. Without counters, silence means nothing: an idle switch has no packets to sample.
+    /// Whether it has missed two polls. Without counters, silence means nothing: an idle switch has no packets to
+    /// sample.
     func isSilent(at now: Int64) -> Bool { pollingInterval > 0 && now - lastArrival > silenceLimit(pollingInterval) }
 }

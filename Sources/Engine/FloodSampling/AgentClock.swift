@@ -1,13 +1,15 @@
-// Converts an agent's uptime to the collector's time, so that datagrams that were delayed in the network or in a queue count when they were
-// sent. By arrival time, a backlog of four seconds would look like a burst of many times the real rate.
+// Converts an agent's uptime to the collector's time, so that datagrams that were delayed in the network or in a queue
+// count when they were sent. By arrival time, a backlog of four seconds would look like a burst of many times the real
+// rate.
 
 struct AgentClock {
     /// Of the previous datagram; nil before the first.
     private var last: (uptimeMilliseconds: UInt32, arrival: Int64)?
-    /// How much later than the fastest recent datagram the previous one has arrived. Unit: seconds, as are all durations.
+    /// How much later than the fastest recent datagram the previous one has arrived. Unit: seconds, as are all
+    /// durations.
     private var delay = 0.0
-    /// A datagram that is faster than all before it shows that those were placed too late. The time between them is lost, and this much
-    /// may be lost before datagrams are skipped.
+    /// A datagram that is faster than all before it shows that those were placed too late. The time between them is
+    /// lost, and this much may be lost before datagrams are skipped.
     private var allowance = AgentClock.allowanceMax
     private var isSkipping = false
     /// Some agents' uptimes stand still, or run at the wrong speed. Their datagrams count when they arrive.
@@ -30,13 +32,14 @@ struct AgentClock {
     private static let allowanceMax = 0.5, allowancePerSecond = 0.2
 
     /// - Parameter arrival: not negative. Unit: nanoseconds since the Unix epoch.
-    /// - Returns: when the datagram would have arrived without delay; nil if it is part of a backlog that began before the clock was
-    ///   known, which would count as a burst.
+    /// - Returns: when the datagram would have arrived without delay; nil if it is part of a backlog that began before
+    ///   the clock was known, which would count as a burst.
     mutating func time(uptimeMilliseconds: UInt32, arrival: Int64) -> Int64? {
         defer { last = (uptimeMilliseconds, arrival) }
         guard let last else { return arrival }
         let sent = Double(Int32(bitPattern: uptimeMilliseconds &- last.uptimeMilliseconds)) / 1e3
-        let waited = Double(arrival - last.arrival) / 1e9, active = min(max(0, waited), AgentClock.gapMax)
+        let waited = Double(arrival - last.arrival) / 1e9
+        let active = min(max(0, waited), AgentClock.gapMax)
         let loss = max(0, sent - waited - delay)
         delay = max(0, delay + waited - sent)
         if delay > AgentClock.delayMax { delay = 0 }

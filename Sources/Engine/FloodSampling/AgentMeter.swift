@@ -1,4 +1,5 @@
-// Turns one agent's flow samples into `FloodSample`s: corrects their times and weights, and finds out which of them could count a packet twice.
+// Turns one agent's flow samples into `FloodSample`s: corrects their times and weights, and finds out which of them
+// could count a packet twice.
 
 package import Bytes
 package import Packets
@@ -36,7 +37,9 @@ package final class AgentMeter {
     ///   - run: changes when the sub-agent restarts.
     ///   - weight: number of datagrams that this one stands for.
     ///   - isLate: whether a newer datagram has arrived before it.
-    package func beginDatagram(stream: Int?, run: UInt32, uptimeMilliseconds: UInt32, arrival: Int64, weight: UInt32, isLate: Bool) {
+    package func beginDatagram(
+        stream: Int?, run: UInt32, uptimeMilliseconds: UInt32, arrival: Int64, weight: UInt32, isLate: Bool
+    ) {
         time = arrival
         self.weight = Double(weight)
         self.isLate = isLate
@@ -51,24 +54,28 @@ package final class AgentMeter {
     }
 
     /// Called once for every flow sample, protected or not, and makes it the current one.
-    /// - Returns: the packets that it represents, including those of samples that the agent has dropped since the previous one.
+    /// - Returns: the packets that it represents, including those of samples that the agent has dropped since the
+    ///   previous one.
     package func packets(of sample: FlowSample, source: Int) -> Double {
         index &+= 1
         if sources.count <= source { sources.append(repeating: Source(), count: source + 1 - sources.count) }
         if sample.direction == .ingress { samplesIngress = true }
         guard !sample.isACLTriggered else { return weight }
-        let rate = Double(max(1, sample.samplingRate)), before = sources[source]
+        let rate = Double(max(1, sample.samplingRate))
+        let before = sources[source]
         guard !isLate else { return rate * weight }
         sources[source].isKnown = true
         sources[source].pool = sample.samplePool
         sources[source].drops = sample.drops
-        let drops = Int32(bitPattern: sample.drops &- before.drops), pool = Int32(bitPattern: sample.samplePool &- before.pool)
+        let drops = Int32(bitPattern: sample.drops &- before.drops)
+        let pool = Int32(bitPattern: sample.samplePool &- before.pool)
         guard before.isKnown, drops > 0 else { return rate * weight }
         // Both counters must agree: some agents count drops for all ports together, and some leave the pool at 0.
         return max(rate * weight, min(rate * (weight + Double(drops)), Double(pool)))
     }
 
-    /// Whether a batch with this threshold would retain the current sample. Under load few are, and the others need not be classified.
+    /// Whether a batch with this threshold would retain the current sample. Under load few are, and the others need not
+    /// be classified.
     package func isRetained(_ packets: Double, threshold: Double, digest: () -> UInt32) -> Bool {
         let datagram = self.digest ?? digest()
         self.digest = datagram

@@ -18,7 +18,9 @@ extension SamplePoll: WireCodable {
     package init(from reader: inout WireReader) throws(WireError) {
         var prefixes: [AddressPrefix] = []
         for _ in 0..<(try reader.count(minimumBytes: 2)) {
-            guard let prefix = AddressPrefix(try reader.value(), length: Int(try reader.byte())) else { throw reader.fault(.badValue) }
+            guard let prefix = AddressPrefix(try reader.value(), length: Int(try reader.byte())) else {
+                throw reader.fault(.badValue)
+            }
             prefixes.append(prefix)
         }
         self.init(protected: AddressRanges(prefixes), serial: try reader.value(), previous: try reader.value())
@@ -67,11 +69,13 @@ extension FloodSample: WireCodable {
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
-        let source: IPAddress = try reader.value(), destination: IPAddress = try reader.value()
+        let source: IPAddress = try reader.value()
+        let destination: IPAddress = try reader.value()
         guard let kind = FloodKind(name: try reader.text()), kind != .total else { throw reader.fault(.badValue) }
         self.init(
             FloodPacket(source: source, destination: destination, kind: kind, bytes: try reader.value()),
-            packets: try reader.finiteNumber(), time: try reader.value(), agent: try reader.value(), datagram: try reader.value())
+            packets: try reader.finiteNumber(), time: try reader.value(), agent: try reader.value(),
+            datagram: try reader.value())
         (packet.sourcePort, packet.destinationPort) = (try reader.integer(), try reader.integer())
         (index, inputPort) = (try reader.integer(), try reader.integer())
         let number: UInt32 = try reader.integer()

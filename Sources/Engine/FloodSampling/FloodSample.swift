@@ -1,10 +1,12 @@
-// A sampled packet as DDoS detection sees it: what it is, how many packets it stands for, when and where it was sampled.
+// A sampled packet as DDoS detection sees it: what it is, how many packets it stands for, when and where it was
+// sampled.
 
 package import Bytes
 package import Packets
 
 package struct FloodSample: Hashable, Sendable {
-    /// A part of an agent's samples in which no packet can occur twice. Rates of different viewpoints must not be added.
+    /// A part of an agent's samples in which no packet can occur twice. Rates of different viewpoints must not be
+    /// added.
     package enum Viewpoint: Hashable, Sendable {
         /// Ingress samples of all ports; egress samples if the agent takes no others.
         case primary
@@ -45,9 +47,9 @@ package struct FloodSample: Hashable, Sendable {
 
 /// A bounded number of samples with unbiased weights.
 ///
-/// Beyond the limit, samples are downsampled by threshold sampling (Duffield, Lund, Thorup): one that stands for fewer packets than the
-/// threshold is retained with the probability packets / threshold, and then stands for the threshold. The choice depends only on the sample, so
-/// the order of merges does not matter.
+/// Beyond the limit, samples are downsampled by threshold sampling (Duffield, Lund, Thorup): one that stands for fewer
+/// packets than the threshold is retained with the probability packets / threshold, and then stands for the threshold.
+/// The choice depends only on the sample, so the order of merges does not matter.
 package struct SampleBatch: Sendable {
     /// With their original weights.
     private(set) var retained: [FloodSample] = []
@@ -70,12 +72,17 @@ package struct SampleBatch: Sendable {
             return a.datagram != b.datagram ? a.datagram < b.datagram : a.index < b.index
         }
         var samples = order.map { retained[$0] }
-        if threshold > 1 { for index in samples.indices { samples[index].packets = max(samples[index].packets, threshold) } }
+        if threshold > 1 {
+            for index in samples.indices { samples[index].packets = max(samples[index].packets, threshold) }
+        }
         return samples
     }
 
     package mutating func merge(_ other: SampleBatch) {
-        if retained.isEmpty, threshold <= other.threshold, other.retained.count <= SampleBatch.countMax { return self = other }
+        if retained.isEmpty, threshold <= other.threshold, other.retained.count <= SampleBatch.countMax {
+            self = other
+            return
+        }
         if other.threshold > threshold { raiseThreshold(to: other.threshold) }
         for sample in other.retained { add(sample, countMax: SampleBatch.countMax) }
     }
@@ -95,12 +102,14 @@ package struct SampleBatch: Sendable {
 
     private static func retains(_ sample: FloodSample, _ threshold: Double) -> Bool {
         sample.packets >= threshold
-            || draw(agent: sample.agent, time: sample.time, datagram: sample.datagram, index: sample.index) * threshold <= sample.packets
+            || draw(agent: sample.agent, time: sample.time, datagram: sample.datagram, index: sample.index) * threshold
+                <= sample.packets
     }
 
     /// A sample's pseudorandom number, above 0 and up to 1.
     static func draw(agent: IPAddress, time: Int64, datagram: UInt32, index: UInt16) -> Double {
-        let hash = IPAddress(v6High: agent.low ^ UInt64(bitPattern: time), low: UInt64(datagram) << 16 | UInt64(index)).stableHash
+        let hash = IPAddress(v6High: agent.low ^ UInt64(bitPattern: time), low: UInt64(datagram) << 16 | UInt64(index))
+            .stableHash
         return (Double(hash >> 11) + 1) / 0x1p53
     }
 }

@@ -1,5 +1,5 @@
-// Collects a shard's samples for DDoS detection between two polls. The polls carry all configuration, so a shard that has just moved, or a
-// replica that takes over, needs nothing else, and shards that nobody polls do no work.
+// Collects a shard's samples for DDoS detection between two polls. The polls carry all configuration, so a shard that
+// has just moved, or a replica that takes over, needs nothing else, and shards that nobody polls do no work.
 
 package import Bytes
 package import Packets
@@ -67,7 +67,8 @@ package struct AddressRanges: Hashable, Sendable {
     }
 
     package func contains(_ address: IPAddress) -> Bool {
-        var low = 0, high = prefixes.count
+        var low = 0
+        var high = prefixes.count
         while low < high {
             let middle = (low + high) / 2
             if address < prefixes[middle].address { high = middle } else { low = middle + 1 }
@@ -79,7 +80,8 @@ package struct AddressRanges: Hashable, Sendable {
 extension AddressPrefix {
     package func contains(address other: IPAddress) -> Bool {
         guard other.isIPv6 == address.isIPv6 else { return false }
-        let high = (other.high ^ address.high).leadingZeroBitCount, low = (other.low ^ address.low).leadingZeroBitCount
+        let high = (other.high ^ address.high).leadingZeroBitCount
+        let low = (other.low ^ address.low).leadingZeroBitCount
         return (other.isIPv6 ? (high < 64 ? high : 64 + low) : low - 32) >= length
     }
 

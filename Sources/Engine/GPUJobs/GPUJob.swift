@@ -16,7 +16,8 @@ package struct JobEnvironment: Sendable {
 
     var hasWorkloads: Bool { workloads.count > 0 }
 
-    /// The name of the workload that owns a NIC. The table learns the addresses of a host only some time after it is assigned.
+    /// The name of the workload that owns a NIC. The table learns the addresses of a host only some time after it is
+    /// assigned.
     func owner(of address: IPAddress, host agent: IPAddress?, at time: Int64) -> String? {
         if let owner = workloads.owner(of: address, at: time) { return owner.name }
         guard let host = agent.flatMap({ hosts.byAgent[$0] }) else { return nil }
@@ -72,12 +73,15 @@ package struct GPUJob: Sendable {
     package var nicCount: Int { nics.count }
     var hosts: [IPAddress] { Set(nics.compactMap(\.host)).ordered() }
 
-    /// Whether this job is stalled, and the later samples of another on its NICs are so rare that they are probably retransmissions.
-    /// Unlike `Retransmissions`, this also works after the job's own traffic has left the window.
+    /// Whether this job is stalled, and the later samples of another on its NICs are so rare that they are probably
+    /// retransmissions. Unlike `Retransmissions`, this also works after the job's own traffic has left the window.
     func remainsStalled(despite other: GPUJob) -> Bool {
-        guard stallReason != nil, status != .ended, other.id == id || !other.isWorkload, other.active.upperBound > active.upperBound,
+        guard stallReason != nil, status != .ended, other.id == id || !other.isWorkload,
+            other.active.upperBound > active.upperBound,
             other.lastExchange < max(active.upperBound, other.active.upperBound - exchangeLength),
-            !other.steps.current.contains(where: { other.active.lowerBound + Int64($0.bins.lowerBound) * binLength > active.upperBound })
+            !other.steps.current.contains(where: {
+                other.active.lowerBound + Int64($0.bins.lowerBound) * binLength > active.upperBound
+            })
         else { return false }
         let own = Set(nics.map(\.address))
         return 2 * other.nics.count { own.contains($0.address) } >= other.nics.count

@@ -19,11 +19,13 @@ struct JobAnalysis {
 
     /// - Parameter interval: for rates. Earlier samples of the window contribute to membership and baselines.
     init(_ window: SampleWindow, interval: Range<Int64>, _ environment: JobEnvironment, isForRequest: Bool) {
-        let set = FlowSet(window, interval: interval, environment, isForRequest: isForRequest),
-            roles = HopRoles(set, environment.report.survey)
+        let set = FlowSet(window, interval: interval, environment, isForRequest: isForRequest)
+        let roles = HopRoles(set, environment.report.survey)
         let grouping = JobGrouping(set, isStorage: StorageNodes(set, roles, environment.hosts).isStorage)
         (self.set, self.roles, self.grouping) = (set, roles, grouping)
-        let flows = partition(set.flows.indices, inGroups: grouping.count) { grouping.isExternal[$0] ? -1 : grouping.jobOfFlow[$0] }
+        let flows = partition(set.flows.indices, inGroups: grouping.count) {
+            grouping.isExternal[$0] ? -1 : grouping.jobOfFlow[$0]
+        }
         let samples = partition(window.samples.indices, inGroups: grouping.count) {
             set.flowOfSample[$0] < 0 ? -1 : grouping.jobOfFlow[Int(set.flowOfSample[$0])]
         }
@@ -43,10 +45,15 @@ struct JobAnalysis {
         let nics = Set(data.map(\.source)).union(data.map(\.destination)).map {
             GPUJob.NIC(address: set.window.addresses.values[$0], host: set.hostOfNIC[$0], ports: roles.attachments[$0])
         }.ordered { $0.address < $1.address }
-        var bytes = [Double](repeating: 0, count: bins.count), counts = [Int](repeating: 0, count: bins.count)
-        var stamped = 0, total = 0, external: [Int] = []
+        var bytes = [Double](repeating: 0, count: bins.count)
+        var counts = [Int](repeating: 0, count: bins.count)
+        var stamped = 0
+        var total = 0
+        var external: [Int] = []
         for index in samples {
-            let sample = set.window.samples[index], flow = Int(set.flowOfSample[index]), bin = sample.bin(after: set.origin)
+            let sample = set.window.samples[index]
+            let flow = Int(set.flowOfSample[index])
+            let bin = sample.bin(after: set.origin)
             guard set.flows[flow].key.isData else { continue }
             guard !grouping.isExternal[flow] else {
                 external.append(bin)
@@ -58,29 +65,39 @@ struct JobAnalysis {
             if sample.hasTimestamp { stamped += 1 }
         }
         func stepTimes(droppingLast count: Int) -> StepTimes {
-            StepTimes(BurstSeries(bytes: bytes.dropLast(count), samples: counts.dropLast(count), hasTimestamps: 20 * stamped >= 19 * total))
+            StepTimes(
+                BurstSeries(
+                    bytes: bytes.dropLast(count), samples: counts.dropLast(count),
+                    hasTimestamps: 20 * stamped >= 19 * total))
         }
-        var strayBins = Retransmissions.trailingBins(of: counts), steps = stepTimes(droppingLast: strayBins)
+        var strayBins = Retransmissions.trailingBins(of: counts)
+        var steps = stepTimes(droppingLast: strayBins)
         // The traffic of a job without a step, such as inference, follows the demand.
         if strayBins > 0, steps.measurements.isEmpty { (strayBins, steps) = (0, stepTimes(droppingLast: 0)) }
         bins.removeLast(strayBins)
         counts.removeLast(strayBins)
         let exchangeBins = Retransmissions.exchangeBins(at: Double(max(1, counts.reduce(0, +))) / Double(counts.count))
-        let active = set.time(of: bins.lowerBound)..<set.time(of: bins.upperBound), limit = silenceLimit(counts, steps)
+        let active = set.time(of: bins.lowerBound)..<set.time(of: bins.upperBound)
+        let limit = silenceLimit(counts, steps)
         // It may have been between two bursts when the samples begin.
         let before = Intervals(from: set.origin, to: active.lowerBound).subtracting(set.window.gaps).duration
         let start = Double(before) / 1e9 < steps.measurements.first?.seconds ?? 1 ? set.origin : active.lowerBound
-        let lifetime = (start..<(set.end - active.upperBound < limit ? set.end : active.upperBound)).clamped(to: interval)
-        let isSustained = Set(counts.indices.lazy.filter { counts[$0] > 0 }.map { $0 / (10 * binsPerSecond) }).count >= 16
+        let lifetime = (start..<(set.end - active.upperBound < limit ? set.end : active.upperBound)).clamped(
+            to: interval)
+        let isSustained =
+            Set(counts.indices.lazy.filter { counts[$0] > 0 }.map { $0 / (10 * binsPerSecond) }).count >= 16
         let busy = counts.indices.filter { counts[$0] > 0 }.map { bins.lowerBound + $0 } + [set.binCount]
         let pauses = zip(busy, busy.dropFirst()).filter { $1 > set.binCount - 40 * binsPerSecond }.map { $1 - $0 }
         let isWorkload = number < set.workloads.values.count
         return GPUJob(
-            id: isWorkload ? set.workloads.values[number] : "rdma-" + nics[0].address.description.lowercased(), isWorkload: isWorkload,
-            nics: nics, ports: Set(flows.map(set.input)).union(flows.map(set.output)).filter { $0.ifIndex != 0 }, active: active,
+            id: isWorkload ? set.workloads.values[number] : "rdma-" + nics[0].address.description.lowercased(),
+            isWorkload: isWorkload,
+            nics: nics, ports: Set(flows.map(set.input)).union(flows.map(set.output)).filter { $0.ifIndex != 0 },
+            active: active,
             lastExchange: lastExchange(counts).map { set.time(of: bins.lowerBound + $0) } ?? .min,
             exchangeLength: steps.measurements.isEmpty ? limit : min(limit, Int64(exchangeBins) * binLength),
-            silenceLimit: limit, isSustained: isSustained, recentPause: Int64(pauses.max() ?? 0) * binLength, steps: steps,
+            silenceLimit: limit, isSustained: isSustained, recentPause: Int64(pauses.max() ?? 0) * binLength,
+            steps: steps,
             lastCheckpoint: lastCheckpoint(external, training: bins),
             traffic: JobTraffic(samples, flows, in: self, interval: interval, lifetime: lifetime, step: steps.seconds))
     }
@@ -96,9 +113,12 @@ struct JobAnalysis {
 
     /// - Parameter counts: the samples in each bin.
     private func silenceLimit(_ counts: [Int], _ steps: StepTimes) -> Int64 {
-        let occupied = counts.indices.filter { counts[$0] > 0 }, longestGap = zip(occupied, occupied.dropFirst()).map { $1 - $0 }.max() ?? 0
+        let occupied = counts.indices.filter { counts[$0] > 0 }
+        let longestGap = zip(occupied, occupied.dropFirst()).map { $1 - $0 }.max() ?? 0
         // A job that has only just begun may have a step of any length.
-        let pause = steps.measurements.last.map { Int(4 * $0.seconds * Double(binsPerSecond)) } ?? max(3 * longestGap, 60 * binsPerSecond)
+        let pause =
+            steps.measurements.last.map { Int(4 * $0.seconds * Double(binsPerSecond)) }
+            ?? max(3 * longestGap, 60 * binsPerSecond)
         // A pause from which it has resumed before may be an evaluation, or a much longer step.
         let known = min(longestGap * 5 / 4, 75 * binsPerSecond)
         return Int64(max(20 * binsPerSecond, pause, known, 30 * counts.count / max(1, counts.reduce(0, +)))) * binLength

@@ -20,26 +20,34 @@ extension JobReport {
 
     package func json(of job: GPUJob, pauses: PauseRates) -> JSONValue {
         var object = coverage
-        let traffic = job.traffic, seconds = Double(traffic.trend.step) / 1e9
+        let traffic = job.traffic
+        let seconds = Double(traffic.trend.step) / 1e9
         func trend(_ value: (JobTraffic.Totals) -> Double?) -> JSONValue {
             series(traffic.trend.points.map(value), from: traffic.trend.start, step: traffic.trend.step)
         }
         let steps = job.steps.measurements.map { step -> JSONValue in
-            let times = [step.bins.lowerBound, step.bins.upperBound].map { JSONValue.time(job.active.lowerBound + Int64($0) * binLength) }
+            let times = [step.bins.lowerBound, step.bins.upperBound].map {
+                JSONValue.time(job.active.lowerBound + Int64($0) * binLength)
+            }
             return .members(["from": times[0], "to": times[1], "seconds": .rounded(step.seconds)])
         }
         let bursts = traffic.bursts.bytes.map { 8 * Double($0) * Double(binsPerSecond) }
         let details = JSONValue.members([
             "series": .members([
-                "bursts": series(bursts, from: traffic.bursts.start, step: binLength), "bitsPerSecond": trend { 8 * $0.bytes / seconds },
+                "bursts": series(bursts, from: traffic.bursts.start, step: binLength),
+                "bitsPerSecond": trend { 8 * $0.bytes / seconds },
                 "storageBitsPerSecond": trend { 8 * $0.externalBytes / seconds }, "ecnPercent": trend(\.markedPercent),
-                "cnpPerSecond": trend { $0.notifications / seconds }, "gpuUtilization": gpuSeries(of: job) { $0.utilization },
+                "cnpPerSecond": trend { $0.notifications / seconds },
+                "gpuUtilization": gpuSeries(of: job) { $0.utilization },
                 "gpuWatts": gpuSeries(of: job) { $0.watts },
             ]),
-            "steps": .array(steps), "servers": .array(job.hosts.map(json(ofHost:))), "nics": .array(job.nics.map(json(of:))),
+            "steps": .array(steps), "servers": .array(job.hosts.map(json(ofHost:))),
+            "nics": .array(job.nics.map(json(of:))),
             "ports": .array(job.pathPorts(in: survey).ordered().map { json(of: $0, traffic, pauses) }),
         ])
-        for member in summary(of: job, suspects).members + (details.object?.members ?? []) { object.set(member.name, member.value) }
+        for member in summary(of: job, suspects).members + (details.object?.members ?? []) {
+            object.set(member.name, member.value)
+        }
         return .object(object)
     }
 
@@ -49,53 +57,72 @@ extension JobReport {
     }
 
     private func gpus(_ hosts: [IPAddress], at time: Int64) -> (utilization: Double?, watts: Double?) {
-        let readings = hosts.compactMap { environment.hosts.byAgent[$0]?.reading(at: time) }, watts = readings.compactMap(\.watts)
+        let readings = hosts.compactMap { environment.hosts.byAgent[$0]?.reading(at: time) }
+        let watts = readings.compactMap(\.watts)
         guard !readings.isEmpty else { return (nil, nil) }
-        return (readings.reduce(0) { $0 + $1.utilization } / Double(readings.count), watts.count == hosts.count ? watts.reduce(0, +) : nil)
+        return (
+            readings.reduce(0) { $0 + $1.utilization } / Double(readings.count),
+            watts.count == hosts.count ? watts.reduce(0, +) : nil
+        )
     }
 
     private func gpuSeries(of job: GPUJob, _ value: ((utilization: Double?, watts: Double?)) -> Double?) -> JSONValue {
-        let step = max(10 * second, Int64(interval.count) / 120), hosts = job.hosts
+        let step = max(10 * second, Int64(interval.count) / 120)
+        let hosts = job.hosts
         let times = stride(from: interval.lowerBound + step, through: interval.upperBound, by: Int(step))
         return series(times.map { value(gpus(hosts, at: $0)) }, from: interval.lowerBound, step: step)
     }
 
-    private var suspects: Suspects { Suspects(environment.report, collisions: findings.problems.filter { $0.kind == .hashCollision }) }
+    private var suspects: Suspects {
+        Suspects(environment.report, collisions: findings.problems.filter { $0.kind == .hashCollision })
+    }
 
     private var coverage: JSONObject {
         let gaps = gaps.ranges.map { JSONValue.members(["from": .time($0.lowerBound), "to": .time($0.upperBound)]) }
         return JSONValue.members([
-            "from": .time(interval.lowerBound), "to": .time(interval.upperBound), "current": .bool(isCurrent), "oneIn": .count(oneIn),
+            "from": .time(interval.lowerBound), "to": .time(interval.upperBound), "current": .bool(isCurrent),
+            "oneIn": .count(oneIn),
             "truncated": .bool(isTruncated), "gaps": .array(gaps),
         ]).object ?? JSONObject()
     }
 
     private func summary(of job: GPUJob, _ suspects: Suspects) -> JSONObject {
-        let traffic = job.traffic, gpus = gpus(of: job)
+        let traffic = job.traffic
+        let gpus = gpus(of: job)
         var problems: [String] = []
         if isCurrent, job.status != .ended {
-            problems = suspects.problem(of: job).map { [$0.id] + ($0.job?.suspects ?? []) } ?? suspects.problems(on: job).map(\.id)
+            problems =
+                suspects.problem(of: job).map { [$0.id] + ($0.job?.suspects ?? []) }
+                ?? suspects.problems(on: job).map(\.id)
         }
         return JSONValue.members([
             "id": .string(job.id), "name": .string(job.id), "source": .string(job.isWorkload ? "workload" : "inferred"),
             "addresses": .array(job.nics.map { .string($0.address.description) }),
-            "hosts": .array(job.hosts.map(name(ofHost:)).ordered().map(JSONValue.string)), "bitsPerSecond": .rounded(traffic.bitsPerSecond),
-            "stepSeconds": .rounded(job.stepSeconds), "ecnPercent": .rounded(traffic.ecnPercent), "status": .string(job.status.rawValue),
+            "hosts": .array(job.hosts.map(name(ofHost:)).ordered().map(JSONValue.string)),
+            "bitsPerSecond": .rounded(traffic.bitsPerSecond),
+            "stepSeconds": .rounded(job.stepSeconds), "ecnPercent": .rounded(traffic.ecnPercent),
+            "status": .string(job.status.rawValue),
             "problems": .array(problems.map(JSONValue.string)), "reason": job.reason.map(JSONValue.string),
-            "baselineSeconds": .rounded(job.baselineSeconds), "storageBitsPerSecond": .rounded(traffic.storageBitsPerSecond),
+            "baselineSeconds": .rounded(job.baselineSeconds),
+            "storageBitsPerSecond": .rounded(traffic.storageBitsPerSecond),
             "cnpPerSecond": .rounded(traffic.cnpPerSecond), "nakSamples": .count(traffic.nakSamples),
-            "gpuUtilization": .rounded(gpus.utilization), "gpuWatts": .rounded(gpus.watts), "samples": .count(traffic.samples),
-            "timestamps": .bool(traffic.hasTimestamps), "firstSeen": .time(job.active.lowerBound), "lastSeen": .time(job.active.upperBound),
+            "gpuUtilization": .rounded(gpus.utilization), "gpuWatts": .rounded(gpus.watts),
+            "samples": .count(traffic.samples),
+            "timestamps": .bool(traffic.hasTimestamps), "firstSeen": .time(job.active.lowerBound),
+            "lastSeen": .time(job.active.upperBound),
         ]).object ?? JSONObject()
     }
 
     private func name(ofHost agent: IPAddress) -> String { environment.hosts.byAgent[agent]?.name ?? agent.description }
-    private func location(_ port: SwitchPort) -> JSONValue { environment.report.location(agent: port.agent, ifIndex: port.ifIndex).json }
+    private func location(_ port: SwitchPort) -> JSONValue {
+        environment.report.location(agent: port.agent, ifIndex: port.ifIndex).json
+    }
 
     private func json(ofHost agent: IPAddress) -> JSONValue {
         let reading = environment.hosts.byAgent[agent]?.reading(at: interval.upperBound)
         return .members([
-            "name": .string(name(ofHost: agent)), "agent": .string(agent.description), "gpuUtilization": .rounded(reading?.utilization),
+            "name": .string(name(ofHost: agent)), "agent": .string(agent.description),
+            "gpuUtilization": .rounded(reading?.utilization),
             "gpuWatts": .rounded(reading?.watts), "gpuProcesses": .rounded(reading?.processes),
         ])
     }

@@ -1,4 +1,5 @@
-// Gives jobs their status. It remembers what outlasts the window of samples: the baseline of a slowed job, and jobs that are silent.
+// Gives jobs their status. It remembers what outlasts the window of samples: the baseline of a slowed job, and jobs
+// that are silent.
 
 internal import Bytes
 internal import FabricHealth
@@ -15,57 +16,77 @@ package struct JobTracker: Sendable {
     package init() {}
 
     /// - Parameter interval: ends now.
-    package mutating func update(_ window: SampleWindow, interval: Range<Int64>, _ environment: JobEnvironment) -> JobReport {
+    package mutating func update(_ window: SampleWindow, interval: Range<Int64>, _ environment: JobEnvironment)
+        -> JobReport
+    {
         analyze(window, interval, environment, isCurrent: true, isForRequest: false)
     }
 
     /// - Parameter isCurrent: whether the interval ends now. Otherwise what the tracker remembers does not apply.
-    package func report(_ window: SampleWindow, interval: Range<Int64>, _ environment: JobEnvironment, isCurrent: Bool) -> JobReport {
+    package func report(_ window: SampleWindow, interval: Range<Int64>, _ environment: JobEnvironment, isCurrent: Bool)
+        -> JobReport
+    {
         var tracker = isCurrent ? self : JobTracker()
         return tracker.analyze(window, interval, environment, isCurrent: isCurrent, isForRequest: true)
     }
 
     private mutating func analyze(
-        _ window: SampleWindow, _ interval: Range<Int64>, _ environment: JobEnvironment, isCurrent: Bool, isForRequest: Bool
+        _ window: SampleWindow, _ interval: Range<Int64>, _ environment: JobEnvironment, isCurrent: Bool,
+        isForRequest: Bool
     ) -> JobReport {
-        let analysis = JobAnalysis(window, interval: interval, environment, isForRequest: isForRequest), end = interval.upperBound
+        let analysis = JobAnalysis(window, interval: interval, environment, isForRequest: isForRequest)
+        let end = interval.upperBound
         jobs = merging(analysis.jobs, window, interval)
         // The latest job of each NIC.
-        var latest: [IPAddress: Range<Int64>] = [:], ids: Set<String> = [], ends: [String: Int64] = [:]
-        let suspects = Suspects(environment.report),
-            silence = Silence(environment: environment, gaps: window.gaps, end: end, isCurrent: isCurrent)
+        var latest: [IPAddress: Range<Int64>] = [:]
+        var ids: Set<String> = []
+        var ends: [String: Int64] = [:]
+        let suspects = Suspects(environment.report)
+        let silence = Silence(environment: environment, gaps: window.gaps, end: end, isCurrent: isCurrent)
         for index in jobs.indices {
             var job = jobs[index]
-            let isReplaced = 2 * job.nics.count { latest[$0.address]?.upperBound ?? .min > job.active.upperBound } >= job.nics.count
+            let isReplaced =
+                2 * job.nics.count { latest[$0.address]?.upperBound ?? .min > job.active.upperBound } >= job.nics.count
             for nic in job.nics where latest[nic.address] == nil { latest[nic.address] = job.active }
             if job.status != .ended {
-                (job.status, job.reason) = isReplaced ? (.ended, "another job uses its NICs") : silence.verdict(on: job, suspects)
+                (job.status, job.reason) =
+                    isReplaced ? (.ended, "another job uses its NICs") : silence.verdict(on: job, suspects)
                 JobTracker.checkStep(of: &job)
             }
             if job.status != .ended, job.status != .unknown { job.traffic.includeSilence() }
             if job.status == .stalled { job.stallReason = job.reason }
-            if job.status == .ended, isReplaced || silence.confirmsEnd(of: job) { ends[job.id] = ends[job.id] ?? job.active.upperBound }
+            if job.status == .ended, isReplaced || silence.confirmsEnd(of: job) {
+                ends[job.id] = ends[job.id] ?? job.active.upperBound
+            }
             if !ids.insert(job.id).inserted { job.id += "-\(job.active.upperBound / second)" }
             jobs[index] = job
         }
         if !isForRequest { updateFindings(analysis, environment, ends: ends, at: end) }
         jobs.removeAll { $0.status == .ended && $0.active.upperBound < window.interval.lowerBound }
         func rank(_ job: GPUJob) -> Int { GPUJob.Status.allCases.firstIndex(of: job.status) ?? 0 }
-        let listed = jobs.filter { $0.status != .ended || $0.active.overlaps(interval) }.ordered { (rank($0), $0.id) < (rank($1), $1.id) }
+        let listed = jobs.filter { $0.status != .ended || $0.active.overlaps(interval) }.ordered {
+            (rank($0), $0.id) < (rank($1), $1.id)
+        }
         return JobReport(
             interval: interval, jobs: listed, gaps: window.gaps.clamped(to: interval),
             oneIn: window.oneIn(since: interval.lowerBound) * analysis.set.oneIn,
-            isTruncated: analysis.isTruncated, findings: findings, isCurrent: isCurrent, cost: window.count + 6 * analysis.set.flows.count,
+            isTruncated: analysis.isTruncated, findings: findings, isCurrent: isCurrent,
+            cost: window.count + 6 * analysis.set.flows.count,
             environment: environment)
     }
 
     /// The measured and the remembered jobs, the one with the latest traffic first.
     private func merging(_ measured: [GPUJob], _ window: SampleWindow, _ interval: Range<Int64>) -> [GPUJob] {
-        let end = interval.upperBound, horizon = min(interval.lowerBound, end - JobTracker.reportLength)
-        var known: [IPAddress: [Int]] = [:], continued: Set<Int> = [], merged: [GPUJob] = []
+        let end = interval.upperBound
+        let horizon = min(interval.lowerBound, end - JobTracker.reportLength)
+        var known: [IPAddress: [Int]] = [:]
+        var continued: Set<Int> = []
+        var merged: [GPUJob] = []
         for (index, job) in jobs.enumerated() { for nic in job.nics { known[nic.address, default: []].append(index) } }
-        var measuredIDs = Set(measured.map(\.id)), stalledTraffic: [Int: JobTraffic] = [:]
-        // A silent job would fall apart as its last samples leave the window, so from the horizon on it is only remembered.
+        var measuredIDs = Set(measured.map(\.id))
+        var stalledTraffic: [Int: JobTraffic] = [:]
+        // A silent job would fall apart as its last samples leave the window, so from the horizon on it is only
+        // remembered.
         for var job in measured where job.active.upperBound > horizon {
             let related = Set(job.nics.flatMap { known[$0.address] ?? [] })
             if let stalled = related.ordered().first(where: { jobs[$0].remainsStalled(despite: job) }) {
@@ -73,30 +94,43 @@ package struct JobTracker: Sendable {
                 continue
             }
             let former = related.filter {
-                jobs[$0].active.overlaps(job.active) || job.isWorkload && jobs[$0].id == job.id && jobs[$0].status != .ended
+                jobs[$0].active.overlaps(job.active)
+                    || job.isWorkload && jobs[$0].id == job.id && jobs[$0].status != .ended
             }
-            if let same = former.ordered().first(where: { jobs[$0].id == job.id }) { job.suspectMemory = jobs[same].suspectMemory }
+            if let same = former.ordered().first(where: { jobs[$0].id == job.id }) {
+                job.suspectMemory = jobs[same].suspectMemory
+            }
             continued.formUnion(former)
-            // A job with a problem retains its ID, and the paths that it had: its traffic may have left a link that has failed.
-            let troubled = former.ordered().filter { jobs[$0].slowedSince != nil || jobs[$0].stallReason != nil }.map { jobs[$0] }
-            if let same = troubled.first(where: { $0.id == job.id || !job.isWorkload && !$0.isWorkload && !measuredIDs.contains($0.id) }) {
+            // A job with a problem retains its ID, and the paths that it had: its traffic may have left a link that has
+            // failed.
+            let troubled = former.ordered().filter { jobs[$0].slowedSince != nil || jobs[$0].stallReason != nil }.map {
+                jobs[$0]
+            }
+            if let same = troubled.first(where: {
+                $0.id == job.id || !job.isWorkload && !$0.isWorkload && !measuredIDs.contains($0.id)
+            }) {
                 job.id = same.id
                 measuredIDs.insert(same.id)
                 job.ports.formUnion(same.ports)
                 job.suspectMemory = same.suspectMemory
-                if same.slowedSince != nil { (job.slowedSince, job.baselineSeconds) = (same.slowedSince, same.baselineSeconds) }
+                if same.slowedSince != nil {
+                    (job.slowedSince, job.baselineSeconds) = (same.slowedSince, same.baselineSeconds)
+                }
                 if same.active.upperBound >= job.active.upperBound { job.stallReason = same.stallReason }
             }
             merged.append(job)
         }
-        let ids = Set(merged.map(\.id)), seconds = Double(Intervals(interval).subtracting(window.gaps).duration) / 1e9
+        let ids = Set(merged.map(\.id))
+        let seconds = Double(Intervals(interval).subtracting(window.gaps).duration) / 1e9
         for (index, var job) in jobs.enumerated() where !continued.contains(index) && !ids.contains(job.id) {
             let latest = job.stallReason == nil ? horizon : end
             guard (end - JobTracker.silentRetention...latest).contains(job.active.upperBound) else { continue }
             job.traffic = stalledTraffic[index] ?? .silence(seconds: seconds)
             merged.append(job)
         }
-        return Array(merged.ordered { ($1.active.upperBound, $0.id) < ($0.active.upperBound, $1.id) }.prefix(2 * JobAnalysis.jobsMax))
+        return Array(
+            merged.ordered { ($1.active.upperBound, $0.id) < ($0.active.upperBound, $1.id) }.prefix(
+                2 * JobAnalysis.jobsMax))
     }
 
     private static func checkStep(of job: inout GPUJob) {
@@ -104,7 +138,9 @@ package struct JobTracker: Sendable {
         if let step = job.stepSeconds, let baseline = job.baselineSeconds, job.steps.current.count >= 2 {
             let starts = job.steps.current.map { job.active.lowerBound + Int64($0.bins.lowerBound) * binLength }
             if let since = job.slowedSince {
-                if step <= JobFindings.recoveredRatio * baseline, starts.contains(where: { $0 > since }) { job.slowedSince = nil }
+                if step <= JobFindings.recoveredRatio * baseline, starts.contains(where: { $0 > since }) {
+                    job.slowedSince = nil
+                }
             } else if step >= 1.15 * baseline {
                 job.slowedSince = starts[0]
             }
@@ -112,12 +148,18 @@ package struct JobTracker: Sendable {
         if job.status == .running, job.slowedSince != nil { job.status = .slowed }
     }
 
-    private mutating func updateFindings(_ analysis: JobAnalysis, _ environment: JobEnvironment, ends: [String: Int64], at end: Int64) {
+    private mutating func updateFindings(
+        _ analysis: JobAnalysis, _ environment: JobEnvironment, ends: [String: Int64], at end: Int64
+    ) {
         let starts = Dictionary(findings.problems.map { ($0.id, $0.start) }, uniquingKeysWith: min)
-        let gapEnd = analysis.set.window.gaps.bounds?.upperBound ?? .min, since = max(findings.observed?.lowerBound ?? end, gapEnd)
-        // An inferred job gets the name of a workload that is assigned to it, and its problem continues under that name.
+        let gapEnd = analysis.set.window.gaps.bounds?.upperBound ?? .min
+        let since = max(findings.observed?.lowerBound ?? end, gapEnd)
+        // An inferred job gets the name of a workload that is assigned to it, and its problem continues under that
+        // name.
         let renamed = Set(findings.running.keys).subtracting(jobs.map(\.id)).filter { _ in gapEnd < end - 60 * second }
-        let earlier = findings.ends.filter { abs(end - $0.value) < 60 * second }.merging(renamed.map { ($0, end) }) { $1 }
+        let earlier = findings.ends.filter { abs(end - $0.value) < 60 * second }.merging(renamed.map { ($0, end) }) {
+            $1
+        }
         findings = JobFindings()
         findings.ends = earlier.merging(ends, uniquingKeysWith: max)
         findings.observed = min(since, end)...end

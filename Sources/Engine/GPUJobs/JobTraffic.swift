@@ -14,7 +14,9 @@ package struct JobTraffic: Sendable {
 
         var markedPercent: Double? { delivered > 0 ? 100 * marked / delivered : nil }
 
-        fileprivate mutating func add(_ sample: SampleWindow.Sample, weight: Double, isFirst: Bool, isLast: Bool, isExternal: Bool) {
+        fileprivate mutating func add(
+            _ sample: SampleWindow.Sample, weight: Double, isFirst: Bool, isLast: Bool, isExternal: Bool
+        ) {
             let packets = weight * Double(sample.packets)
             if isFirst, isExternal { externalBytes += weight * sample.bytes }
             guard !isExternal else { return }
@@ -43,24 +45,35 @@ package struct JobTraffic: Sendable {
     /// - Parameters:
     ///   - indices: of the job's samples.
     ///   - lifetime: the part of `interval` in which it ran.
-    init(_ indices: [Int], _ flows: [FlowSet.Flow], in analysis: JobAnalysis, interval: Range<Int64>, lifetime: Range<Int64>, step: Double?)
-    {
-        let set = analysis.set, first = set.bin(at: interval.lowerBound), weight = Double(set.oneIn)
-        let end = max(first, set.bin(at: lifetime.upperBound - 1) + 1), recent = max(first, end - 60 * binsPerSecond)..<end
+    init(
+        _ indices: [Int], _ flows: [FlowSet.Flow], in analysis: JobAnalysis, interval: Range<Int64>,
+        lifetime: Range<Int64>, step: Double?
+    ) {
+        let set = analysis.set
+        let first = set.bin(at: interval.lowerBound)
+        let weight = Double(set.oneIn)
+        let end = max(first, set.bin(at: lifetime.upperBound - 1) + 1)
+        let recent = max(first, end - 60 * binsPerSecond)..<end
         // A whole number of steps, or the points would beat against them.
-        let least = max(5, Double(interval.count) / 120e9), period = step ?? 1
+        let least = max(5, Double(interval.count) / 120e9)
+        let period = step ?? 1
         let width = Int(((least / period).rounded(.up) * period * Double(binsPerSecond)).rounded())
-        let pointCount = (set.binCount - first) / width, firstPoint = set.binCount - pointCount * width
+        let pointCount = (set.binCount - first) / width
+        let firstPoint = set.binCount - pointCount * width
         seconds = Double(Intervals(lifetime).subtracting(set.window.gaps).duration) / 1e9
-        silentSeconds = Double(Intervals(from: lifetime.upperBound, to: set.end).subtracting(set.window.gaps).duration) / 1e9
+        silentSeconds =
+            Double(Intervals(from: lifetime.upperBound, to: set.end).subtracting(set.window.gaps).duration) / 1e9
         bursts = (set.time(of: recent.lowerBound), Array(repeating: 0, count: recent.count))
         trend = (set.time(of: firstPoint), Int64(width) * binLength, Array(repeating: Totals(), count: pointCount))
         var stamped = 0
         for index in indices {
-            let sample = set.window.samples[index], flow = Int(set.flowOfSample[index]), bin = sample.bin(after: set.origin)
+            let sample = set.window.samples[index]
+            let flow = Int(set.flowOfSample[index])
+            let bin = sample.bin(after: set.origin)
             guard set.isReported[bin] else { continue }
-            let isFirst = analysis.roles.isFirst[flow], isLast = analysis.roles.isLast[flow],
-                isExternal = analysis.grouping.isExternal[flow]
+            let isFirst = analysis.roles.isFirst[flow]
+            let isLast = analysis.roles.isLast[flow]
+            let isExternal = analysis.grouping.isExternal[flow]
             totals.add(sample, weight: weight, isFirst: isFirst, isLast: isLast, isExternal: isExternal)
             if bin >= firstPoint {
                 trend.points[(bin - firstPoint) / width].add(
@@ -77,8 +90,13 @@ package struct JobTraffic: Sendable {
         // A switch that samples both directions sees each packet twice.
         var egress: [SwitchPort: Double] = [:]
         for flow in flows {
-            let bytes = weight * flow.reportedBytes, port = set.output(of: flow)
-            if set.point(of: flow).isIngress { outputs[port, default: 0] += bytes } else { egress[port, default: 0] += bytes }
+            let bytes = weight * flow.reportedBytes
+            let port = set.output(of: flow)
+            if set.point(of: flow).isIngress {
+                outputs[port, default: 0] += bytes
+            } else {
+                egress[port, default: 0] += bytes
+            }
         }
         outputs.merge(egress) { $1 }
     }

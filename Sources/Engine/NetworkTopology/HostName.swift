@@ -1,4 +1,5 @@
-/// A host name without regard to case: devices and inventories often differ in that, and in whether they include the domain.
+/// A host name without regard to case: devices and inventories often differ in that, and in whether they include the
+/// domain.
 package struct HostName: Hashable, Sendable {
     /// The part before the first dot.
     package let label: String

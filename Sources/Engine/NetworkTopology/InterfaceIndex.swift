@@ -1,4 +1,5 @@
-// Finds a device's interface by any of its names. sFlow, SNMP, LLDP and inventories often name the same port differently.
+// Finds a device's interface by any of its names. sFlow, SNMP, LLDP and inventories often name the same port
+// differently.
 
 package struct NamedInterface: Hashable, Sendable {
     package let ifIndex: UInt32
@@ -38,7 +39,8 @@ package struct InterfaceIndex {
         }
     }
 
-    /// Empty if no port has the name, or several have. One port is two interfaces for a while after its ifIndex has changed.
+    /// Empty if no port has the name, or several have. One port is two interfaces for a while after its ifIndex has
+    /// changed.
     package func interfaces(named name: String) -> [NamedInterface] { match(name)?.interfaces ?? [] }
 
     func match(_ name: String) -> (likeness: Likeness, interfaces: [NamedInterface])? {
@@ -59,10 +61,12 @@ package struct InterfaceIndex {
         case .name: return byName[name] ?? []
         case .otherName: return byOtherName[name] ?? []
         case .spelling:
-            let spelling = PortSpelling(name), candidates = byNumber[spelling.number] ?? []
+            let spelling = PortSpelling(name)
+            let candidates = byNumber[spelling.number] ?? []
             // SONiC counts lanes from 0, so its Ethernet4 is not the eth4 of its container.
             if name.hasPrefix("eth"), !name.hasPrefix("ether"), byName["Ethernet0"] != nil { return [] }
-            return candidates.count > InterfaceIndex.candidatesMax ? [] : candidates.filter { $0.spelling.matches(spelling) }.map(\.offset)
+            return candidates.count > InterfaceIndex.candidatesMax
+                ? [] : candidates.filter { $0.spelling.matches(spelling) }.map(\.offset)
         }
     }
 }
@@ -75,15 +79,20 @@ private struct PortSpelling {
     let number: String
 
     private static let acronyms = [
-        "fe": "fastethernet", "ge": "gigabitethernet", "xge": "tengigabitethernet", "xgigabitethernet": "tengigabitethernet",
+        "fe": "fastethernet", "ge": "gigabitethernet", "xge": "tengigabitethernet",
+        "xgigabitethernet": "tengigabitethernet",
         "be": "bundleether",
     ]
 
     init(_ name: String) {
-        let text = name.lowercased().utf8, head = text.prefix { !(UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) }
+        let text = name.lowercased().utf8
+        let head = text.prefix { !(UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) }
         let letters = String(decoding: head.filter { !" -_".utf8.contains($0) }, as: UTF8.self)
-        type = PortSpelling.acronyms[letters] ?? (letters.hasSuffix("gige") ? letters.dropLast() + "abitethernet" : letters)
-        let rest = String(decoding: text[head.endIndex...].map { "-_".utf8.contains($0) ? UInt8(ascii: "/") : $0 }, as: UTF8.self)
+        type =
+            PortSpelling.acronyms[letters]
+            ?? (letters.hasSuffix("gige") ? letters.dropLast() + "abitethernet" : letters)
+        let rest = String(
+            decoding: text[head.endIndex...].map { "-_".utf8.contains($0) ? UInt8(ascii: "/") : $0 }, as: UTF8.self)
         number = rest.hasSuffix(".0") ? String(rest.dropLast(2)) : rest
     }
 

@@ -42,7 +42,9 @@ package struct TopologyGraph: Sendable {
     /// - Parameters:
     ///   - end: where to stop; nil goes everywhere.
     ///   - closed: nodes and links that are not used.
-    private func reach(from start: Int, to end: Int? = nil, closedNodes: Set<Int> = [], closedLinks: Set<Int> = []) -> Reach {
+    private func reach(from start: Int, to end: Int? = nil, closedNodes: Set<Int> = [], closedLinks: Set<Int> = [])
+        -> Reach
+    {
         var reach = Reach(
             order: [start], distances: Array(repeating: -1, count: steps.count),
             back: Array(repeating: Step(node: start, link: -1), count: steps.count))
@@ -64,7 +66,8 @@ package struct TopologyGraph: Sendable {
     /// The way from the start to a node; nil when there is none.
     private func way(to end: Int, in reach: Reach) -> [Step]? {
         guard reach.distances[end] >= 0 else { return nil }
-        var way: [Step] = [], node = end
+        var way: [Step] = []
+        var node = end
         while reach.back[node].link >= 0 {
             way.append(Step(node: node, link: reach.back[node].link))
             node = reach.back[node].node
@@ -76,15 +79,17 @@ package struct TopologyGraph: Sendable {
 
     package static let pathsMax = 100
 
-    /// The shortest paths without loops from one node to another, as names of links: the shortest first, among equals those whose
-    /// links are defined first. Yen's algorithm ("Finding the K shortest loopless paths in a network", 1971).
+    /// The shortest paths without loops from one node to another, as names of links: the shortest first, among equals
+    /// those whose links are defined first. Yen's algorithm ("Finding the K shortest loopless paths in a network",
+    /// 1971).
     /// - Parameters:
     ///   - count: at most ``pathsMax``.
     ///   - lengthMax: most links of a path.
     /// - Returns: nil when a node is not there.
     package func paths(from: String, to: String, count: Int, lengthMax: Int = .max) -> [[String]]? {
         guard let start = nodes[from], let end = nodes[to] else { return nil }
-        var found: [[Int]] = [], candidates: Set<[Int]> = []
+        var found: [[Int]] = []
+        var candidates: Set<[Int]> = []
         var next = way(to: end, in: reach(from: start, to: end))?.map(\.link)
         while let path = next, path.count <= lengthMax {
             found.append(path)
@@ -98,7 +103,9 @@ package struct TopologyGraph: Sendable {
 
     /// For each node of a path, the shortest way that leaves it there and is none of those found.
     private func detours(of path: [Int], from start: Int, to end: Int, besides found: [[Int]]) -> [[Int]] {
-        var detours: [[Int]] = [], passed: Set<Int> = [], node = start
+        var detours: [[Int]] = []
+        var passed: Set<Int> = []
+        var node = start
         for (place, link) in path.enumerated() {
             let begin = path[..<place]
             let taken = Set(found.filter { $0.count > place && $0.starts(with: begin) }.map { $0[place] })
@@ -115,7 +122,8 @@ package struct TopologyGraph: Sendable {
 
     /// The most links that a shortest way between two nodes has, among nodes between which there is a way.
     package var diameter: Int {
-        var longest = 0, isSeen = [Bool](repeating: false, count: steps.count)
+        var longest = 0
+        var isSeen = [Bool](repeating: false, count: steps.count)
         for node in steps.indices where !isSeen[node] {
             let part = reach(from: node)
             for node in part.order { isSeen[node] = true }
@@ -124,8 +132,9 @@ package struct TopologyGraph: Sendable {
         return longest
     }
 
-    /// Looks outwards in, from a node in the middle: nodes at most i links from it are at most 2i from each other, so that only those far
-    /// out need a search of their own. (Crescenzi and others, "On computing the diameter of real-world undirected graphs", 2013.)
+    /// Looks outwards in, from a node in the middle: nodes at most i links from it are at most 2i from each other, so
+    /// that only those far out need a search of their own. (Crescenzi and others, "On computing the diameter of
+    /// real-world undirected graphs", 2013.)
     private func diameter(ofPartWith outermost: Int) -> Int {
         let across = reach(from: outermost)
         var longest = across.farthest
@@ -140,7 +149,8 @@ package struct TopologyGraph: Sendable {
 
     /// Names of links that connect all that is connected, without any loop, in the topology's order.
     package var spanningTree: [String] {
-        var links: [Int] = [], isSeen = [Bool](repeating: false, count: steps.count)
+        var links: [Int] = []
+        var isSeen = [Bool](repeating: false, count: steps.count)
         for node in steps.indices where !isSeen[node] {
             let part = reach(from: node)
             for node in part.order {

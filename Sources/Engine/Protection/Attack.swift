@@ -97,8 +97,8 @@ package struct Attack: Sendable {
     /// See ``FloodKind/omittedUDPPorts``.
     var usesOmittedPorts = false
     var escalation = Escalation()
-    /// Since when this process knows that it is real; earlier attacks get their rules first. nil for one that is known only from the event
-    /// log, where a user's threshold can put similar events.
+    /// Since when this process knows that it is real; earlier attacks get their rules first. nil for one that is known
+    /// only from the event log, where a user's threshold can put similar events.
     var confirmed: Double?
     /// Whether an event has reported it, and the excess of its peak at the latest one.
     package internal(set) var isReported = false
@@ -131,7 +131,8 @@ package struct Attack: Sendable {
 
     /// The multiple of the thresholds below which the rate must provably be for the attack to end.
     var endLevel: Double {
-        let peak = thresholds.excess(of: Load(packets: peak.packets, bits: peak.bits)), levels = CalmEvidence.levels
+        let peak = thresholds.excess(of: Load(packets: peak.packets, bits: peak.bits))
+        let levels = CalmEvidence.levels
         return isUnseen ? levels.upperBound : min(levels.upperBound, max(levels.lowerBound, peak / 2))
     }
 
@@ -147,7 +148,9 @@ package struct Attack: Sendable {
         if isUnseen { (isUnseen, peak) = (false, peak.joined(with: load)) }
     }
 
-    mutating func record(routers: Set<String>) { if action != nil { steps[steps.count - 1].routers.formUnion(routers) } }
+    mutating func record(routers: Set<String>) {
+        if action != nil { steps[steps.count - 1].routers.formUnion(routers) }
+    }
 
     mutating func record(_ link: LinkUse) {
         if link.end <= began { linkBefore = link }

@@ -20,7 +20,9 @@ package struct AttackProfile: Sendable {
     }
 
     /// Shares of the packets from 0 to 1, largest first.
-    package var sources: [(address: IPAddress, share: Double)] { shares { $0.packet.source }.map { ($0.key, $0.share) } }
+    package var sources: [(address: IPAddress, share: Double)] {
+        shares { $0.packet.source }.map { ($0.key, $0.share) }
+    }
 
     package var ports: [(port: UInt16, share: Double)] {
         shares { $0.packet.kind.hasPorts ? $0.packet.destinationPort : nil }.map { ($0.key, $0.share) }
@@ -28,16 +30,20 @@ package struct AttackProfile: Sendable {
 
     /// The port through which most of the attack arrives.
     package var entry: (agent: IPAddress, ifIndex: UInt32)? {
-        guard let agent = (shares { $0.isEdge ? $0.agent : nil }.first ?? shares { $0.agent }.first)?.key else { return nil }
+        guard let agent = (shares { $0.isEdge ? $0.agent : nil }.first ?? shares { $0.agent }.first)?.key else {
+            return nil
+        }
         return (agent, shares { $0.agent == agent ? $0.inputPort : nil }.first?.key ?? 0)
     }
 
-    /// The number of sources including those that were not sampled, from how many were sampled once and twice (the bias-corrected
-    /// Chao1 estimator). If nearly all occur once, as with spoofing, the real number can be higher still.
+    /// The number of sources including those that were not sampled, from how many were sampled once and twice (the
+    /// bias-corrected Chao1 estimator). If nearly all occur once, as with spoofing, the real number can be higher
+    /// still.
     var estimatedSourceCount: Double {
         var counts: [IPAddress: Int] = [:]
         for sample in samples { counts[sample.packet.source, default: 0] += 1 }
-        let once = Double(counts.values.count { $0 == 1 }), twice = Double(counts.values.count { $0 == 2 })
+        let once = Double(counts.values.count { $0 == 1 })
+        let twice = Double(counts.values.count { $0 == 2 })
         return min(Double(counts.count) + once * (once - 1) / (2 * (twice + 1)), samples.reduce(0) { $0 + $1.packets })
     }
 
@@ -50,7 +56,8 @@ package struct AttackProfile: Sendable {
     /// What nearly all packets have in common, and the share of those that do not; nil if there is nothing.
     var focus: (focus: Focus, rest: Double)? {
         guard samples.count >= AttackProfile.focusSamplesMin else { return nil }
-        var focus = Focus(), covered = 0.0
+        var focus = Focus()
+        var covered = 0.0
         for source in sources.prefix(AttackProfile.focusSourcesMax) where covered < AttackProfile.focusShare {
             focus.sources.append(AddressPrefix(host: source.address))
             covered += source.share
@@ -62,12 +69,15 @@ package struct AttackProfile: Sendable {
     }
 
     private func shares<Key: Hashable & Comparable>(by key: (FloodSample) -> Key?) -> [(key: Key, share: Double)] {
-        var packets: [Key: Double] = [:], all = 0.0
+        var packets: [Key: Double] = [:]
+        var all = 0.0
         for sample in samples {
             all += sample.packets
             if let key = key(sample) { packets[key, default: 0] += sample.packets }
         }
-        return packets.ordered { $0.value != $1.value ? $0.value > $1.value : $0.key < $1.key }.map { ($0.key, $0.value / all) }
+        return packets.ordered { $0.value != $1.value ? $0.value > $1.value : $0.key < $1.key }.map {
+            ($0.key, $0.value / all)
+        }
     }
 }
 
@@ -85,7 +95,9 @@ package struct Focus: Hashable, Sendable {
 
 extension AddressPrefix {
     package init(host address: IPAddress) {
-        guard let prefix = AddressPrefix(address, length: address.isIPv6 ? 128 : 32) else { preconditionFailure("the length is valid") }
+        guard let prefix = AddressPrefix(address, length: address.isIPv6 ? 128 : 32) else {
+            preconditionFailure("the length is valid")
+        }
         self = prefix
     }
 }

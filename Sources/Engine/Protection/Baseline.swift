@@ -49,7 +49,9 @@ package struct Baseline: Hashable, Sendable {
     }
 
     mutating func note(_ load: Load, of series: Series, at now: Double) {
-        let hour = Baseline.hour(at: now), known = hours[hour]?.loads[series] ?? Load(), most = known.joined(with: load.rounded)
+        let hour = Baseline.hour(at: now)
+        let known = hours[hour]?.loads[series] ?? Load()
+        let most = known.joined(with: load.rounded)
         if most != known { hours[hour, default: Hour()].loads[series] = most }
     }
 
@@ -68,8 +70,10 @@ package struct Baseline: Hashable, Sendable {
 
     /// The baseline for an hour by series, and the groups that have been monitored at this time of day.
     func expectations(at hour: Int) -> (groups: Set<String>, loads: [Series: Expectation]) {
-        var groups: Set<String> = [], loads: [Series: Expectation] = [:]
-        let alike = Set((1...Baseline.days).flatMap { day in Baseline.neighbors.map { hour - day * Baseline.hoursPerDay + $0 } })
+        var groups: Set<String> = []
+        var loads: [Series: Expectation] = [:]
+        let alike = Set(
+            (1...Baseline.days).flatMap { day in Baseline.neighbors.map { hour - day * Baseline.hoursPerDay + $0 } })
         for (number, learned) in hours where Baseline.past(of: hour).contains(number) {
             if alike.contains(number) { groups.formUnion(learned.groups) }
             for (series, load) in learned.loads {
@@ -84,7 +88,9 @@ package struct Baseline: Hashable, Sendable {
 }
 
 extension Load {
-    fileprivate var rounded: Load { Load(packets: packets.rounded(.up), bits: bits.rounded(.up), sources: sources.rounded(.up)) }
+    fileprivate var rounded: Load {
+        Load(packets: packets.rounded(.up), bits: bits.rounded(.up), sources: sources.rounded(.up))
+    }
 }
 
 extension Thresholds {
@@ -96,6 +102,7 @@ extension Thresholds {
         func limit(_ given: Double?, _ load: (Load) -> Double) -> Double? {
             given.map { max($0 * floor, load(usual.now) * factor, load(usual.ever)) }
         }
-        return Thresholds(packets: limit(packets, \.packets), bits: limit(bits, \.bits), sources: limit(sources, \.sources))
+        return Thresholds(
+            packets: limit(packets, \.packets), bits: limit(bits, \.bits), sources: limit(sources, \.sources))
     }
 }

@@ -14,7 +14,8 @@ extension Detector {
     static let provenSeconds = 5.0
     private static let remainingHostsMax = 4
 
-    /// How long the rate must be below the thresholds: twice as long with each recurrence, up to an hour. Unit: seconds.
+    /// How long the rate must be below the thresholds: twice as long with each recurrence, up to an hour. Unit:
+    /// seconds.
     package func hold(_ key: AttackKey) -> Double {
         let doublings = min(recurrences[key]?.count ?? 0, 12)
         return max(policy.hold, min(policy.hold * Double(1 << doublings), Detector.recurrenceWindow))
@@ -54,15 +55,21 @@ extension Detector {
     }
 
     private func measure(_ track: Track, isNewSecond: Bool) {
-        guard let began = track.attack?.began, let seen = track.attack?.seen, var load = track.attack?.load else { return }
+        guard let began = track.attack?.began, let seen = track.attack?.seen, var load = track.attack?.load else {
+            return
+        }
         track.attack?.seen = track.witnesses.reduce(seen) { max($0, min(now, $1.calm.start)) }
-        let isSettled = hasPassed(Detector.settling, since: began, at: now), sources = load.sources
-        let recent = track.rate(from: isSettled ? second - 2 : min(Int(began - phase) + 1, second - 1), until: now - phase)
+        let isSettled = hasPassed(Detector.settling, since: began, at: now)
+        let sources = load.sources
+        let recent = track.rate(
+            from: isSettled ? second - 2 : min(Int(began - phase) + 1, second - 1), until: now - phase)
         load = isSettled || now - began >= 2 ? recent : load.joined(with: recent)
         load.sources = isNewSecond || sources == 0 ? track.profile.estimatedSourceCount : sources
         track.attack?.load = load
         if let peak = track.attack?.peak { track.attack?.peak = peak.joined(with: load) }
-        if isNewSecond || now - began < 1, track.attack?.usesOmittedPorts == false, isArriving(track), track.profile.usesOmittedPorts {
+        if isNewSecond || now - began < 1, track.attack?.usesOmittedPorts == false, isArriving(track),
+            track.profile.usesOmittedPorts
+        {
             track.attack?.usesOmittedPorts = true
             restartPatience(of: track)
             cachedPlan = nil
@@ -73,16 +80,19 @@ extension Detector {
         if track.attack?.coversTarget == true { findRemainingHosts(of: track) }
     }
 
-    /// A few hosts that are still attacked must not prolong the mitigation of their whole prefix, if there is room for rules of their own.
+    /// A few hosts that are still attacked must not prolong the mitigation of their whole prefix, if there is room for
+    /// rules of their own.
     private func findRemainingHosts(of track: Track) {
         track.provenHosts = track.provenHosts.filter { now - $0.value < Detector.provenSeconds }
         let room = policy.rulesMax - plan.mitigations.count { !$0.isPass }
-        track.remainingHosts = track.provenHosts.count <= min(Detector.remainingHostsMax, room) ? Set(track.provenHosts.keys) : []
+        track.remainingHosts =
+            track.provenHosts.count <= min(Detector.remainingHostsMax, room) ? Set(track.provenHosts.keys) : []
     }
 
     private func isArriving(_ track: Track) -> Bool { now - (track.proven?.time ?? 0) < 1.5 }
 
-    /// The traffic that remains behind a rule says nothing about the attack, so a rule is narrowed only while the attack is visible.
+    /// The traffic that remains behind a rule says nothing about the attack, so a rule is narrowed only while the
+    /// attack is visible.
     private func narrow(_ track: Track) {
         guard isArriving(track), let attack = track.attack, attack.focus == Focus(), !attack.isWidened,
             let (focus, rest) = track.profile.focus
@@ -96,21 +106,26 @@ extension Detector {
     /// - Returns: whether the action has changed.
     private func escalate(_ track: Track, among actions: [Policy.Action]?) -> Bool {
         guard let attack = track.attack else { return false }
-        var escalation = Escalation(), action: Policy.Action?
+        var escalation = Escalation()
+        var action: Policy.Action?
         if let actions, isMitigationWanted(attack), !attack.isOverBudget {
             escalation = attack.escalation
             // If any vantage point that saw the attack sees less than half the threshold forwarded, the filter works.
-            let witnesses = track.witnesses, seconds = now - (escalation.since ?? now)
+            let witnesses = track.witnesses
+            let seconds = now - (escalation.since ?? now)
             let isPassing =
                 witnesses.contains { $0.mitigation.lastPassing == now }
                 && witnesses.allSatisfy {
-                    now - $0.mitigation.lastPassing <= seconds / 2 || track.thresholds.excess(of: $0.mitigation.passed) > seconds / 2
+                    now - $0.mitigation.lastPassing <= seconds / 2
+                        || track.thresholds.excess(of: $0.mitigation.passed) > seconds / 2
                 }
             // Each vantage point is compared with itself: one behind the filter sees less because the action works.
             let hasHalved = witnesses.allSatisfy { recentExcess(of: $0, track) <= $0.mitigation.excessAtAction / 2 }
             let observed = Escalation.Observation(
-                isArriving: now - attack.seen < 1.5, isPassing: isPassing, hasHalved: hasHalved, link: attack.saturatedLink)
-            escalation.update(observed, last: actions.count - 1, patience: policy.patience, hold: hold(attack.key), at: now)
+                isArriving: now - attack.seen < 1.5, isPassing: isPassing, hasHalved: hasHalved,
+                link: attack.saturatedLink)
+            escalation.update(
+                observed, last: actions.count - 1, patience: policy.patience, hold: hold(attack.key), at: now)
             action = actions[escalation.level]
         }
         track.attack?.escalation = escalation
@@ -177,6 +192,7 @@ extension Detector {
 }
 
 extension Attack {
-    /// The current rate as a multiple of the thresholds. The number of sources is an estimate that thresholds do not apply to.
+    /// The current rate as a multiple of the thresholds. The number of sources is an estimate that thresholds do not
+    /// apply to.
     fileprivate var excess: Double { thresholds.excess(of: Load(packets: load.packets, bits: load.bits)) }
 }

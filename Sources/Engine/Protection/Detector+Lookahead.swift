@@ -13,7 +13,8 @@ extension Detector {
     /// Calls `body` with each sample in order.
     @inline(always)
     func forEachPrefetched(_ samples: [FloodSample], _ body: (FloodSample, SampleHashes) -> Void) {
-        var hashes = InlineArray<16, SampleHashes>(repeating: SampleHashes()), hosts = InlineArray<16, Uncounted<Track>?>(repeating: nil)
+        var hashes = InlineArray<16, SampleHashes>(repeating: SampleHashes())
+        var hosts = InlineArray<16, Uncounted<Track>?>(repeating: nil)
         for first in stride(from: 0, to: samples.count, by: hashes.count) {
             let group = 0..<min(hashes.count, samples.count - first)
             for index in group {

@@ -1,4 +1,5 @@
-// Decides which attacks are mitigated: by mode, by operators' decisions and within `maxRules`. Also continues another process's work.
+// Decides which attacks are mitigated: by mode, by operators' decisions and within `maxRules`. Also continues another
+// process's work.
 
 internal import Bytes
 internal import FloodSampling
@@ -53,7 +54,9 @@ extension Detector {
     /// Records the neighbors that were sent the attack's current mitigation.
     package func record(routers: Set<String>, of key: AttackKey) { tracks[key]?.attack?.record(routers: routers) }
 
-    private func mode(for attack: Attack) -> Policy.Mode { tracks[attack.key].map { policy.mode(of: policy.groups[$0.group]) } ?? .watch }
+    private func mode(for attack: Attack) -> Policy.Mode {
+        tracks[attack.key].map { policy.mode(of: policy.groups[$0.group]) } ?? .watch
+    }
 
     // MARK: Planning
 
@@ -72,20 +75,27 @@ extension Detector {
 
     /// Serves the oldest attack first, so that a new one never takes away the rules of another.
     private func makePlan() -> Plan {
-        var plan = Plan(), cost = 0, passCount = 0
-        let attacks = attacks.enumerated().ordered { ($0.1.confirmed ?? .infinity, $0.0) < ($1.1.confirmed ?? .infinity, $1.0) }.map(\.1)
+        var plan = Plan()
+        var cost = 0
+        var passCount = 0
+        let attacks = attacks.enumerated().ordered {
+            ($0.1.confirmed ?? .infinity, $0.0) < ($1.1.confirmed ?? .infinity, $1.0)
+        }.map(\.1)
         let ignored = attacks.filter { $0.decision == .ignore && $0.key.scope == .target }.map(\.key)
         for attack in attacks {
-            let key = attack.key, spared = ignored.filter { $0.kind == key.kind && $0 != key }.map(\.target)
+            let key = attack.key
+            let spared = ignored.filter { $0.kind == key.kind && $0 != key }.map(\.target)
             let actions = policy.actions(against: key, sparing: spared)
             plan.actions[key] = actions
-            var isOverBudget = false, coversTarget = attack.decision == .ignore
+            var isOverBudget = false
+            var coversTarget = attack.decision == .ignore
             defer {
                 tracks[key]?.attack?.isOverBudget = isOverBudget
                 tracks[key]?.attack?.coversTarget = coversTarget && (!key.target.isHost || key.scope == .group)
             }
             guard case .success(let actions) = actions else { continue }
-            let action = actions[min(attack.escalation.level, actions.count - 1)], isWanted = isMitigationWanted(attack)
+            let action = actions[min(attack.escalation.level, actions.count - 1)]
+            let isWanted = isMitigationWanted(attack)
             var proposal = policy.proposal(action, against: attack, isNarrowed: false, sparing: spared)
             plan.proposals[key] = proposal
             guard attack.confirmed != nil, attack.decision != .ignore else { continue }
@@ -112,14 +122,17 @@ extension Detector {
         }
         // Rules for single sources use only the room that no other attack needs.
         for key in plan.mitigated {
-            guard let attack = tracks[key]?.attack, attack.focus != Focus(), let wide = plan.proposals[key] else { continue }
+            guard let attack = tracks[key]?.attack, attack.focus != Focus(), let wide = plan.proposals[key] else {
+                continue
+            }
             let spared = ignored.filter { $0.kind == key.kind }.map(\.target)
             let narrow = policy.proposal(wide.action, against: attack, isNarrowed: true, sparing: spared)
             guard cost - wide.cost + narrow.cost <= policy.rulesMax else { continue }
             cost += narrow.cost - wide.cost
             plan.proposals[key] = narrow
         }
-        // A router holds one rule for each match, so a pass rule gives way to a nested group's own rule for all its traffic.
+        // A router holds one rule for each match, so a pass rule gives way to a nested group's own rule for all its
+        // traffic.
         let matches = Set(plan.mitigated.flatMap { plan.proposals[$0]?.mitigations.compactMap(\.match) ?? [] })
         var names: Set<String> = []
         for key in plan.mitigated {
@@ -136,7 +149,8 @@ extension Detector {
     /// - Parameter mitigations: the match of each by its name; empty for routes.
     package func resume(mitigations: [String: [RuleMember]], at now: Double) {
         for (name, match) in mitigations.ordered(by: { $0.key < $1.key }) {
-            guard let (action, key) = Mitigation.parts(of: name), let track = reopen(key, load: Load(), began: now, at: now),
+            guard let (action, key) = Mitigation.parts(of: name),
+                let track = reopen(key, load: Load(), began: now, at: now),
                 var attack = track.attack
             else { continue }
             let level = (try? policy.actions(against: key, sparing: []).get())?.firstIndex(of: action) ?? 0
@@ -149,7 +163,9 @@ extension Detector {
             attack.usesOmittedPorts = attack.usesOmittedPorts || name.hasSuffix(Mitigation.qualifiers.ports)
             for member in match {
                 if member.name == "destination-port" { attack.focus.port = UInt16(member.text.drop { $0 == "=" }) }
-                guard member.name == "source", let source = AddressPrefix(member.text), !attack.focus.sources.contains(source) else {
+                guard member.name == "source", let source = AddressPrefix(member.text),
+                    !attack.focus.sources.contains(source)
+                else {
                     continue
                 }
                 attack.focus.sources.append(source)
@@ -165,7 +181,8 @@ extension Detector {
         track?.attack?.confirmed = now
     }
 
-    /// Continues an attack from the event log, so that it is not reported twice. It is not mitigated until samples confirm it.
+    /// Continues an attack from the event log, so that it is not reported twice. It is not mitigated until samples
+    /// confirm it.
     package func resume(reported key: AttackKey, load: Load, began: Double, at now: Double) {
         _ = reopen(key, load: load, began: began, at: now)
     }

@@ -21,23 +21,30 @@ extension Detector {
         return track
     }
 
-    /// Connects a host's track to those of its /24, /20 and /16 (IPv6: /48, /44 and /40), as far as the protected prefix extends, to that of
-    /// the whole protected prefix, and to that of its group. Traffic never counts for a prefix whose mitigation would not affect it: that of
-    /// another group, or one around an exception.
+    /// Connects a host's track to those of its /24, /20 and /16 (IPv6: /48, /44 and /40), as far as the protected
+    /// prefix extends, to that of the whole protected prefix, and to that of its group. Traffic never counts for a
+    /// prefix whose mitigation would not affect it: that of another group, or one around an exception.
     func link(_ host: Track) -> [Track] {
-        let target = host.key.target, kind = host.key.kind, group = policy.groups[host.group]
+        let target = host.key.target
+        let kind = host.key.kind
+        let group = policy.groups[host.group]
         var keys: [AttackKey] = []
         if !host.thresholds.isEmpty, let protected = index.match(target)?.prefix, !protected.isHost {
-            let lengths = [0, 4, 8].map { target.blockLength - $0 }.filter { $0 > protected.length } + [protected.length]
+            let lengths =
+                [0, 4, 8].map { target.blockLength - $0 }.filter { $0 > protected.length } + [protected.length]
             keys = lengths.compactMap { AddressPrefix(target.address, length: $0) }.map { AttackKey($0, kind) }
         }
-        if group.groupThresholds[kind.name] != nil, let first = firstPrefix(of: host.group) { keys.append(AttackKey(first, kind, .group)) }
+        if group.groupThresholds[kind.name] != nil, let first = firstPrefix(of: host.group) {
+            keys.append(AttackKey(first, kind, .group))
+        }
         let enclosing = keys.filter { !policy.isException(target, within: $0) }.compactMap { track($0) }
         (host.enclosing, host.total) = (enclosing, track(AttackKey(target, .total)))
         return enclosing
     }
 
-    private func firstPrefix(of group: Int) -> AddressPrefix? { policy.groups[group].prefixes.first { index.match($0)?.group == group } }
+    private func firstPrefix(of group: Int) -> AddressPrefix? {
+        policy.groups[group].prefixes.first { index.match($0)?.group == group }
+    }
 
     func applyPolicy() {
         index = GroupIndex(policy)
@@ -59,9 +66,12 @@ extension Detector {
     /// Called once per second.
     func cleanUp() {
         recurrences = recurrences.filter { !hasPassed(Detector.recurrenceWindow, since: $0.value.ended, at: now) }
-        // Visiting many series takes as long as counting their samples, so it is done less often while they are within the limit.
+        // Visiting many series takes as long as counting their samples, so it is done less often while they are within
+        // the limit.
         let size = max(seriesCount, tracks.count)
-        guard size < 1_000 || size > Detector.seriesMax || abs(now - lastCleanup) >= Detector.lifetime.usual / 2 else { return }
+        guard size < 1_000 || size > Detector.seriesMax || abs(now - lastCleanup) >= Detector.lifetime.usual / 2 else {
+            return
+        }
         (cleanups, lastCleanup) = (cleanups + 1, now)
         let cutoff = removeIdleSeries()
         func isNeeded(_ track: Track) -> Bool { track.isAttacked || !track.series.isEmpty }
@@ -81,8 +91,10 @@ extension Detector {
         var sizes: [Double] = []
         for track in tracks {
             track.removeSeries { series in
-                let idle = now - series.lastSample, lifetime = Detector.lifetime
-                return idle > lifetime.usual && (idle > lifetime.withEvidence || !series.excess.isAlive(track.thresholds, at: now))
+                let idle = now - series.lastSample
+                let lifetime = Detector.lifetime
+                return idle > lifetime.usual
+                    && (idle > lifetime.withEvidence || !series.excess.isAlive(track.thresholds, at: now))
             }
             if seriesCount > Detector.seriesMax { for series in track.series { sizes.append(track.size(of: series)) } }
         }

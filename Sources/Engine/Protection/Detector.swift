@@ -1,5 +1,5 @@
-// DDoS detection: takes the samples of each poll and reports when attacks begin, grow, escalate and end. It has no clock and no I/O, so the same
-// samples always give the same result.
+// DDoS detection: takes the samples of each poll and reports when attacks begin, grow, escalate and end. It has no
+// clock and no I/O, so the same samples always give the same result.
 
 internal import Bytes
 package import FloodSampling
@@ -37,11 +37,12 @@ package final class Detector {
     var cachedPlan: Plan?
     /// How often attacks have recurred, and when they last ended.
     var recurrences: [AttackKey: (count: Int, ended: Double)] = [:]
-    /// Times of the first and of the latest poll, and of the latest one for which datagrams had arrived. Unit: seconds since the Unix epoch.
+    /// Times of the first and of the latest poll, and of the latest one for which datagrams had arrived. Unit: seconds
+    /// since the Unix epoch.
     private(set) var first: Double?, now = 0.0
     private var lastDatagram = 0.0
-    /// Rates are measured in seconds that begin just before the first poll, so that a replay gives the same rates whenever it starts. This
-    /// is their offset from the seconds of the Unix epoch.
+    /// Rates are measured in seconds that begin just before the first poll, so that a replay gives the same rates
+    /// whenever it starts. This is their offset from the seconds of the Unix epoch.
     private(set) var phase = 0.0
     var second: Int { Int(now - phase) }
     var index: GroupIndex
@@ -51,9 +52,11 @@ package final class Detector {
     var seriesCount = 0
 
     private static let attacksMax = 1000
-    /// Without a datagram for this long no attack ends, and after the second time the silence does not count as calm. Unit: seconds.
+    /// Without a datagram for this long no attack ends, and after the second time the silence does not count as calm.
+    /// Unit: seconds.
     private static let silence = (pause: 2.0, outage: 5.0)
-    /// A longer time between two polls means that the process was stalled, and that samples are still queued. Unit: seconds.
+    /// A longer time between two polls means that the process was stalled, and that samples are still queued. Unit:
+    /// seconds.
     private static let stall = 1.5
 
     package init(_ policy: Policy) {
@@ -70,15 +73,19 @@ package final class Detector {
     ///   - samples: those since the previous poll, in the order of time.
     ///   - isComplete: whether all shards have answered. Partial data can prove an attack, but not its end.
     ///   - hasDatagrams: whether any sFlow has arrived since the previous poll.
-    package func observe(_ samples: [FloodSample], at now: Double, isComplete: Bool = true, hasDatagrams: Bool = true) -> [Event] {
+    package func observe(_ samples: [FloodSample], at now: Double, isComplete: Bool = true, hasDatagrams: Bool = true)
+        -> [Event]
+    {
         if first == nil { phase = (now - 0.0505).truncatingRemainder(dividingBy: 1) }
-        let elapsed = first == nil ? 0 : max(0, now - self.now), isNewSecond = Int(now - phase) != second
+        let elapsed = first == nil ? 0 : max(0, now - self.now)
+        let isNewSecond = Int(now - phase) != second
         if hasDatagrams || first == nil { lastDatagram = now }
         (first, self.now) = (first ?? now, now)
         if updateExpectations() { applyPolicy() }
         if !isComplete || elapsed > Detector.stall || now - lastDatagram > Detector.silence.outage { skip(elapsed) }
         forEachPrefetched(samples) { count($0, $1) }
-        let events = advance(canEnd: isComplete && now - lastDatagram < Detector.silence.pause, isNewSecond: isNewSecond)
+        let events = advance(
+            canEnd: isComplete && now - lastDatagram < Detector.silence.pause, isNewSecond: isNewSecond)
         if isNewSecond {
             if isComplete { learn() }
             cleanUp()
@@ -97,12 +104,16 @@ package final class Detector {
             else { return }
             return count(sample, hashes, in: track, isExplained: false, isCovered: false)
         }
-        guard var host = track(AttackKey(AddressPrefix(host: packet.destination), packet.kind), hash: hashes.host) else { return }
-        if packet.kind == .rst || packet.kind == .pshAck, countsAsTCP(host), let tcp = track(AttackKey(host.key.target, .tcp)) {
+        guard var host = track(AttackKey(AddressPrefix(host: packet.destination), packet.kind), hash: hashes.host)
+        else { return }
+        if packet.kind == .rst || packet.kind == .pshAck, countsAsTCP(host),
+            let tcp = track(AttackKey(host.key.target, .tcp))
+        {
             host = tcp
         }
         let enclosing = host.enclosing ?? link(host)
-        // The narrowest attack explains a sample, so that an attack on one host is none on its prefix. The widest one covers those inside it.
+        // The narrowest attack explains a sample, so that an attack on one host is none on its prefix. The widest one
+        // covers those inside it.
         let covering = enclosing.lastIndex { $0.isAttacked && $0.attack?.coversTarget == true } ?? -1
         count(sample, hashes, in: host, isExplained: false, isCovered: covering >= 0)
         if covering >= 0, host.proven?.time == now { enclosing[covering].provenHosts[packet.destination] = now }
@@ -120,10 +131,13 @@ package final class Detector {
     /// Thresholds that are configured for `tcp` include resets and PSH-ACK segments, unless those have their own.
     private func countsAsTCP(_ host: Track) -> Bool {
         let group = policy.groups[host.group]
-        return policy.configuredThresholds(of: .tcp, in: group) != nil && policy.configuredThresholds(of: host.key.kind, in: group) == nil
+        return policy.configuredThresholds(of: .tcp, in: group) != nil
+            && policy.configuredThresholds(of: host.key.kind, in: group) == nil
     }
 
-    private func count(_ sample: FloodSample, _ hashes: SampleHashes, in track: Track, isExplained: Bool, isCovered: Bool) {
+    private func count(
+        _ sample: FloodSample, _ hashes: SampleHashes, in track: Track, isExplained: Bool, isCovered: Bool
+    ) {
         let time = Double(sample.time) / 1e9
         guard !track.thresholds.isEmpty || track.isAttacked else { return }
         let known = track.series.count
@@ -132,7 +146,9 @@ package final class Detector {
         if case .undirectedPort = sample.viewpoint {
             var half = sample
             half.packets /= 2
-            proven = count(half, at: time, track.series(at: .undirected(sample.agent), time: time), of: track, isExplained) ?? proven
+            proven =
+                count(half, at: time, track.series(at: .undirected(sample.agent), time: time), of: track, isExplained)
+                ?? proven
         }
         if policy.aggregation == .sum ? sample.viewpoint != .egress : policy.aggregation == .edge && sample.isEdge {
             proven = count(sample, at: time, track.series(at: .network, time: time), of: track, isExplained) ?? proven
@@ -142,22 +158,32 @@ package final class Detector {
             if now - (track.proven?.time ?? 0) > Detector.provenSeconds { track.provenSince = now }
             track.proven = (now, proven)
             if track.isAttacked { track.attack?.recordProof(of: proven) }
-            // The sum of several floods is proven before each of them, and its only mitigation may be a blackhole: they get a head start.
+            // The sum of several floods is proven before each of them, and its only mitigation may be a blackhole: they
+            // get a head start.
             let isDue = track.key.kind != .total || hasPassed(1, since: track.provenSince, at: now)
             if track.attack?.confirmed == nil, !isCovered, isDue { begin(track, load: proven, at: time) }
-            if track.isAttacked, track.attack?.isReported == false { resetEvidence(around: track, from: sample.packet.destination) }
+            if track.isAttacked, track.attack?.isReported == false {
+                resetEvidence(around: track, from: sample.packet.destination)
+            }
         }
         if track.isAttacked, !isExplained { track.profile.add(sample) }
     }
 
     /// - Returns: the rate, if this sample completes the proof that it is above the thresholds.
-    private func count(_ sample: FloodSample, at time: Double, _ series: Series, of track: Track, _ isExplained: Bool) -> Load? {
-        let thresholds = track.thresholds, isNewSource = thresholds.sources != nil && series.isNew(sample.packet.source, at: time - phase)
-        let amount = Load(packets: sample.packets, bits: 8 * sample.packets * Double(sample.packet.bytes), sources: isNewSource ? 1 : 0)
+    private func count(_ sample: FloodSample, at time: Double, _ series: Series, of track: Track, _ isExplained: Bool)
+        -> Load?
+    {
+        let thresholds = track.thresholds
+        let isNewSource = thresholds.sources != nil && series.isNew(sample.packet.source, at: time - phase)
+        let amount = Load(
+            packets: sample.packets, bits: 8 * sample.packets * Double(sample.packet.bytes),
+            sources: isNewSource ? 1 : 0)
         series.lastSample = now
         guard !isExplained else { return nil }
         series.history.add(amount, at: time - phase)
-        guard track.remainingHosts.isEmpty || !track.remainingHosts.contains(sample.packet.destination) else { return nil }
+        guard track.remainingHosts.isEmpty || !track.remainingHosts.contains(sample.packet.destination) else {
+            return nil
+        }
         let proven = series.excess.add(amount, datagram: sample.datagram, at: time, thresholds)
         if proven != nil {
             series.isWitness = true
@@ -167,7 +193,9 @@ package final class Detector {
         series.calm.add(amount, at: time, thresholds, level: level)
         // Routers need a moment to install a rule.
         let isMatched = track.attack?.focus.matches(sample.packet) == true
-        if let since = track.attack?.escalation.since, isMatched, !sample.isDiscarded, time >= since + min(1, policy.patience / 2) {
+        if let since = track.attack?.escalation.since, isMatched, !sample.isDiscarded,
+            time >= since + min(1, policy.patience / 2)
+        {
             series.mitigation.passed += amount
             if series.mitigation.passing.add(amount, datagram: sample.datagram, at: time, thresholds) != nil {
                 series.mitigation.lastPassing = now
@@ -186,7 +214,10 @@ package final class Detector {
 
     /// - Parameter time: of the latest sample.
     func begin(_ track: Track, load: Load, at time: Double) {
-        guard attacked.count < Detector.attacksMax || attacked.count(where: { $0.attack?.confirmed != nil }) < Detector.attacksMax else {
+        guard
+            attacked.count < Detector.attacksMax
+                || attacked.count(where: { $0.attack?.confirmed != nil }) < Detector.attacksMax
+        else {
             return
         }
         for series in track.series {
@@ -206,15 +237,19 @@ package final class Detector {
     }
 
     func open(_ track: Track, load: Load, began: Double) {
-        track.attack = Attack(track.key, group: policy.groups[track.group].name, thresholds: track.thresholds, load: load, began: began)
+        track.attack = Attack(
+            track.key, group: policy.groups[track.group].name, thresholds: track.thresholds, load: load, began: began)
         attacked.append(track)
         cachedPlan = nil
     }
 
     /// What wider targets have counted so far includes the new attack.
     private func resetEvidence(around track: Track, from destination: IPAddress) {
-        guard track.key.scope == .target, let host = tracks[AttackKey(AddressPrefix(host: destination), track.key.kind)] else { return }
-        let wider = (host.enclosing ?? []).filter { $0.key.scope == .group || $0.key.target.length < track.key.target.length }
+        guard track.key.scope == .target, let host = tracks[AttackKey(AddressPrefix(host: destination), track.key.kind)]
+        else { return }
+        let wider = (host.enclosing ?? []).filter {
+            $0.key.scope == .group || $0.key.target.length < track.key.target.length
+        }
         for other in wider + [host.total].compactMap(\.self) where other.attack == nil {
             other.proven = nil
             for series in other.series { series.excess = ExcessEvidence() }

@@ -1,5 +1,6 @@
-// Chooses among the configured actions: the next one when the attack provably still passes or keeps its link saturated, the previous one when
-// it has subsided. Each premature de-escalation doubles the time until the next, so actions do not oscillate.
+// Chooses among the configured actions: the next one when the attack provably still passes or keeps its link saturated,
+// the previous one when it has subsided. Each premature de-escalation doubles the time until the next, so actions do
+// not oscillate.
 
 struct Escalation: Hashable, Sendable {
     struct Observation {
@@ -7,7 +8,8 @@ struct Escalation: Hashable, Sendable {
         var isArriving: Bool
         /// Whether there is fresh proof that the attack is forwarded in spite of the current action.
         var isPassing: Bool
-        /// Whether the rate is less than half of what it was when the action was taken, so that a weaker one may suffice.
+        /// Whether the rate is less than half of what it was when the action was taken, so that a weaker one may
+        /// suffice.
         var hasHalved: Bool
         /// nil if the link says nothing about the attack.
         var link: LinkUse?
@@ -65,7 +67,9 @@ struct Escalation: Hashable, Sendable {
         needed = now
     }
 
-    private func backoff(_ hold: Double) -> Double { min(hold * Double(1 << min(relapses, 12)), max(hold, Escalation.backoffMax)) }
+    private func backoff(_ hold: Double) -> Double {
+        min(hold * Double(1 << min(relapses, 12)), max(hold, Escalation.backoffMax))
+    }
 
     mutating func restartPatience(at now: Double) { if since != nil { since = now } }
 

@@ -1,5 +1,5 @@
-// The statistical tests behind starting, escalating and ending a mitigation. Sampling is a Poisson process, so each test compares the
-// log-likelihood ratio of the observed rate against the threshold rate with one common bound.
+// The statistical tests behind starting, escalating and ending a mitigation. Sampling is a Poisson process, so each
+// test compares the log-likelihood ratio of the observed rate against the threshold rate with one common bound.
 
 private import func Glibc.log
 
@@ -8,7 +8,8 @@ private let proof = 11.0
 
 /// Evidence that a rate is above its thresholds: the samples since the mean rate last fell below them (a CUSUM test).
 ///
-/// The largest datagram never counts, so no single datagram can prove anything, whatever it claims and however often it is repeated.
+/// The largest datagram never counts, so no single datagram can prove anything, whatever it claims and however often it
+/// is repeated.
 struct ExcessEvidence {
     private struct Amount {
         var sum = Load(), squares = Load()
@@ -24,7 +25,8 @@ struct ExcessEvidence {
     private var start = Double.infinity, latest = -Double.infinity
     private var others = Amount(), largest = Amount(), current = Amount()
 
-    /// Agents hold samples back for up to a second, so an interval can contain the packets of one second more. Unit: seconds.
+    /// Agents hold samples back for up to a second, so an interval can contain the packets of one second more. Unit:
+    /// seconds.
     private static let holdTime = 1.0
     /// How long the largest datagram alone waits for others. Unit: seconds.
     private static let waitMax = 10.0
@@ -41,14 +43,17 @@ struct ExcessEvidence {
         if datagram != current.datagram { (others, current) = (counted, Amount(datagram: datagram)) }
         current.add(new)
         if thresholds.excess(of: current.sum) > thresholds.excess(of: largest.sum) { swap(&current, &largest) }
-        guard strength(of: counted, over: latest - start + ExcessEvidence.holdTime, thresholds) >= proof else { return nil }
+        guard strength(of: counted, over: latest - start + ExcessEvidence.holdTime, thresholds) >= proof else {
+            return nil
+        }
         defer { self = ExcessEvidence() }
         return counted.sum.scaled(by: 1 / max(latest - start, 0.1))
     }
 
     /// Whether the mean rate since the first sample is still above the thresholds.
     func isAlive(_ thresholds: Thresholds, at time: Double) -> Bool {
-        time - start <= thresholds.excess(of: counted.sum) + min(ExcessEvidence.waitMax, thresholds.excess(of: largest.sum))
+        time - start <= thresholds.excess(of: counted.sum)
+            + min(ExcessEvidence.waitMax, thresholds.excess(of: largest.sum))
     }
 
     /// Whether the samples so far make an excess likely, though they do not prove it.
@@ -70,16 +75,20 @@ struct ExcessEvidence {
             // Samples of unequal weight are worth fewer equal ones (Kish's effective sample size).
             return sum * sum / squares * (log(ratio) - 1 + 1 / ratio)
         }
-        let sum = amount.sum, squares = amount.squares, ratios = thresholds.ratios(of: sum.scaled(by: 1 / seconds))
+        let sum = amount.sum
+        let squares = amount.squares
+        let ratios = thresholds.ratios(of: sum.scaled(by: 1 / seconds))
         return max(
             strength(ratios.packets, sum.packets, squares.packets), strength(ratios.bits, sum.bits, squares.bits),
             strength(ratios.sources, sum.sources, squares.sources))
     }
 }
 
-/// Evidence that an attack is over: since some time, the mean rate is below the thresholds, and provably below the attack's level.
+/// Evidence that an attack is over: since some time, the mean rate is below the thresholds, and provably below the
+/// attack's level.
 ///
-/// Testing against the thresholds themselves would take many minutes where ordinary traffic is close to them and samples are rare.
+/// Testing against the thresholds themselves would take many minutes where ordinary traffic is close to them and
+/// samples are rare.
 struct CalmEvidence {
     /// The most likely end of the attack. Unit: seconds since the Unix epoch.
     private(set) var start: Double
@@ -111,7 +120,8 @@ struct CalmEvidence {
         guard sampleSeconds > 0 else { return true }
         guard thresholds.excess(of: sum) < now - start else { return false }
         guard now - start < CalmEvidence.secondsMax else { return true }
-        let expected = (now - start) * level / sampleSeconds, observed = thresholds.excess(of: sum) / sampleSeconds
+        let expected = (now - start) * level / sampleSeconds
+        let observed = thresholds.excess(of: sum) / sampleSeconds
         return expected - observed + (observed > 0 ? observed * log(observed / expected) : 0) >= proof
     }
 }

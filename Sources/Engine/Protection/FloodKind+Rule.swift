@@ -3,11 +3,13 @@
 package import Packets
 
 extension FloodKind {
-    /// A UDP flood is everything except DNS, NTP and QUIC responses. That takes six comparisons, and FRR resets the session at more than
-    /// five. So the main rule omits this range, and a second rule covers it when an attack uses it.
+    /// A UDP flood is everything except DNS, NTP and QUIC responses. That takes six comparisons, and FRR resets the
+    /// session at more than five. So the main rule omits this range, and a second rule covers it when an attack uses
+    /// it.
     static let omittedUDPPorts: ClosedRange<UInt16> = 54...122
     static let omittedUDPConditions: [RuleMember] = [
-        .init("protocol", "=17"), .init("source-port", ">=\(omittedUDPPorts.lowerBound)&<=\(omittedUDPPorts.upperBound)"),
+        .init("protocol", "=17"),
+        .init("source-port", ">=\(omittedUDPPorts.lowerBound)&<=\(omittedUDPPorts.upperBound)"),
     ]
 
     /// What a rule matches besides the destination, as `/bgp/flow` takes it.
@@ -18,9 +20,14 @@ extension FloodKind {
         case .udp: [.init("protocol", "=17"), .init("source-port", "<=52|>=124&<=442|>=444")]
         case .syn: [.init("protocol", "=6"), .init("tcp-flags", "=S&!A")]
         case .synAck: [.init("protocol", "=6"), .init("tcp-flags", "=SA")]
-        case .ack: [.init("protocol", "=6"), .init("tcp-flags", "=A&!FSR"), .init("length", "<=\(FloodKind.ackBytesMax(isIPv6: isIPv6))")]
+        case .ack:
+            [
+                .init("protocol", "=6"), .init("tcp-flags", "=A&!FSR"),
+                .init("length", "<=\(FloodKind.ackBytesMax(isIPv6: isIPv6))"),
+            ]
         case .rst: [.init("protocol", "=6"), .init("tcp-flags", "=R")]
-        case .pshAck: [.init("protocol", "=6"), .init("tcp-flags", "=PA&!FSR"), .init("length", "<=\(FloodKind.pshAckBytesMax)")]
+        case .pshAck:
+            [.init("protocol", "=6"), .init("tcp-flags", "=PA&!FSR"), .init("length", "<=\(FloodKind.pshAckBytesMax)")]
         case .tcp: [.init("protocol", "=6")]
         case .icmp: [.init("protocol", isIPv6 ? "=58" : "=1")]
         case .fragment: [.init("fragment", "=I")]

@@ -21,7 +21,9 @@ package struct Load: Hashable, Sendable {
 
     var squared: Load { Load(packets: packets * packets, bits: bits * bits, sources: sources * sources) }
 
-    func scaled(by factor: Double) -> Load { Load(packets: packets * factor, bits: bits * factor, sources: sources * factor) }
+    func scaled(by factor: Double) -> Load {
+        Load(packets: packets * factor, bits: bits * factor, sources: sources * factor)
+    }
 
     /// The maximum of each component.
     func joined(with other: Load) -> Load {
@@ -47,16 +49,19 @@ package struct Thresholds: Hashable, Sendable {
     var isEmpty: Bool { packets == nil && bits == nil && sources == nil }
 
     func scaled(by factor: Double) -> Thresholds {
-        Thresholds(packets: packets.map { $0 * factor }, bits: bits.map { $0 * factor }, sources: sources.map { $0 * factor })
+        Thresholds(
+            packets: packets.map { $0 * factor }, bits: bits.map { $0 * factor }, sources: sources.map { $0 * factor })
     }
 
     /// Each component as a multiple of its threshold; 0 without one.
     func ratios(of load: Load) -> Load {
         func ratio(_ value: Double, _ threshold: Double?) -> Double { threshold.map { value / max($0, 1) } ?? 0 }
-        return Load(packets: ratio(load.packets, packets), bits: ratio(load.bits, bits), sources: ratio(load.sources, sources))
+        return Load(
+            packets: ratio(load.packets, packets), bits: ratio(load.bits, bits), sources: ratio(load.sources, sources))
     }
 
-    /// The largest ratio. For an amount, this is the number of seconds in which traffic at the threshold would carry it.
+    /// The largest ratio. For an amount, this is the number of seconds in which traffic at the threshold would carry
+    /// it.
     func excess(of load: Load) -> Double {
         let ratios = ratios(of: load)
         return max(ratios.packets, ratios.bits, ratios.sources)

@@ -25,11 +25,13 @@ package struct Mitigation: Hashable, Sendable {
         (self.content, self.neighbors) = (content, neighbors)
     }
 
-    /// A rule that accepts packets before other rules are tried: routers try longer destinations first, and for equal destinations rules with
-    /// a source first (RFC 8955, section 5.1).
+    /// A rule that accepts packets before other rules are tried: routers try longer destinations first, and for equal
+    /// destinations rules with a source first (RFC 8955, section 5.1).
     init(passing source: AddressPrefix?, to target: AddressPrefix, neighbors: [String]) {
         name = "\(Mitigation.passPrefix)\(source?.namePart ?? "any")_\(target.namePart)"
-        let match = [RuleMember("destination", target.description)] + (source.map { [RuleMember("source", $0.description)] } ?? [])
+        let match =
+            [RuleMember("destination", target.description)]
+            + (source.map { [RuleMember("source", $0.description)] } ?? [])
         (content, self.neighbors) = (.rule(match: match, then: [.init("traffic-action", "none")]), neighbors)
     }
 
@@ -44,9 +46,14 @@ package struct Mitigation: Hashable, Sendable {
     /// nil for pass rules and for names of other definitions.
     static func parts(of name: String) -> (action: Policy.Action, key: AttackKey)? {
         guard name.hasPrefix(namePrefix) else { return nil }
-        let ends = [qualifiers.part, qualifiers.source, qualifiers.ports, qualifiers.upstream].compactMap { name.firstRange(of: $0) }
-        let parts = name[..<(ends.map(\.lowerBound).min() ?? name.endIndex)].dropFirst(namePrefix.count).split(separator: "_", maxSplits: 1)
-        guard parts.count == 2, let action = Policy.Action(rawValue: String(parts[0])), let key = AttackKey(name: String(parts[1])) else {
+        let ends = [qualifiers.part, qualifiers.source, qualifiers.ports, qualifiers.upstream].compactMap {
+            name.firstRange(of: $0)
+        }
+        let parts = name[..<(ends.map(\.lowerBound).min() ?? name.endIndex)].dropFirst(namePrefix.count).split(
+            separator: "_", maxSplits: 1)
+        guard parts.count == 2, let action = Policy.Action(rawValue: String(parts[0])),
+            let key = AttackKey(name: String(parts[1]))
+        else {
             return nil
         }
         return (action, key)
@@ -74,8 +81,8 @@ package enum Refusal: Error, Hashable, Sendable, CustomStringConvertible {
         case .prefixTooShort: "the prefix is shorter than minLength allows"
         case .tooManyRules: "the mitigation needs more rules than maxRules allows"
         case .noAction:
-            "no configured action applies: the kind total needs mark, redirect, blackhole or divert, and a route needs a next hop and "
-                + "must not affect partners, exceptions or other groups"
+            "no configured action applies: the kind total needs mark, redirect, blackhole or divert, and a route "
+                + "needs a next hop and must not affect partners, exceptions or other groups"
         case .outgoing: "outgoing attacks are reported, not mitigated"
         }
     }

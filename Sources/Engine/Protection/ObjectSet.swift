@@ -1,5 +1,5 @@
-// A hash table of objects that contain their own keys. Unlike with a dictionary, the caller supplies the hash, so one serves several
-// tables and prefetching, and nothing is hashed again when the table grows or shrinks.
+// A hash table of objects that contain their own keys. Unlike with a dictionary, the caller supplies the hash, so one
+// serves several tables and prefetching, and nothing is hashed again when the table grows or shrinks.
 
 internal import Bytes
 

@@ -26,8 +26,10 @@ extension Policy {
     /// - Parameter spared: targets that operators have chosen not to mitigate.
     func actions(against key: AttackKey, sparing spared: [AddressPrefix]) -> Result<[Action], Refusal> {
         extent(of: key, sparing: spared).flatMap { extent in
-            let group = group(of: key.target), kind = key.kind.name
-            let possible = (group?.actionsByKind[kind] ?? group?.actions ?? actionsByKind[kind] ?? actions).filter { action in
+            let group = group(of: key.target)
+            let kind = key.kind.name
+            let possible = (group?.actionsByKind[kind] ?? group?.actions ?? actionsByKind[kind] ?? actions).filter {
+                action in
                 action == .hook || proposal(action, key, extent, sparing: spared).cost > 0
             }
             return possible.isEmpty ? .failure(.noAction) : .success(possible)
@@ -35,10 +37,15 @@ extension Policy {
     }
 
     /// - Parameter isNarrowed: whether to apply the attack's focus.
-    func proposal(_ action: Action, against attack: Attack, isNarrowed: Bool, sparing spared: [AddressPrefix]) -> Proposal {
-        guard case .success(let extent) = extent(of: attack.key, sparing: spared) else { return Proposal(action: action) }
+    func proposal(_ action: Action, against attack: Attack, isNarrowed: Bool, sparing spared: [AddressPrefix])
+        -> Proposal
+    {
+        guard case .success(let extent) = extent(of: attack.key, sparing: spared) else {
+            return Proposal(action: action)
+        }
         return proposal(
-            action, attack.key, extent, sparing: spared, focus: isNarrowed ? attack.focus : Focus(), omittedPorts: attack.usesOmittedPorts)
+            action, attack.key, extent, sparing: spared, focus: isNarrowed ? attack.focus : Focus(),
+            omittedPorts: attack.usesOmittedPorts)
     }
 
     /// What an action would announce, to validate its settings in advance.
@@ -59,14 +66,20 @@ extension Policy {
                 guard key.scope == .group else { return .failure(.exception(exception)) }
                 continue
             }
-            let shortest = target.address.isIPv6 ? lengthMin6 : lengthMin, missing = max(0, shortest - target.length)
-            // A wide prefix is split into /24s. Splitting further would defeat a `minLength` that is meant to forbid such rules.
+            let shortest = target.address.isIPv6 ? lengthMin6 : lengthMin
+            let missing = max(0, shortest - target.length)
+            // A wide prefix is split into /24s. Splitting further would defeat a `minLength` that is meant to forbid
+            // such rules.
             guard missing == 0 || shortest <= target.blockLength else { return .failure(.prefixTooShort) }
-            guard missing <= 10, extent.destinations.count + 1 << missing <= max(1, rulesMax) else { return .failure(.tooManyRules) }
+            guard missing <= 10, extent.destinations.count + 1 << missing <= max(1, rulesMax) else {
+                return .failure(.tooManyRules)
+            }
             extent.destinations += target.subnets(length: target.length + missing)
             extent.holes += holes(in: target, of: own, sparing: spared)
         }
-        extent.destinations.removeAll { [holes = extent.holes] destination in holes.contains { $0.contains(destination) } }
+        extent.destinations.removeAll { [holes = extent.holes] destination in
+            holes.contains { $0.contains(destination) }
+        }
         return .success(extent)
     }
 
@@ -90,12 +103,15 @@ extension Policy {
             case .blackhole, .divert:
                 // A route takes all packets: nothing can be passed.
                 let prefix = action == .divert ? divertible(around: destination, sparing: spared) : destination
-                guard let prefix, action == .divert || partners.isEmpty && holes.isEmpty else { return Proposal(action: action) }
+                guard let prefix, action == .divert || partners.isEmpty && holes.isEmpty else {
+                    return Proposal(action: action)
+                }
                 let routes = routes(action, key, qualifier: part, prefix: prefix)
                 proposal.mitigations += routes
                 proposal.cost += min(1, routes.count)
             case .limit, .mark, .redirect, .discard:
-                let rules = rules(action, key, qualifier: part, to: destination, focus: focus, omittedPorts: omittedPorts)
+                let rules = rules(
+                    action, key, qualifier: part, to: destination, focus: focus, omittedPorts: omittedPorts)
                 proposal.mitigations += rules
                 proposal.cost += rules.count
                 proposal.passes += partners.map { Mitigation(passing: $0, to: destination, neighbors: neighbors) }
@@ -107,7 +123,8 @@ extension Policy {
     }
 
     private func rules(
-        _ action: Action, _ key: AttackKey, qualifier: String, to destination: AddressPrefix, focus: Focus, omittedPorts: Bool
+        _ action: Action, _ key: AttackKey, qualifier: String, to destination: AddressPrefix, focus: Focus,
+        omittedPorts: Bool
     ) -> [Mitigation] {
         let then: RuleMember? =
             switch action {
@@ -123,7 +140,9 @@ extension Policy {
         let isBySource = !focus.sources.isEmpty && !focus.sources.contains { partners.contains(where: $0.overlaps) }
         let sources: [AddressPrefix?] = isBySource ? focus.sources : [nil]
         var variants = [("", key.kind.conditions(isIPv6: destination.address.isIPv6))]
-        if omittedPorts, key.kind == .udp { variants.append((Mitigation.qualifiers.ports, FloodKind.omittedUDPConditions)) }
+        if omittedPorts, key.kind == .udp {
+            variants.append((Mitigation.qualifiers.ports, FloodKind.omittedUDPConditions))
+        }
         return sources.flatMap { source in
             variants.map { suffix, conditions in
                 var match = [RuleMember("destination", destination.description)]
@@ -132,14 +151,16 @@ extension Policy {
                 if let port = focus.port { match.append(.init("destination-port", "=\(port)")) }
                 let origin = source.map { Mitigation.qualifiers.source + $0.namePart } ?? ""
                 return Mitigation(
-                    action, against: key, qualifier: qualifier + origin + suffix, .rule(match: match, then: [then]), neighbors: neighbors)
+                    action, against: key, qualifier: qualifier + origin + suffix, .rule(match: match, then: [then]),
+                    neighbors: neighbors)
             }
         }
     }
 
     /// The covering /24 or /48, if all of it is protected and none of it must be left alone.
     private func divertible(around target: AddressPrefix, sparing spared: [AddressPrefix]) -> AddressPrefix? {
-        guard let block = AddressPrefix(target.address, length: min(target.length, target.blockLength)), let outer = group(of: block),
+        guard let block = AddressPrefix(target.address, length: min(target.length, target.blockLength)),
+            let outer = group(of: block),
             !(exceptions + spared).contains(where: block.overlaps)
         else { return nil }
         let inner = groups.filter { $0.prefixes.contains { block.contains($0) } }
@@ -150,20 +171,29 @@ extension Policy {
     private func routes(_ action: Action, _ key: AttackKey, qualifier: String, prefix: AddressPrefix) -> [Mitigation] {
         let global = action == .divert ? divert : blackhole
         func route(_ own: RouteSettings, _ suffix: String, to neighbors: [String]) -> Mitigation? {
-            guard let nextHop = prefix.address.isIPv6 ? own.nextHop6 ?? global.nextHop6 : own.nextHop ?? global.nextHop else { return nil }
+            guard let nextHop = prefix.address.isIPv6 ? own.nextHop6 ?? global.nextHop6 : own.nextHop ?? global.nextHop
+            else { return nil }
             var members = [RuleMember("prefix", prefix.description), RuleMember("nexthop", "\(nextHop)")]
             if let text = own.communities ?? global.communities { members.append(.init("communities", text)) }
-            if let text = own.largeCommunities ?? global.largeCommunities { members.append(.init("largecommunities", text)) }
-            return Mitigation(action, against: key, qualifier: qualifier + suffix, .route(members), neighbors: neighbors)
+            if let text = own.largeCommunities ?? global.largeCommunities {
+                members.append(.init("largecommunities", text))
+            }
+            return Mitigation(
+                action, against: key, qualifier: qualifier + suffix, .route(members), neighbors: neighbors)
         }
         let special = upstreams.filter {
-            (action == .divert ? $0.divert : $0.blackhole) != RouteSettings() && (neighbors.isEmpty || neighbors.contains($0.neighbor))
+            (action == .divert ? $0.divert : $0.blackhole) != RouteSettings()
+                && (neighbors.isEmpty || neighbors.contains($0.neighbor))
         }
         var routes = special.compactMap {
-            route(action == .divert ? $0.divert : $0.blackhole, Mitigation.qualifiers.upstream + $0.neighbor, to: [$0.neighbor])
+            route(
+                action == .divert ? $0.divert : $0.blackhole, Mitigation.qualifiers.upstream + $0.neighbor,
+                to: [$0.neighbor])
         }
         let rest =
-            special.isEmpty ? neighbors : (neighbors.isEmpty ? allNeighbors : neighbors).filter { !special.map(\.neighbor).contains($0) }
+            special.isEmpty
+            ? neighbors
+            : (neighbors.isEmpty ? allNeighbors : neighbors).filter { !special.map(\.neighbor).contains($0) }
         if special.isEmpty || !rest.isEmpty, let route = route(global, "", to: rest) { routes.append(route) }
         return routes
     }

@@ -78,9 +78,11 @@ package struct Policy: Hashable, Sendable {
     package var floor = 0.1
     /// The thresholds of a /24 or /48, as a multiple of those of a host.
     package var prefixFactor = 5.0
-    /// The thresholds of a prefix, as a multiple of those of a prefix that is four bits longer. Applies beyond /24 and /48.
+    /// The thresholds of a prefix, as a multiple of those of a prefix that is four bits longer. Applies beyond /24 and
+    /// /48.
     package var widePrefixFactor = 4.0
-    /// The thresholds for traffic from a protected host, as a multiple of those for traffic to it; 0 disables the detection.
+    /// The thresholds for traffic from a protected host, as a multiple of those for traffic to it; 0 disables the
+    /// detection.
     package var outgoingFactor = 2.0
     package var aggregation = Aggregation.edge
     /// Targets that are never mitigated.
@@ -155,7 +157,9 @@ package struct Policy: Hashable, Sendable {
         configuredThresholds(of: kind, in: group) ?? Policy.defaultThresholds(of: kind)
     }
 
-    func configuredThresholds(of kind: FloodKind, in group: Group) -> Thresholds? { group.thresholds[kind.name] ?? thresholds[kind.name] }
+    func configuredThresholds(of kind: FloodKind, in group: Group) -> Thresholds? {
+        group.thresholds[kind.name] ?? thresholds[kind.name]
+    }
 
     /// nil where thresholds are not learned.
     func learningFactor(of group: Group) -> Double? { (group.learn ?? learn).flatMap { $0 > 0 ? $0 : nil } }
@@ -182,7 +186,9 @@ struct GroupIndex {
 
     func match(_ target: AddressPrefix) -> (prefix: AddressPrefix, group: Int)? {
         for length in target.address.isIPv6 ? lengths6 : lengths where length <= target.length {
-            if let prefix = AddressPrefix(target.address, length: length), let group = groups[prefix] { return (prefix, group) }
+            if let prefix = AddressPrefix(target.address, length: length), let group = groups[prefix] {
+                return (prefix, group)
+            }
         }
         return nil
     }

@@ -1,5 +1,5 @@
-// The traffic of one kind to one address, prefix or group, measured separately at each vantage point. Every vantage point counts a packet at most
-// once, so the largest rate is a lower bound of the real one.
+// The traffic of one kind to one address, prefix or group, measured separately at each vantage point. Every vantage
+// point counts a packet at most once, so the largest rate is a lower bound of the real one.
 
 internal import Bytes
 internal import FloodSampling
@@ -8,7 +8,8 @@ internal import Packets
 final class Track {
     enum Vantage: Hashable {
         case agent(IPAddress, FloodSample.Viewpoint)
-        /// Half of all samples of unknown direction at an agent: a packet is sampled at most on its way in and on its way out.
+        /// Half of all samples of unknown direction at an agent: a packet is sampled at most on its way in and on its
+        /// way out.
         case undirected(IPAddress)
         /// All edge ports of the topology together.
         case network
@@ -18,7 +19,8 @@ final class Track {
     /// Index in the policy's groups.
     var group: Int
     var thresholds: Thresholds
-    /// For a host: the tracks of the prefixes and of the group around it, narrowest first. nil until they are looked up.
+    /// For a host: the tracks of the prefixes and of the group around it, narrowest first. nil until they are looked
+    /// up.
     var enclosing: [Track]?
     /// For a host: the track of all kinds together.
     var total: Track?
@@ -73,7 +75,9 @@ final class Track {
     func size(of series: Series) -> Double { thresholds.excess(of: series.history.sum) }
 
     /// Those that have seen the current attack stay.
-    func removeSeries(where isObsolete: (Series) -> Bool) { series.removeAll { (!isAttacked || !$0.isWitness) && isObsolete($0) } }
+    func removeSeries(where isObsolete: (Series) -> Bool) {
+        series.removeAll { (!isAttacked || !$0.isWitness) && isObsolete($0) }
+    }
 
     /// The vantage points that have seen the attack; all of them after a takeover, until one has.
     var witnesses: [Series] { series.contains(where: \.isWitness) ? series.filter(\.isWitness) : Array(series) }
@@ -133,17 +137,22 @@ struct History {
         let second = Int(time)
         guard second > newest - History.seconds, second >= 0 else { return }
         if second > newest {
-            for cleared in max(newest + 1, second - History.seconds + 1)...second { amounts[cleared % History.seconds] = .zero }
+            for cleared in max(newest + 1, second - History.seconds + 1)...second {
+                amounts[cleared % History.seconds] = .zero
+            }
             newest = second
         }
         amounts[second % History.seconds] += SIMD3(Float(amount.packets), Float(amount.bits), Float(amount.sources))
     }
 
     /// Of the seconds up to the latest sample.
-    var sum: Load { rate(from: newest - History.seconds + 1, until: Double(newest + 1)).scaled(by: Double(History.seconds)) }
+    var sum: Load {
+        rate(from: newest - History.seconds + 1, until: Double(newest + 1)).scaled(by: Double(History.seconds))
+    }
 
     func rate(from first: Int, until end: Double) -> Load {
-        var sum = SIMD3<Float>.zero, second = max(first, newest - History.seconds + 1, 0)
+        var sum = SIMD3<Float>.zero
+        var second = max(first, newest - History.seconds + 1, 0)
         // The compiler (6.3) would copy the array for each element.
         let amounts = amounts.span
         while second <= newest, Double(second) < end {
@@ -151,6 +160,7 @@ struct History {
             second += 1
         }
         guard (sum.x + sum.y).isFinite, end > Double(first) else { return Load() }
-        return Load(packets: Double(sum.x), bits: Double(sum.y), sources: Double(sum.z)).scaled(by: 1 / (end - Double(first)))
+        return Load(packets: Double(sum.x), bits: Double(sum.y), sources: Double(sum.z)).scaled(
+            by: 1 / (end - Double(first)))
     }
 }

@@ -22,7 +22,10 @@ package struct AdapterQuery: GatheredQuery {
 
     package func answer(of shards: [Shard], at instant: Instant) -> [HostInterfaces] {
         shards.views(of: .all, at: instant).compactMap { view in
-            view.hostName.map { HostInterfaces(agent: view.agent.address, name: $0, macs: view.adapterMACs, isSwitch: view.isKnownSwitch) }
+            view.hostName.map {
+                HostInterfaces(
+                    agent: view.agent.address, name: $0, macs: view.adapterMACs, isSwitch: view.isKnownSwitch)
+            }
         }
     }
 
@@ -39,7 +42,8 @@ extension HostInterfaces: WireCodable {
 
     package init(from reader: inout WireReader) throws(WireError) {
         self.init(
-            agent: try reader.value(), name: try reader.value(), macs: try reader.value([UInt64].self).map { MACAddress($0) },
+            agent: try reader.value(), name: try reader.value(),
+            macs: try reader.value([UInt64].self).map { MACAddress($0) },
             isSwitch: try reader.value())
     }
 }

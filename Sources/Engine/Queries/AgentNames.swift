@@ -1,5 +1,5 @@
-// Resolves names to agents. After an address change two agents have the same name until the old one expires, and they may be on
-// different shards, so only the coordinator can tell which of them is meant.
+// Resolves names to agents. After an address change two agents have the same name until the old one expires, and they
+// may be on different shards, so only the coordinator can tell which of them is meant.
 
 internal import Bytes
 package import NetworkTopology
@@ -20,7 +20,8 @@ package struct AgentNames: Sendable {
         return .listed(addresses: [], names: widened.count <= QueryLimits.agentsMax ? widened : names)
     }
 
-    /// The agents that the names refer to, without replaced ones. Case and domain are ignored for a name that matches no agent as it is.
+    /// The agents that the names refer to, without replaced ones. Case and domain are ignored for a name that matches
+    /// no agent as it is.
     /// - Parameter found: the agents that ``candidates`` selects.
     package func agents(among found: [AgentSummary], _ topology: Topology) -> [AgentSummary] {
         let byLabel = Dictionary(grouping: found) { $0.hostName.map { HostName($0).label } }
@@ -44,16 +45,18 @@ package struct AgentNames: Sendable {
     /// The selector with these agents in place of the names.
     package func selector(of agents: [AgentSummary]) -> AgentSelector {
         let all = addresses.union(agents.map(\.address))
-        return all.count <= QueryLimits.agentsMax ? .listed(addresses: all, names: []) : .listed(addresses: addresses, names: names)
+        return all.count <= QueryLimits.agentsMax
+            ? .listed(addresses: all, names: []) : .listed(addresses: addresses, names: names)
     }
 }
 
 extension [AgentSummary] {
-    /// Of agents with the same name, those that have not gone silent while another one reports. Agents in different domains are
-    /// different devices.
+    /// Of agents with the same name, those that have not gone silent while another one reports. Agents in different
+    /// domains are different devices.
     package var withoutReplaced: [AgentSummary] {
         guard count > 1 else { return self }
-        let domains = map { HostName($0.hostName ?? "").domain }, newest = latest
+        let domains = map { HostName($0.hostName ?? "").domain }
+        let newest = latest
         let newestOfDomain = Dictionary(zip(domains, self)) { AgentSummary.reportedEarlier($0, $1) ? $1 : $0 }
         return zip(self, domains).filter { agent, domain in
             let rivals = domain.isEmpty ? [newest] : [newestOfDomain[domain], newestOfDomain[""]]
@@ -74,10 +77,12 @@ extension AgentSummary {
         a.lastArrival != b.lastArrival ? a.lastArrival < b.lastArrival : a.address > b.address
     }
 
-    /// Whether the other agent is overdue, and has either been silent since this one appeared or for longer than a live agent would.
+    /// Whether the other agent is overdue, and has either been silent since this one appeared or for longer than a live
+    /// agent would.
     fileprivate func replaces(_ other: AgentSummary) -> Bool {
         let silence = Double(lastArrival) - Double(other.lastArrival)
-        let usualGap = (Double(other.lastArrival) - Double(other.firstArrival)) / max(1, Double(other.statistics.datagrams) - 1)
+        let usualGap =
+            (Double(other.lastArrival) - Double(other.firstArrival)) / max(1, Double(other.statistics.datagrams) - 1)
         guard silence > 0, silence >= usualGap else { return false }
         return firstArrival >= other.lastArrival || silence > max(Double(AgentSummary.silenceMax), 2 * usualGap)
     }

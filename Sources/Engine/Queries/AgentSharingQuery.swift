@@ -25,7 +25,8 @@ package struct AgentSharingQuery: GatheredQuery {
         shards.views(of: agents, at: instant).compactMap { view in
             let devices = view.agent.sharedBy
             guard !devices.isEmpty else { return nil }
-            return AgentSharing(agent: view.agent.address, devices: devices, countersLeftOut: view.agent.countersOfOthers)
+            return AgentSharing(
+                agent: view.agent.address, devices: devices, countersLeftOut: view.agent.countersOfOthers)
         }
     }
 

@@ -1,5 +1,5 @@
-// Records how many of the shards contributed to an answer. A missing shard must never silently reduce a number: queries record
-// here which shards did not answer, and the client is told.
+// Records how many of the shards contributed to an answer. A missing shard must never silently reduce a number: queries
+// record here which shards did not answer, and the client is told.
 
 package import ShardEngine
 internal import Synchronization
@@ -35,8 +35,8 @@ package final class Completeness: Sendable {
         }
     }
 
-    /// Numbers of agents and flows that the answer lacks because a process was short of memory, as a header has them; nil if there
-    /// are none.
+    /// Numbers of agents and flows that the answer lacks because a process was short of memory, as a header has them;
+    /// nil if there are none.
     package var droppedText: String? {
         drops.withLock { drops in drops.isEmpty ? nil : drops.values.reduce(into: Dropped()) { $0.add($1) }.text }
     }

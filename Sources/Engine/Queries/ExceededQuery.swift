@@ -1,4 +1,5 @@
-// The query for thresholds whose value is above the level now. Unlike `TriggeredQuery`, it leaves out those that wait for their timeout.
+// The query for thresholds whose value is above the level now. Unlike `TriggeredQuery`, it leaves out those that wait
+// for their timeout.
 
 package import ShardEngine
 package import Wire

@@ -41,7 +41,9 @@ package struct FabricQuery: GatheredQuery {
         // Only the addresses of other pages' agents are read: the agents themselves are not in the cache.
         for shard in shards {
             for address in shard.agents.keys where (address.stableHash >> 32) % UInt64(pageCount) == page {
-                if let view = shard.agents[address].map({ AgentView($0, at: instant, of: shard) }), view.isVisible { add(view) }
+                if let view = shard.agents[address].map({ AgentView($0, at: instant, of: shard) }), view.isVisible {
+                    add(view)
+                }
             }
         }
         return answer

@@ -30,7 +30,8 @@ package struct FlowLocationQuery: GatheredQuery {
         return shards.views(of: agents, at: instant).flatMap { view in
             view.flowSources(flow).filter { agents.selects(view, source: $0) }.flatMap { source in
                 view.flows(flow, source: source).filter { keys.contains(definition.keyText($0.key)) }.map {
-                    FlowLocation(place: Place(agent: view.agent.address, source: view.agent.sources[source]), reading: $0)
+                    FlowLocation(
+                        place: Place(agent: view.agent.address, source: view.agent.sources[source]), reading: $0)
                 }
             }
         }

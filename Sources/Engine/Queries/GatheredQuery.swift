@@ -1,5 +1,5 @@
-// Queries with a single round: each thread of each host answers for its shards, and the answers are merged. Queries with
-// several rounds, or with pages, have their own functions in `ShardHost`.
+// Queries with a single round: each thread of each host answers for its shards, and the answers are merged. Queries
+// with several rounds, or with pages, have their own functions in `ShardHost`.
 //
 // To add a query, define a type that conforms to this protocol, add it to `Question.gathered`, and write its route.
 

@@ -25,8 +25,8 @@ package struct HostQuery: Hashable, Sendable {
 }
 
 extension HostAddress {
-    /// Parses an IPv4 or IPv6 address, or a MAC address: twelve hexadecimal digits, optionally in groups separated by `:`, `-`
-    /// or `.`.
+    /// Parses an IPv4 or IPv6 address, or a MAC address: twelve hexadecimal digits, optionally in groups separated by
+    /// `:`, `-` or `.`.
     package init(_ text: String) throws(QueryError) {
         if let address = IPAddress(text) {
             self = .ip(address.unmapped)
@@ -47,8 +47,8 @@ package struct HostLocation: Hashable, Sendable {
     package let node: String?
     /// The port's name; see `PortSummary`.
     package let port: String?
-    /// The ifIndex of the aggregate with the port, and the identifier of the system at its other side; nil when the port
-    /// belongs to none.
+    /// The ifIndex of the aggregate with the port, and the identifier of the system at its other side; nil when the
+    /// port belongs to none.
     package let aggregate: UInt32?
     package let partner: String?
 
@@ -93,8 +93,11 @@ extension AgentView {
         let port = port(host.source)
         let aggregate = aggregate(ofSource: host.source)
         var partner: String?
-        if aggregate != nil, case .text(let text)? = reading(of: .partner, source: host.source)?.value { partner = text }
-        return HostLocation(agent: agent.address, host: host, node: port.node, port: port.name, aggregate: aggregate, partner: partner)
+        if aggregate != nil, case .text(let text)? = reading(of: .partner, source: host.source)?.value {
+            partner = text
+        }
+        return HostLocation(
+            agent: agent.address, host: host, node: port.node, port: port.name, aggregate: aggregate, partner: partner)
     }
 }
 

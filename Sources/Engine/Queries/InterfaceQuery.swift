@@ -23,10 +23,13 @@ package struct InterfaceQuery: GatheredQuery {
 
     package func answer(of shards: [Shard], at instant: Instant) -> [AgentInterfaces] {
         shards.views(of: agents, at: instant).map { view in
-            let reported = view.namedInterfaces, known = Set(reported.map(\.ifIndex)), polled = view.polledNames
+            let reported = view.namedInterfaces
+            let known = Set(reported.map(\.ifIndex))
+            let polled = view.polledNames
             let others = (polled?.names ?? [:]).keys.filter { !known.contains($0) }.ordered()
             return AgentInterfaces(
-                agent: view.agent.address, reported: reported, unreported: others.map { NamedInterface($0, name: nil, polled: polled) },
+                agent: view.agent.address, reported: reported,
+                unreported: others.map { NamedInterface($0, name: nil, polled: polled) },
                 isComplete: polled?.names.isEmpty == false || view.deviceState(allPorts: false).pollingInterval > 0)
         }
     }
@@ -49,7 +52,9 @@ extension AgentInterfaces: WireCodable {
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
-        self.init(agent: try reader.value(), reported: try reader.value(), unreported: try reader.value(), isComplete: try reader.value())
+        self.init(
+            agent: try reader.value(), reported: try reader.value(), unreported: try reader.value(),
+            isComplete: try reader.value())
     }
 }
 

@@ -48,7 +48,8 @@ package struct Tally: Hashable, Sendable {
     }
 }
 
-/// The contribution of one or several shards for a measured metric. Merging is commutative and associative, to the last bit.
+/// The contribution of one or several shards for a measured metric. Merging is commutative and associative, to the last
+/// bit.
 package struct MetricPartial: Sendable {
     /// Counts of all values, and of the numbers among them.
     package internal(set) var all = Tally(), numbers = Tally()
@@ -57,14 +58,15 @@ package struct MetricPartial: Sendable {
     /// The value at the smallest place.
     package internal(set) var any: PlacedReading?
     package internal(set) var moments = Moments()
-    /// Numbers strictly between these two, from agents after this one, cannot replace any selected value, which applies to
-    /// most. Initially this excludes nothing.
+    /// Numbers strictly between these two, from agents after this one, cannot replace any selected value, which applies
+    /// to most. Initially this excludes nothing.
     private var between = (least: Double.infinity, most: -Double.infinity, agent: IPAddress(v4: 0))
     let needs: MeasuredMetric.Needs
 
     package init(needs: MeasuredMetric.Needs) { self.needs = needs }
 
-    /// - Parameter source: evaluated only when needed, since names are stored elsewhere than values and rarely in the cache.
+    /// - Parameter source: evaluated only when needed, since names are stored elsewhere than values and rarely in the
+    ///   cache.
     mutating func add(_ reading: Reading, agent: IPAddress, source: @autoclosure () -> SourceName) {
         all.add(reading.arrival)
         if case .number(let number) = reading.value {
@@ -108,7 +110,10 @@ package struct MetricPartial: Sendable {
     }
 
     private mutating func offerMaximum(_ candidate: PlacedReading) {
-        guard let best = maximum else { return maximum = candidate }
+        guard let best = maximum else {
+            maximum = candidate
+            return
+        }
         if best.reading.value < candidate.reading.value
             || best.reading.value == candidate.reading.value && candidate.place < best.place
         {
@@ -117,7 +122,10 @@ package struct MetricPartial: Sendable {
     }
 
     private mutating func offerMinimum(_ candidate: PlacedReading) {
-        guard let best = minimum else { return minimum = candidate }
+        guard let best = minimum else {
+            minimum = candidate
+            return
+        }
         if candidate.reading.value < best.reading.value
             || best.reading.value == candidate.reading.value && candidate.place < best.place
         {

@@ -20,7 +20,9 @@ package struct NamingQuery: GatheredQuery {
     private let agents: AgentSelector
     private let includesNames: Bool
 
-    package init(agents: AgentSelector, includesNames: Bool = false) { (self.agents, self.includesNames) = (agents, includesNames) }
+    package init(agents: AgentSelector, includesNames: Bool = false) {
+        (self.agents, self.includesNames) = (agents, includesNames)
+    }
 
     package static let number: UInt8 = 61
     package static let protocolVersion = 4
@@ -28,7 +30,9 @@ package struct NamingQuery: GatheredQuery {
     package func answer(of shards: [Shard], at instant: Instant) -> [NamingSummary] {
         shards.views(of: agents, at: instant).map { view in
             let polled = view.polledNames
-            var interfaceCount = 0, unpolledCount = 0, unnamed: [UInt32] = []
+            var interfaceCount = 0
+            var unpolledCount = 0
+            var unnamed: [UInt32] = []
             for source in view.agent.sortedSources {
                 guard let ifIndex = view.ifIndex(ofSource: source) else { continue }
                 interfaceCount += 1
@@ -37,7 +41,8 @@ package struct NamingQuery: GatheredQuery {
                 if view.interfaceName(ofSource: source) == nil { unnamed.append(ifIndex) }
             }
             return NamingSummary(
-                agent: view.agent.address, restarts: view.agent.statistics.restarts, firstArrival: view.agent.firstArrival,
+                agent: view.agent.address, restarts: view.agent.statistics.restarts,
+                firstArrival: view.agent.firstArrival,
                 interfaceCount: interfaceCount, unpolledCount: unpolledCount, unnamedCount: unnamed.count,
                 unnamed: Array(unnamed.prefix(5)),
                 names: includesNames ? polled : nil)
@@ -70,7 +75,9 @@ extension NamingSummary: WireCodable {
 
     package init(from reader: inout WireReader) throws(WireError) {
         self.init(
-            agent: try reader.value(), restarts: try reader.value(), firstArrival: try reader.value(), interfaceCount: try reader.value(),
-            unpolledCount: try reader.value(), unnamedCount: try reader.value(), unnamed: try reader.value(), names: try reader.value())
+            agent: try reader.value(), restarts: try reader.value(), firstArrival: try reader.value(),
+            interfaceCount: try reader.value(),
+            unpolledCount: try reader.value(), unnamedCount: try reader.value(), unnamed: try reader.value(),
+            names: try reader.value())
     }
 }

@@ -25,7 +25,8 @@ package struct PollingQuery: GatheredQuery {
 
     package func answer(of shards: [Shard], at instant: Instant) -> [PollingSummary] {
         shards.views(of: agents, at: instant).flatMap { view in
-            view.agent.instances.filter { $0.key.kind == .counter && agents.selects(view, source: $0.source) }.map { instance in
+            view.agent.instances.filter { $0.key.kind == .counter && agents.selects(view, source: $0.source) }.map {
+                instance in
                 PollingSummary(
                     agent: view.agent.address, source: instance.key.dataSource,
                     interfaceName: view.interfaceName(ofSource: instance.source),
@@ -57,7 +58,8 @@ extension PollingSummary: WireCodable {
 
     package init(from reader: inout WireReader) throws(WireError) {
         self.init(
-            agent: try reader.value(), source: try reader.value(), interfaceName: try reader.value(), samples: try reader.unsigned(),
+            agent: try reader.value(), source: try reader.value(), interfaceName: try reader.value(),
+            samples: try reader.unsigned(),
             interval: try reader.value())
     }
 }

@@ -18,7 +18,8 @@ extension PortSummary: WireCodable {
 
     package init(from reader: inout WireReader) throws(WireError) {
         self.init(
-            agent: try reader.value(), ifIndex: try reader.value(), interfaceName: try reader.value(), node: try reader.text(),
+            agent: try reader.value(), ifIndex: try reader.value(), interfaceName: try reader.value(),
+            node: try reader.text(),
             port: try reader.value(), link: try reader.value(), portClass: try reader.value() ? .core : .edge,
             isUp: try reader.value())
     }

@@ -1,5 +1,5 @@
-// The query that matches the agents' interfaces with the ports of the topology. The coordinator combines the two ends of a
-// link: they belong to different agents, which may be on different shards.
+// The query that matches the agents' interfaces with the ports of the topology. The coordinator combines the two ends
+// of a link: they belong to different agents, which may be on different shards.
 
 package import Bytes
 internal import NetworkTopology
@@ -36,12 +36,14 @@ package struct PortQuery: GatheredQuery {
             let ports: [(summary: PortSummary, source: Int)] = view.agent.sortedSources.compactMap { source in
                 guard let ifIndex = view.ifIndex(ofSource: source), let portClass = view.portClass(source),
                     agents.selects(view, source: source),
-                    sampled.contains(source) || view.reading(of: .ifIndex, source: source) != nil || view.hasFlows(source: source)
+                    sampled.contains(source) || view.reading(of: .ifIndex, source: source) != nil
+                        || view.hasFlows(source: source)
                 else { return nil }
                 let port = view.port(source)
                 let summary = PortSummary(
                     agent: view.agent.address, ifIndex: ifIndex, interfaceName: view.interfaceName(ofSource: source),
-                    node: port.node ?? node, port: port.name, link: view.link(source), portClass: portClass, isUp: view.isUp(source))
+                    node: port.node ?? node, port: port.name, link: view.link(source), portClass: portClass,
+                    isUp: view.isUp(source))
                 return (summary, source)
             }
             return view.withoutRenumbered(ports)
@@ -58,9 +60,12 @@ extension AgentView {
     /// Allowance for the jitter of polls. Unit: nanoseconds.
     private static let pollJitter: Int64 = 1_000_000_000
 
-    /// Leaves out ends of links that have missed a poll while another interface reports as the same port: their ifIndex has changed.
+    /// Leaves out ends of links that have missed a poll while another interface reports as the same port: their ifIndex
+    /// has changed.
     fileprivate func withoutRenumbered(_ ports: [(summary: PortSummary, source: Int)]) -> [PortSummary] {
-        let ends = ports.map { port, _ in port.link == nil ? nil : port.port.map { Topology.LinkEnd(node: port.node, port: $0) } }
+        let ends = ports.map { port, _ in
+            port.link == nil ? nil : port.port.map { Topology.LinkEnd(node: port.node, port: $0) }
+        }
         let arrivals = ports.map { reading(of: .ifIndex, source: $0.source)?.arrival ?? 0 }
         let latest = Dictionary(zip(ends, arrivals), uniquingKeysWith: max)
         return ports.indices.filter { index in

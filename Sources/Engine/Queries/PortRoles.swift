@@ -1,5 +1,5 @@
-// The roles by which the aggregation mode `dedup` counts each packet once. The history infers them (`History/Roles`), and a query
-// carries them to the hosts, which share nothing and could not know them.
+// The roles by which the aggregation mode `dedup` counts each packet once. The history infers them (`History/Roles`),
+// and a query carries them to the hosts, which share nothing and could not know them.
 
 package import Bytes
 package import ShardEngine
@@ -33,17 +33,20 @@ package struct PortRoles: Hashable, Sendable {
 }
 
 extension PortRoles.Directions {
-    /// The part of a flow's rate at the port that is not transit traffic, and the share of that part whose role is `edge`; nil if
-    /// there is no such part.
+    /// The part of a flow's rate at the port that is not transit traffic, and the share of that part whose role is
+    /// `edge`; nil if there is no such part.
     func counted(_ value: Double, ingressShare: Double) -> (value: Double, share: Double)? {
-        func share(_ role: PortRole) -> Double { (ingress == role ? ingressShare : 0) + (egress == role ? 1 - ingressShare : 0) }
+        func share(_ role: PortRole) -> Double {
+            (ingress == role ? ingressShare : 0) + (egress == role ? 1 - ingressShare : 0)
+        }
         let counted = share(.edge) + share(.unknown)
         return counted > 0 ? (value * counted, share(.edge) / counted) : nil
     }
 }
 
 extension PortRole {
-    /// The share of the traffic at ports of unknown role, rounded up to three decimal places. Transit traffic is not part of the whole.
+    /// The share of the traffic at ports of unknown role, rounded up to three decimal places. Transit traffic is not
+    /// part of the whole.
     package static func unknownShare(edge: Double, unknown: Double) -> Double {
         unknown > 0 ? min(1, (1000 * unknown / (edge + unknown)).rounded(.up) / 1000) : 0
     }

@@ -1,4 +1,5 @@
-// What tenant filters need to know about ports and cannot read from a single datagram: their names, and which are ends of links.
+// What tenant filters need to know about ports and cannot read from a single datagram: their names, and which are ends
+// of links.
 
 package import Bytes
 package import ShardEngine
@@ -26,17 +27,22 @@ package struct TenantPortQuery: GatheredQuery {
     package func answer(of shards: [Shard], at instant: Instant) -> [TenantPort] {
         let named = Set(namedAgents)
         return shards.views(of: .all, at: instant).flatMap { view -> [TenantPort] in
-            let needsNames = named.contains(view.agent.address), needsCore = includesCorePorts && view.nodeName != nil
+            let needsNames = named.contains(view.agent.address)
+            let needsCore = includesCorePorts && view.nodeName != nil
             guard needsNames || needsCore else { return [] }
             return view.agent.sources.indices.compactMap { source in
                 guard let ifIndex = view.ifIndex(ofSource: source) else { return nil }
-                let name = needsNames ? view.interfaceName(ofSource: source) : nil, isCore = needsCore && view.portClass(source) == .core
-                return name != nil || isCore ? TenantPort(agent: view.agent.address, ifIndex: ifIndex, name: name, isCore: isCore) : nil
+                let name = needsNames ? view.interfaceName(ofSource: source) : nil
+                let isCore = needsCore && view.portClass(source) == .core
+                return name != nil || isCore
+                    ? TenantPort(agent: view.agent.address, ifIndex: ifIndex, name: name, isCore: isCore) : nil
             }
         }
     }
 
-    package func sorted(_ answer: [TenantPort]) -> [TenantPort] { answer.ordered { ($0.agent, $0.ifIndex) < ($1.agent, $1.ifIndex) } }
+    package func sorted(_ answer: [TenantPort]) -> [TenantPort] {
+        answer.ordered { ($0.agent, $0.ifIndex) < ($1.agent, $1.ifIndex) }
+    }
 }
 
 extension TenantPortQuery: WireCodable {
@@ -59,6 +65,8 @@ extension TenantPort: WireCodable {
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
-        self.init(agent: try reader.value(), ifIndex: try reader.value(), name: try reader.value(), isCore: try reader.value())
+        self.init(
+            agent: try reader.value(), ifIndex: try reader.value(), name: try reader.value(), isCore: try reader.value()
+        )
     }
 }

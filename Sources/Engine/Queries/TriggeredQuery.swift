@@ -40,12 +40,14 @@ package struct TriggeredQuery: GatheredQuery {
         shards.views(of: agents, at: instant).flatMap { view in
             view.triggeredThresholds.compactMap { triggered in
                 let threshold = triggered.threshold
-                guard thresholds.isEmpty || thresholds.contains(threshold.name), agents.selects(view, source: triggered.source),
+                guard thresholds.isEmpty || thresholds.contains(threshold.name),
+                    agents.selects(view, source: triggered.source),
                     triggered.isExceeded || !onlyExceeded
                 else { return nil }
                 return TriggeredSource(
                     threshold: threshold.name, metric: threshold.metric,
-                    place: Place(agent: view.agent.address, source: view.agent.sources[triggered.source]), flowKey: triggered.flowKey)
+                    place: Place(agent: view.agent.address, source: view.agent.sources[triggered.source]),
+                    flowKey: triggered.flowKey)
             }
         }
     }
@@ -76,6 +78,8 @@ extension TriggeredSource: WireCodable {
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
-        self.init(threshold: try reader.text(), metric: try reader.text(), place: try reader.value(), flowKey: try reader.value())
+        self.init(
+            threshold: try reader.text(), metric: try reader.text(), place: try reader.value(),
+            flowKey: try reader.value())
     }
 }

@@ -1,5 +1,5 @@
-// The limit for the number of agents in a process, against forged agent addresses, which cost a sender nothing. All shards share
-// it, so it does not depend on their number.
+// The limit for the number of agents in a process, against forged agent addresses, which cost a sender nothing. All
+// shards share it, so it does not depend on their number.
 
 internal import Synchronization
 

@@ -28,7 +28,9 @@ extension [Shard] {
         case .agentsSilentForAMinute: return dropAgents { instant - $0.lastArrival > minute }
         case .smallFlows: return dropSmallFlows(at: instant)
         case .newestAgents:
-            let agents = flatMap { $0.agents.values }.ordered { ($0.firstArrival, $0.address) < ($1.firstArrival, $1.address) }
+            let agents = flatMap { $0.agents.values }.ordered {
+                ($0.firstArrival, $0.address) < ($1.firstArrival, $1.address)
+            }
             let newest = Set(agents.suffix((agents.count + 9) / 10).map(\.address))
             return dropAgents { newest.contains($0.address) }
         }
@@ -81,5 +83,7 @@ extension Shard {
 extension FlowState {
     fileprivate var flowCount: Int { sources.reduce(0) { $0 + table.places(of: $1).count } }
 
-    fileprivate func largest(at instant: Int64) -> Double { sources.compactMap { top(source: $0, at: instant)?.value }.max() ?? 0 }
+    fileprivate func largest(at instant: Int64) -> Double {
+        sources.compactMap { top(source: $0, at: instant)?.value }.max() ?? 0
+    }
 }

@@ -19,7 +19,8 @@ extension Dropped {
 
     package init?(text: String) {
         let words = text.split(separator: ",").map { $0.split(separator: "=") }
-        guard words.count == 2, words.allSatisfy({ $0.count == 2 }), let agents = UInt64(words[0][1]), let flows = UInt64(words[1][1])
+        guard words.count == 2, words.allSatisfy({ $0.count == 2 }), let agents = UInt64(words[0][1]),
+            let flows = UInt64(words[1][1])
         else { return nil }
         self.init(agents: agents, flows: flows)
     }

@@ -1,5 +1,5 @@
-// Flow definitions and thresholds, prepared for shards. A process may have a thousand shards, all with the same thousands of
-// definitions, so the effects of a change are computed once for all of them.
+// Flow definitions and thresholds, prepared for shards. A process may have a thousand shards, all with the same
+// thousands of definitions, so the effects of a change are computed once for all of them.
 
 internal import FlowLanguage
 
@@ -14,7 +14,9 @@ final class InstalledDefinitions: Sendable {
     init(_ flows: FlowList, _ thresholds: [ActiveThreshold], structureCount: Int) {
         self.flows = flows
         self.thresholds = thresholds
-        watch = thresholds.isEmpty ? ThresholdWatch() : ThresholdWatch(thresholds, flows: flows, structureCount: structureCount)
+        watch =
+            thresholds.isEmpty
+            ? ThresholdWatch() : ThresholdWatch(thresholds, flows: flows, structureCount: structureCount)
     }
 }
 
@@ -23,12 +25,14 @@ package final class FlowList: Sendable {
     let all: [ActiveFlow]
     /// Indices by name.
     let places: [String: Int]
-    /// Indices of the definitions that create flow records, and of those that use names, which each shard binds to its own names.
+    /// Indices of the definitions that create flow records, and of those that use names, which each shard binds to its
+    /// own names.
     let logged: [Int], asking: [Int]
 
     package init(_ flows: [ActiveFlow]) {
         all = flows
-        places = Dictionary(flows.enumerated().map { ($0.element.name, $0.offset) }, uniquingKeysWith: { first, _ in first })
+        places = Dictionary(
+            flows.enumerated().map { ($0.element.name, $0.offset) }, uniquingKeysWith: { first, _ in first })
         logged = flows.indices.filter { flows[$0].makesRecords }
         asking = flows.indices.filter { flows[$0].compiled.asksNames }
     }
@@ -63,8 +67,9 @@ struct InstallationChange {
     }
 
     /// Unchanged thresholds keep their states unless their metric starts anew.
-    private static func thresholds(from before: InstalledDefinitions, to after: InstalledDefinitions, begunAnew: Set<String>) -> [Int: Int]?
-    {
+    private static func thresholds(
+        from before: InstalledDefinitions, to after: InstalledDefinitions, begunAnew: Set<String>
+    ) -> [Int: Int]? {
         let isSame = before.thresholds == after.thresholds
         if isSame, !before.thresholds.contains(where: { begunAnew.contains($0.metric) }) { return nil }
         let placesBefore = Dictionary(
@@ -92,7 +97,8 @@ extension [Shard] {
         var last: InstallationChange?
         for shard in self {
             let change =
-                last.flatMap { $0.before === shard.installed ? $0 : nil } ?? InstallationChange(from: shard.installed, to: next(shard))
+                last.flatMap { $0.before === shard.installed ? $0 : nil }
+                ?? InstallationChange(from: shard.installed, to: next(shard))
             shard.put(change)
             last = change
         }

@@ -1,5 +1,5 @@
-// Finds assignments by address, host or name, and by time. Versions of the index share the buckets that have not changed. Unlike
-// `PersistentDictionary` it is fast enough for every sample: a lookup is one binary search.
+// Finds assignments by address, host or name, and by time. Versions of the index share the buckets that have not
+// changed. Unlike `PersistentDictionary` it is fast enough for every sample: a lookup is one binary search.
 
 internal import Bytes
 
@@ -18,7 +18,9 @@ struct ClaimKey: Hashable, Comparable, BitwiseCopyable {
         self.length = UInt8(length)
     }
 
-    init(adapter address: IPAddress) { (high, low, kind) = (address.high, address.low, address.isIPv6 ? .adapterIPv6 : .adapterIPv4) }
+    init(adapter address: IPAddress) {
+        (high, low, kind) = (address.high, address.low, address.isIPv6 ? .adapterIPv6 : .adapterIPv4)
+    }
 
     /// A text is represented by 128 bits of hashes with the secret seed of the process.
     init(_ kind: Kind, _ text: String) {
@@ -26,7 +28,8 @@ struct ClaimKey: Hashable, Comparable, BitwiseCopyable {
         self.kind = kind
     }
 
-    /// These and `matching` have a key in common for equal names, and for a short and a qualified one, but not for two domains.
+    /// These and `matching` have a key in common for equal names, and for a short and a qualified one, but not for two
+    /// domains.
     static func claiming(host: String) -> [ClaimKey] {
         let (full, short) = spellings(of: host)
         return (full == short ? [full] : [full, short + "."]).map { ClaimKey(.host, $0) }
@@ -71,15 +74,21 @@ struct ClaimIndex: Sendable {
     }
 
     /// The workload must have been inserted.
-    mutating func remove(_ workload: Workload, at key: ClaimKey) { buckets[key.bucket].remove(at: position(of: workload, at: key)) }
+    mutating func remove(_ workload: Workload, at key: ClaimKey) {
+        buckets[key.bucket].remove(at: position(of: workload, at: key))
+    }
 
-    /// The later start wins. An assignment without an end does not resume after a later one: its end may never have been reported.
+    /// The later start wins. An assignment without an end does not resume after a later one: its end may never have
+    /// been reported.
     func owner(of key: ClaimKey, at time: Int64) -> Workload? {
         guard !buckets.isEmpty else { return nil }
-        let claims = buckets[key.bucket], latest = claims.partitionPoint { $0.key == key ? $0.start <= time : $0.key < key } - 1
+        let claims = buckets[key.bucket]
+        let latest = claims.partitionPoint { $0.key == key ? $0.start <= time : $0.key < key } - 1
         var index = latest
         while index >= max(0, latest - ClaimIndex.nestedMax), claims[index].key == key {
-            if time < claims[index].end, index == latest || claims[index].workload.canResume { return claims[index].workload }
+            if time < claims[index].end, index == latest || claims[index].workload.canResume {
+                return claims[index].workload
+            }
             index -= 1
         }
         return nil
@@ -88,13 +97,15 @@ struct ClaimIndex: Sendable {
     /// Whether a claim to the key starts after `start`, and not after `time`.
     func isClaimed(_ key: ClaimKey, after start: Int64, through time: Int64) -> Bool {
         guard !buckets.isEmpty else { return false }
-        let claims = buckets[key.bucket], next = claims.partitionPoint { $0.key == key ? $0.start <= start : $0.key < key }
+        let claims = buckets[key.bucket]
+        let next = claims.partitionPoint { $0.key == key ? $0.start <= start : $0.key < key }
         return next < claims.count && claims[next].key == key && claims[next].start <= time
     }
 
     subscript(key: ClaimKey) -> WorkloadTimeline {
         let claims = buckets.isEmpty ? [] : buckets[key.bucket]
-        return WorkloadTimeline(claims: claims[claims.partitionPoint { $0.key < key }..<claims.partitionPoint { $0.key <= key }])
+        return WorkloadTimeline(
+            claims: claims[claims.partitionPoint { $0.key < key }..<claims.partitionPoint { $0.key <= key }])
     }
 
     func claim(after workload: Workload, at key: ClaimKey) -> Claim? {
@@ -104,13 +115,17 @@ struct ClaimIndex: Sendable {
     /// Whether an earlier claim would own the key without that of the workload.
     func supersedesAnother(_ workload: Workload, at key: ClaimKey) -> Bool {
         let earlier = self[key].claims[..<position(of: workload, at: key)].suffix(ClaimIndex.nestedMax)
-        return earlier.contains { $0.end > workload.start && ($0.workload.canResume || $0.workload === earlier.last?.workload) }
+        return earlier.contains {
+            $0.end > workload.start && ($0.workload.canResume || $0.workload === earlier.last?.workload)
+        }
     }
 
     private func position(of workload: Workload, at key: ClaimKey) -> Int {
         buckets[key.bucket].partitionPoint { claim in
             guard claim.key == key else { return claim.key < key }
-            return (claim.start, claim.workload.name, claim.workload.instance) < (workload.start, workload.name, workload.instance)
+            return (claim.start, claim.workload.name, claim.workload.instance) < (
+                workload.start, workload.name, workload.instance
+            )
         }
     }
 }
@@ -133,7 +148,8 @@ extension RandomAccessCollection where Index == Int {
     /// The index of the first element for which `isBefore` is false. It must be false for all later ones too.
     @inline(__always)
     func partitionPoint(_ isBefore: (Element) -> Bool) -> Int {
-        var low = startIndex, high = endIndex
+        var low = startIndex
+        var high = endIndex
         while low < high {
             let middle = (low + high) / 2
             if isBefore(self[middle]) { low = middle + 1 } else { high = middle }

@@ -33,7 +33,8 @@ package final class Workload: Sendable {
     package static let millisecond: Int64 = 1_000_000
 
     package init(
-        name: String, source: Source = .api, instance: String = "", start: Int64, end: Int64? = nil, addresses: [AddressPrefix] = [],
+        name: String, source: Source = .api, instance: String = "", start: Int64, end: Int64? = nil,
+        addresses: [AddressPrefix] = [],
         hosts: [String] = [], labels: [String: String] = [:], isEndInferred: Bool = false
     ) {
         self.name = name
@@ -52,8 +53,12 @@ package final class Workload: Sendable {
     package var labels: [String: String] { sortedLabels.reduce(into: [:]) { $0[$1.name] = $1.value } }
 
     package func label(_ name: String) -> String? { sortedLabels.first { $0.name == name }?.value }
-    package func hasLabel(where matches: (_ value: String) -> Bool) -> Bool { sortedLabels.contains { matches($0.value) } }
-    package func overlaps(_ interval: Range<Int64>) -> Bool { start < interval.upperBound && end ?? .max > interval.lowerBound }
+    package func hasLabel(where matches: (_ value: String) -> Bool) -> Bool {
+        sortedLabels.contains { matches($0.value) }
+    }
+    package func overlaps(_ interval: Range<Int64>) -> Bool {
+        start < interval.upperBound && end ?? .max > interval.lowerBound
+    }
 
     /// A copy that ends at a time, but lasts at least a millisecond.
     package func ending(at time: Int64) -> Workload {
@@ -74,7 +79,9 @@ package final class Workload: Sendable {
 
     /// Its addresses and hosts.
     var claimedKeys: Set<ClaimKey> {
-        Set(addresses.map { source == .adapter ? ClaimKey(adapter: $0.address) : ClaimKey($0) } + hosts.flatMap(ClaimKey.claiming))
+        Set(
+            addresses.map { source == .adapter ? ClaimKey(adapter: $0.address) : ClaimKey($0) }
+                + hosts.flatMap(ClaimKey.claiming))
     }
 }
 
@@ -82,7 +89,8 @@ extension Workload: Equatable {
     package static func == (a: Workload, b: Workload) -> Bool {
         if a === b { return true }
         return (a.name, a.source, a.instance, a.start) == (b.name, b.source, b.instance, b.start) && a.end == b.end
-            && a.addresses == b.addresses && a.hosts == b.hosts && a.sortedLabels == b.sortedLabels && a.isEndInferred == b.isEndInferred
+            && a.addresses == b.addresses && a.hosts == b.hosts && a.sortedLabels == b.sortedLabels
+            && a.isEndInferred == b.isEndInferred
     }
 }
 
@@ -106,12 +114,16 @@ extension Workload: WireCodable {
     package convenience init(from reader: inout WireReader) throws(WireError) {
         var addresses: [AddressPrefix] = []
         for _ in 0..<(try reader.count()) {
-            guard let prefix = AddressPrefix(try reader.value(), length: Int(try reader.byte())) else { throw reader.fault(.badValue) }
+            guard let prefix = AddressPrefix(try reader.value(), length: Int(try reader.byte())) else {
+                throw reader.fault(.badValue)
+            }
             addresses.append(prefix)
         }
         self.init(
-            name: try reader.value(), source: try reader.value(), instance: try reader.value(), start: try reader.value(),
-            end: try reader.value(Int64?.self), addresses: addresses, hosts: try reader.value(), labels: try reader.value(),
+            name: try reader.value(), source: try reader.value(), instance: try reader.value(),
+            start: try reader.value(),
+            end: try reader.value(Int64?.self), addresses: addresses, hosts: try reader.value(),
+            labels: try reader.value(),
             isEndInferred: try reader.value())
     }
 }

@@ -1,5 +1,5 @@
-// Who owned an address or a host, and when. A copy is a snapshot that costs nothing, and two versions are compared in a time
-// proportional to their differences, which is how changes reach the store and the workers.
+// Who owned an address or a host, and when. A copy is a snapshot that costs nothing, and two versions are compared in a
+// time proportional to their differences, which is how changes reach the store and the workers.
 
 package import Bytes
 internal import Synchronization
@@ -35,14 +35,19 @@ package struct WorkloadTable: Sendable {
 
     // MARK: Owners
 
-    /// The most specific assignment wins: that of the address itself, then that of its host, then that of the longest prefix.
+    /// The most specific assignment wins: that of the address itself, then that of its host, then that of the longest
+    /// prefix.
     package func owner(of address: IPAddress, at time: Int64) -> Workload? {
         if let owner = index.owner(of: ClaimKey(address, length: address.bitCount), at: time) { return owner }
-        if hostCount > 0, let adapter = index.owner(of: ClaimKey(adapter: address), at: time), let owner = owner(adapter.hostKeys, time) {
+        if hostCount > 0, let adapter = index.owner(of: ClaimKey(adapter: address), at: time),
+            let owner = owner(adapter.hostKeys, time)
+        {
             return owner
         }
         for length in prefixLengths where length.isIPv6 == address.isIPv6 {
-            if let prefix = AddressPrefix(address, length: length.bits), let owner = index.owner(of: ClaimKey(prefix), at: time) {
+            if let prefix = AddressPrefix(address, length: length.bits),
+                let owner = index.owner(of: ClaimKey(prefix), at: time)
+            {
                 return owner
             }
         }
@@ -52,14 +57,18 @@ package struct WorkloadTable: Sendable {
     /// Case is ignored, and a short name matches a qualified one.
     package func owner(ofHost host: String, at time: Int64) -> Workload? { owner(ClaimKey.matching(host: host), time) }
 
-    package func host(of address: IPAddress, at time: Int64) -> String? { index.owner(of: ClaimKey(adapter: address), at: time)?.name }
+    package func host(of address: IPAddress, at time: Int64) -> String? {
+        index.owner(of: ClaimKey(adapter: address), at: time)?.name
+    }
 
     private func owner(_ hostKeys: [ClaimKey], _ time: Int64) -> Workload? {
         var latest: Workload?
         for key in hostKeys {
             guard let owner = index.owner(of: key, at: time), owner.start > latest?.start ?? .min else { continue }
             // A later assignment may have spelled the host differently.
-            if owner.canResume || !hostKeys.contains(where: { $0 != key && index.isClaimed($0, after: owner.start, through: time) }) {
+            if owner.canResume
+                || !hostKeys.contains(where: { $0 != key && index.isClaimed($0, after: owner.start, through: time) })
+            {
                 latest = owner
             }
         }
@@ -73,12 +82,15 @@ package struct WorkloadTable: Sendable {
     package func timeline(of prefix: AddressPrefix) -> WorkloadTimeline { index[ClaimKey(prefix)] }
     package func timeline(ofAdapter address: IPAddress) -> WorkloadTimeline { index[ClaimKey(adapter: address)] }
 
-    package func isAssigned(host: String) -> Bool { ClaimKey.matching(host: host).contains { !index[$0].claims.isEmpty } }
+    package func isAssigned(host: String) -> Bool {
+        ClaimKey.matching(host: host).contains { !index[$0].claims.isEmpty }
+    }
 
     /// From the first start to the last end of the assignments that have hosts.
     package var hostInterval: Range<Int64>? {
         guard hostCount > 0 else { return nil }
-        var start = Int64.max, end = Int64.min
+        var start = Int64.max
+        var end = Int64.min
         forEachClaim { if $0.key.kind == .host { (start, end) = (min(start, $0.start), max(end, $0.end)) } }
         return start < end ? start..<end : nil
     }
@@ -87,7 +99,8 @@ package struct WorkloadTable: Sendable {
     package func hostAddresses(of workload: Workload) -> [[IPAddress]] {
         guard !workload.hosts.isEmpty else { return [] }
         var found: [ClaimKey: [IPAddress]] = [:]
-        for adapter in adapters where adapter.start < workload.end ?? .max && effectiveEnd(of: adapter) > workload.start {
+        for adapter in adapters where adapter.start < workload.end ?? .max && effectiveEnd(of: adapter) > workload.start
+        {
             for key in adapter.hostKeys { found[key, default: []] += adapter.addresses.map(\.address) }
         }
         return workload.hosts.map { Set(ClaimKey.claiming(host: $0).flatMap { found[$0] ?? [] }).ordered() }
@@ -150,7 +163,9 @@ package struct WorkloadTable: Sendable {
         for prefix in workload.addresses where prefix.length < prefix.address.bitCount {
             let known = prefixLengths.firstIndex { $0.isIPv6 == prefix.address.isIPv6 && $0.bits == prefix.length }
             let slot = known ?? prefixLengths.partitionPoint { $0.bits > prefix.length }
-            if known == nil { prefixLengths.insert(PrefixLength(isIPv6: prefix.address.isIPv6, bits: prefix.length), at: slot) }
+            if known == nil {
+                prefixLengths.insert(PrefixLength(isIPv6: prefix.address.isIPv6, bits: prefix.length), at: slot)
+            }
             prefixLengths[slot].count += sign
             if prefixLengths[slot].count == 0 { prefixLengths.remove(at: slot) }
         }

@@ -11,7 +11,9 @@ package struct WorkloadUpdate: Sendable {
 
     /// At least one.
     package static func messages(from old: WorkloadTable, to new: WorkloadTable) -> [WorkloadUpdate] {
-        var messages: [WorkloadUpdate] = [], message = WorkloadUpdate(), byteCount = 0
+        var messages: [WorkloadUpdate] = []
+        var message = WorkloadUpdate()
+        var byteCount = 0
         for id in new.changedIDs(since: old) {
             let workload = new[id]
             if let workload { message.inserted.append(workload) } else { message.removed.append(id) }

@@ -1,5 +1,5 @@
-// The cache behind the key function `dns:`: which names are known, and which addresses are to be looked up. The caller has the
-// resolver, the clock and the lock.
+// The cache behind the key function `dns:`: which names are known, and which addresses are to be looked up. The caller
+// has the resolver, the clock and the lock.
 //
 // Anybody who sends packets through the network chooses the addresses, so everything has a limit: cached names, waiting
 // addresses, pending lookups. An address that finds no room is looked up when it is seen again.
@@ -36,8 +36,8 @@ package struct ReverseNameCache {
     private static let lifetime: Int64 = 600_000_000_000, retryPause: Int64 = 60_000_000_000
 
     private let limits: Limits
-    /// The cache has two generations. When the young one is full it replaces the old one, whose names are dropped unless they
-    /// were used since. O(1) whatever addresses come.
+    /// The cache has two generations. When the young one is full it replaces the old one, whose names are dropped
+    /// unless they were used since. O(1) whatever addresses come.
     private var young: [IPAddress: Entry] = [:]
     private var old: [IPAddress: Entry] = [:]
     private var waiting: [IPAddress] = []

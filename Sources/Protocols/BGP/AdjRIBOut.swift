@@ -1,5 +1,5 @@
-// The Adj-RIB-Out of one neighbor: what is to be advertised to it, and what has been. Only the difference is ever sent, so a neighbor that
-// stops reading costs no memory and receives the current state afterwards.
+// The Adj-RIB-Out of one neighbor: what is to be advertised to it, and what has been. Only the difference is ever sent,
+// so a neighbor that stops reading costs no memory and receives the current state afterwards.
 
 internal import Bytes
 
@@ -51,7 +51,9 @@ package struct AdjRIBOut: Sendable {
             return .refused("held back, because the neighbor resets the session when it receives this rule")
         }
         guard let families else { return .noSession }
-        guard families.contains(nlri.family) else { return .refused("the neighbor has not negotiated \(nlri.family.rawValue)") }
+        guard families.contains(nlri.family) else {
+            return .refused("the neighbor has not negotiated \(nlri.family.rawValue)")
+        }
         if let other = exportSet.attributes[nlri], other != announcement.attributes {
             return .refused("another definition has the same \(nlri.family.isFlowSpec ? "match" : "prefix")")
         }
@@ -93,7 +95,9 @@ package struct AdjRIBOut: Sendable {
         guard let families else { return [] }
         probation.tick(now: now)
         guard !changed.isEmpty || !unfinished.isEmpty else { return [] }
-        var withdrawn: [Announcement.NLRI] = [], announced: [Announcement] = [], postponed: Set<Announcement.NLRI> = []
+        var withdrawn: [Announcement.NLRI] = []
+        var announced: [Announcement] = []
+        var postponed: Set<Announcement.NLRI> = []
         for nlri in changed where families.contains(nlri.family) {
             let attributes = probation.heldBack.contains(nlri) ? nil : exportSet.attributes[nlri]
             guard attributes != advertised[nlri] else { continue }

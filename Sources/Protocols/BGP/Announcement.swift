@@ -58,7 +58,9 @@ package struct RouteAttributes: Hashable, Sendable {
 
         package init(parts: [UInt32]) { self.parts = parts }
 
-        package static func < (a: LargeCommunity, b: LargeCommunity) -> Bool { a.parts.lexicographicallyPrecedes(b.parts) }
+        package static func < (a: LargeCommunity, b: LargeCommunity) -> Bool {
+            a.parts.lexicographicallyPrecedes(b.parts)
+        }
     }
 
     package var origin = Origin.igp
@@ -93,13 +95,16 @@ extension RouteAttributes {
     /// Attribute type codes.
     enum Code {
         static let origin: UInt8 = 1, path: UInt8 = 2, nextHop: UInt8 = 3, med: UInt8 = 4, localPreference: UInt8 = 5
-        static let atomicAggregate: UInt8 = 6, aggregator: UInt8 = 7, communities: UInt8 = 8, originator: UInt8 = 9, clusters: UInt8 = 10
-        static let reachable: UInt8 = 14, unreachable: UInt8 = 15, extendedCommunities: UInt8 = 16, fourOctetPath: UInt8 = 17
+        static let atomicAggregate: UInt8 = 6, aggregator: UInt8 = 7, communities: UInt8 = 8, originator: UInt8 = 9,
+            clusters: UInt8 = 10
+        static let reachable: UInt8 = 14, unreachable: UInt8 = 15, extendedCommunities: UInt8 = 16,
+            fourOctetPath: UInt8 = 17
         static let fourOctetAggregator: UInt8 = 18, ipv6ExtendedCommunities: UInt8 = 25, largeCommunities: UInt8 = 32
     }
 
     private enum Flags {
-        static let wellKnown: UInt8 = 0x40, optional: UInt8 = 0x80, optionalTransitive: UInt8 = 0xC0, extendedLength: UInt8 = 0x10
+        static let wellKnown: UInt8 = 0x40, optional: UInt8 = 0x80, optionalTransitive: UInt8 = 0xC0,
+            extendedLength: UInt8 = 0x10
     }
 
     private static let localPreferenceStandard: UInt32 = 100

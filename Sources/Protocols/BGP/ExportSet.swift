@@ -1,5 +1,5 @@
-// The routes and rules for all neighbors with the same limits. Computed once for all of them, since a rule may have to reach many routers
-// within milliseconds.
+// The routes and rules for all neighbors with the same limits. Computed once for all of them, since a rule may have to
+// reach many routers within milliseconds.
 
 internal import Bytes
 
@@ -9,7 +9,9 @@ package final class ExportSet: Sendable {
         let routesMax: Int
         let rulesMax: Int
 
-        package init(_ definition: NeighborDefinition) { (routesMax, rulesMax) = (definition.routesMax, definition.rulesMax) }
+        package init(_ definition: NeighborDefinition) {
+            (routesMax, rulesMax) = (definition.routesMax, definition.rulesMax)
+        }
     }
 
     let attributes: PersistentDictionary<Announcement.NLRI, RouteAttributes>
@@ -36,7 +38,8 @@ package final class ExportSet: Sendable {
         }
 
         func refusal(of nlri: Announcement.NLRI) -> String {
-            let isRule = nlri.family.isFlowSpec, max = (isRule ? limits?.rulesMax : limits?.routesMax) ?? 0
+            let isRule = nlri.family.isFlowSpec
+            let max = (isRule ? limits?.rulesMax : limits?.routesMax) ?? 0
             return "exceeds the neighbor's limit of \(max) \(isRule ? "rules" : "routes")"
         }
     }
@@ -55,8 +58,10 @@ package final class ExportSet: Sendable {
 
     /// - Parameter announcements: the most important first.
     package convenience init(_ announcements: [Announcement], _ limits: Limits) {
-        var attributes: [Announcement.NLRI: RouteAttributes] = [:], refused: [Announcement.NLRI: String] = [:]
-        var contested: Set<Announcement.NLRI> = [], room = Headroom(limits)
+        var attributes: [Announcement.NLRI: RouteAttributes] = [:]
+        var refused: [Announcement.NLRI: String] = [:]
+        var contested: Set<Announcement.NLRI> = []
+        var room = Headroom(limits)
         for announcement in announcements {
             let nlri = announcement.nlri
             guard attributes[nlri] == nil else {
@@ -64,15 +69,21 @@ package final class ExportSet: Sendable {
                 continue
             }
             room[nlri] -= 1
-            if room[nlri] < 0 { refused[nlri] = room.refusal(of: nlri) } else { attributes[nlri] = announcement.attributes }
+            if room[nlri] < 0 {
+                refused[nlri] = room.refusal(of: nlri)
+            } else {
+                attributes[nlri] = announcement.attributes
+            }
         }
         self.init(PersistentDictionary(attributes), refused: refused, contested: contested, room)
     }
 
     /// The set after a change, at a cost proportional to the change.
-    /// - Returns: nil if the result depends on the precedence among all announcements, so that it must be computed from them.
+    /// - Returns: nil if the result depends on the precedence among all announcements, so that it must be computed from
+    ///   them.
     package func replacing(_ removed: [Announcement], by added: [Announcement]) -> ExportSet? {
-        var attributes = attributes, room = room
+        var attributes = attributes
+        var room = room
         for nlri in removed.map(\.nlri) {
             guard self.room[nlri] >= 0, !contested.contains(nlri) else { return nil }
             attributes[nlri] = nil
@@ -95,5 +106,7 @@ package final class ExportSet: Sendable {
     }
 
     /// The NLRIs in which another set differs.
-    package func difference(to other: ExportSet) -> Set<Announcement.NLRI> { Set(other.attributes.changedKeys(since: attributes)) }
+    package func difference(to other: ExportSet) -> Set<Announcement.NLRI> {
+        Set(other.attributes.changedKeys(since: attributes))
+    }
 }

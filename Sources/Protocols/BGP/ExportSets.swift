@@ -1,4 +1,5 @@
-// The export sets of all neighbors. Neighbors with the same limits and offers share one, and a change of the offers updates each set once.
+// The export sets of all neighbors. Neighbors with the same limits and offers share one, and a change of the offers
+// updates each set once.
 
 package import Bytes
 
@@ -25,8 +26,10 @@ package struct ExportSets: Sendable {
     package mutating func update(
         to new: PersistentDictionary<String, RoutingPlan.Offer>, neighbors: [String: NeighborDefinition]
     ) -> [String: ExportSet] {
-        let changed = new.changedKeys(since: offers), before = sets
-        let removed = changed.compactMap { offers[$0] }, added = changed.compactMap { new[$0] }
+        let changed = new.changedKeys(since: offers)
+        let before = sets
+        let removed = changed.compactMap { offers[$0] }
+        let added = changed.compactMap { new[$0] }
         for name in added.flatMap(\.neighbors) { mentions[name, default: 0] += 1 }
         for name in removed.flatMap(\.neighbors) { mentions[name] = mentions[name].flatMap { $0 > 1 ? $0 - 1 : nil } }
         (offers, sets) = (new, [:])

@@ -1,4 +1,5 @@
-// Reads a message of a neighbour from front to back. A length in it is a claim: it is checked against the bytes that are there.
+// Reads a message of a neighbour from front to back. A length in it is a claim: it is checked against the bytes that
+// are there.
 
 internal import Bytes
 
@@ -38,12 +39,14 @@ struct MessageReader {
 
     /// As many bytes as a prefix of `length` bits needs, which is at most the length of an address.
     mutating func prefix(_ length: Int, isIPv6: Bool) throws(Truncated) -> AddressPrefix? {
-        var high: UInt64 = 0, low: UInt64 = 0
+        var high: UInt64 = 0
+        var low: UInt64 = 0
         for place in 0..<(length + 7) / 8 {
             let byte = UInt64(try uint8())
             if place < 8 { high |= byte << UInt64(56 - 8 * place) } else { low |= byte << UInt64(120 - 8 * place) }
         }
-        return AddressPrefix(isIPv6 ? IPAddress(v6High: high, low: low) : IPAddress(v4: UInt32(high >> 32)), length: length)
+        return AddressPrefix(
+            isIPv6 ? IPAddress(v6High: high, low: low) : IPAddress(v4: UInt32(high >> 32)), length: length)
     }
 
     /// A reader of the next `count` bytes, which are read here with that.
@@ -57,12 +60,18 @@ struct MessageReader {
 extension [UInt8] {
     /// High byte first.
     mutating func append<Value: FixedWidthInteger>(bigEndian value: Value) {
-        for shift in stride(from: Value.bitWidth - 8, through: 0, by: -8) { append(UInt8(truncatingIfNeeded: value >> Value(shift))) }
+        for shift in stride(from: Value.bitWidth - 8, through: 0, by: -8) {
+            append(UInt8(truncatingIfNeeded: value >> Value(shift)))
+        }
     }
 
     mutating func append(_ address: IPAddress) {
         if address.isIPv6 { append(bigEndian: address.high) }
-        if address.isIPv6 { append(bigEndian: address.low) } else { append(bigEndian: UInt32(truncatingIfNeeded: address.low)) }
+        if address.isIPv6 {
+            append(bigEndian: address.low)
+        } else {
+            append(bigEndian: UInt32(truncatingIfNeeded: address.low))
+        }
     }
 
     /// As routes name destinations: the length in bits, then as many bytes as that needs (RFC 4271 section 4.3).

@@ -43,12 +43,15 @@ extension Neighbor {
     package func status(now: Double) -> NeighborStatus {
         let session = established.flatMap { connections[$0]?.session }
         return NeighborStatus(
-            state: state, seconds: max(0, now - since), reason: reason, sessionCount: sessionCount, system: session?.peer?.asn,
+            state: state, seconds: max(0, now - since), reason: reason, sessionCount: sessionCount,
+            system: session?.peer?.asn,
             identifier: session?.peer?.identifier, families: Family.allCases.filter(families.contains),
-            advertisedRoutes: ribOut.advertisedCount(flowSpec: false), advertisedRules: ribOut.advertisedCount(flowSpec: true),
+            advertisedRoutes: ribOut.advertisedCount(flowSpec: false),
+            advertisedRules: ribOut.advertisedCount(flowSpec: true),
             refusedCount: ribOut.refusedCount,
             announcedCount: session?.announcedCount ?? 0, withdrawnCount: session?.withdrawnCount ?? 0,
-            routesAdvertisedTotal: ribOut.routesAdvertisedTotal, routesWithdrawnTotal: ribOut.routesWithdrawnTotal, table: table?.status)
+            routesAdvertisedTotal: ribOut.routesAdvertisedTotal, routesWithdrawnTotal: ribOut.routesWithdrawnTotal,
+            table: table?.status)
     }
 
     private var state: String {

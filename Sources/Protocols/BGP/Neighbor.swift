@@ -58,8 +58,8 @@ package struct Neighbor: Sendable {
     /// RFC 9687 section 3.1
     private static let blockedSecondsMax = 480.0
 
-    /// How long stale routes are retained after the session has ended: packets still follow them if only the session is down.
-    /// Unit: seconds.
+    /// How long stale routes are retained after the session has ended: packets still follow them if only the session is
+    /// down. Unit: seconds.
     private static let staleSecondsMax = 600.0
 
     package init(_ definition: NeighborDefinition) { self.definition = definition }
@@ -75,14 +75,20 @@ package struct Neighbor: Sendable {
     /// A TCP connection was established.
     /// - Parameters:
     ///   - local: the address of this end.
-    ///   - isRestarting: whether this program has started so recently that the neighbour may still retain the routes of its predecessor.
-    package mutating func connected(_ id: ConnectionID, isOutgoing: Bool, local: IPAddress, isRestarting: Bool, now: Double) {
+    ///   - isRestarting: whether this program has started so recently that the neighbour may still retain the routes of
+    ///     its predecessor.
+    package mutating func connected(
+        _ id: ConnectionID, isOutgoing: Bool, local: IPAddress, isRestarting: Bool, now: Double
+    ) {
         if isOutgoing { isConnecting = false }
         guard connections.count < Neighbor.connectionsMax else { return actions.append(.close(id)) }
-        let identifier = definition.routerID ?? UInt32(truncatingIfNeeded: local.isIPv6 ? local.stableHash | 1 : local.low)
+        let identifier =
+            definition.routerID ?? UInt32(truncatingIfNeeded: local.isIPv6 ? local.stableHash | 1 : local.low)
         let terms = SessionTerms(
-            localASN: definition.localASN, routerID: identifier, peerASN: definition.system, holdTime: definition.holdTime,
-            families: definition.families, acceptsAddPath: definition.acceptsAddPath, restartTime: definition.restartTime,
+            localASN: definition.localASN, routerID: identifier, peerASN: definition.system,
+            holdTime: definition.holdTime,
+            families: definition.families, acceptsAddPath: definition.acceptsAddPath,
+            restartTime: definition.restartTime,
             isRestarting: isRestarting)
         var session = Session(terms, now: now)
         session.keepRoutes(table != nil, again: false)
@@ -108,7 +114,9 @@ package struct Neighbor: Sendable {
     package mutating func disconnected(_ id: ConnectionID, _ why: String, now: Double) {
         guard let connection = connections.removeValue(forKey: id) else { return }
         let isEarly = connection.session.peer == nil
-        end(id, isEarly ? "\(why) before sending OPEN; check that the router has this address as a neighbor" : why, isReset: true, now: now)
+        end(
+            id, isEarly ? "\(why) before sending OPEN; check that the router has this address as a neighbor" : why,
+            isReset: true, now: now)
     }
 
     package mutating func setWritable(_ isWritable: Bool, _ id: ConnectionID, now: Double) {
@@ -190,8 +198,12 @@ package struct Neighbor: Sendable {
     private mutating func settle(_ id: ConnectionID, now: Double) {
         guard let connection = connections[id] else { return }
         if connection.session.phase == .established, established != id { begin(id, now: now) }
-        if established == id, connection.session.phase == .established, connection.blockedSince == nil { advertise(id, now: now) }
-        guard let output = connections[id]?.session.output, !output.isEmpty || connection.session.isClosed else { return }
+        if established == id, connection.session.phase == .established, connection.blockedSince == nil {
+            advertise(id, now: now)
+        }
+        guard let output = connections[id]?.session.output, !output.isEmpty || connection.session.isClosed else {
+            return
+        }
         connections[id]?.session.output = []
         if !output.isEmpty { actions.append(.send(id, output)) }
         guard case .closed(let why) = connection.session.phase else { return }
@@ -275,7 +287,8 @@ package struct Neighbor: Sendable {
             } else if connection.session.phase == .established {
                 connections[id]?.session.close(.collision)
             } else {
-                // The side with the larger router ID retains the connection that it opened; of two from one side the older one is dead.
+                // The side with the larger router ID retains the connection that it opened; of two from one side the
+                // older one is dead.
                 let keepsOutgoing = new.session.terms.routerID > peer.identifier
                 let isNewKept = new.isOutgoing == keepsOutgoing || new.isOutgoing == connection.isOutgoing
                 connections[isNewKept ? other : id]?.session.close(.collision)
@@ -286,7 +299,9 @@ package struct Neighbor: Sendable {
 }
 
 extension Session.Reason {
-    fileprivate var isUpdateError: Bool { if case .received(let notification) = self { notification.code == 3 } else { false } }
+    fileprivate var isUpdateError: Bool {
+        if case .received(let notification) = self { notification.code == 3 } else { false }
+    }
 
     var description: String {
         switch self {

@@ -14,7 +14,9 @@ package struct Notification: Error, Hashable, Sendable {
 
     // RFC 4271 section 6.1 and 6.2
     static let notSynchronized = Notification(1, 1)
-    static func badLength(_ length: Int) -> Notification { Notification(1, 2, [UInt8(length >> 8 & 255), UInt8(length & 255)]) }
+    static func badLength(_ length: Int) -> Notification {
+        Notification(1, 2, [UInt8(length >> 8 & 255), UInt8(length & 255)])
+    }
     static func badType(_ type: UInt8) -> Notification { Notification(1, 3, [type]) }
     static let malformedOpen = Notification(2, 0)
     static let unsupportedVersion = Notification(2, 1, [0, 4])
@@ -46,9 +48,11 @@ package struct Notification: Error, Hashable, Sendable {
 
     /// The shutdown communication (RFC 9003).
     private var communication: String? {
-        guard code == 6, subcode == 2 || subcode == 4, let length = data.first, length > 0, data.count > Int(length) else { return nil }
+        guard code == 6, subcode == 2 || subcode == 4, let length = data.first, length > 0, data.count > Int(length)
+        else { return nil }
         let text = String(decoding: data[1...Int(length)], as: UTF8.self)
-        return String(String.UnicodeScalarView(text.unicodeScalars.map { $0.value < 0x20 || $0.value == 0x7F ? " " : $0 }))
+        return String(
+            String.UnicodeScalarView(text.unicodeScalars.map { $0.value < 0x20 || $0.value == 0x7F ? " " : $0 }))
     }
 
     /// By code and subcode; subcode 0 for all others of the code.
@@ -60,7 +64,8 @@ package struct Notification: Error, Hashable, Sendable {
         0x0204: "unsupported optional parameter", 0x0205: "authentication failed", 0x0206: "unacceptable hold time",
         0x0207: "unsupported capability",
         0x0300: "UPDATE message error", 0x0301: "malformed attribute list",
-        0x0302: "unrecognized well-known attribute", 0x0303: "missing well-known attribute", 0x0304: "attribute flags error",
+        0x0302: "unrecognized well-known attribute", 0x0303: "missing well-known attribute",
+        0x0304: "attribute flags error",
         0x0305: "attribute length error", 0x0306: "invalid ORIGIN attribute", 0x0308: "invalid NEXT_HOP attribute",
         0x0309: "optional attribute error", 0x030A: "invalid network field", 0x030B: "malformed AS_PATH",
         0x0400: "hold timer expired",

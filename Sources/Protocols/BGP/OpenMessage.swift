@@ -31,7 +31,8 @@ struct OpenMessage: Equatable {
     static let placeholder: UInt16 = 23456
 
     private enum Capability {
-        static let families: UInt8 = 1, routeRefresh: UInt8 = 2, gracefulRestart: UInt8 = 64, fourOctetNumbers: UInt8 = 65
+        static let families: UInt8 = 1, routeRefresh: UInt8 = 2, gracefulRestart: UInt8 = 64,
+            fourOctetNumbers: UInt8 = 65
         static let paths: UInt8 = 69
     }
 
@@ -93,7 +94,8 @@ struct OpenMessage: Equatable {
             var reader = MessageReader(body)
             guard try reader.uint8() == 4 else { throw Truncated() }
             self.init(
-                asn: UInt32(try reader.uint16()), holdTime: try reader.uint16(), identifier: try reader.uint32(), families: [])
+                asn: UInt32(try reader.uint16()), holdTime: try reader.uint16(), identifier: try reader.uint32(),
+                families: [])
             (hasFourOctetNumbers, hasRouteRefresh) = (false, false)
             var length = Int(try reader.uint8())
             // Longer parameters than 255 octets (RFC 9072) have another type there and the length after it.
@@ -138,12 +140,15 @@ struct OpenMessage: Equatable {
                 let number = try value.uint16()
                 let subsequent = try value.uint8()
                 let flags = try value.uint8()
-                guard flags & 0x80 != 0, let family = Family(addressFamily: number, subsequent: subsequent) else { continue }
+                guard flags & 0x80 != 0, let family = Family(addressFamily: number, subsequent: subsequent) else {
+                    continue
+                }
                 restart?.families.insert(family)
             }
         case Capability.paths:
             while value.left >= 4 {
-                let family = Family(addressFamily: try value.uint16(), subsequent: try value.uint8()), does = try value.uint8()
+                let family = Family(addressFamily: try value.uint16(), subsequent: try value.uint8())
+                let does = try value.uint8()
                 guard let family, (1...3).contains(does) else { continue }
                 if does & OpenMessage.takes != 0 { pathTakingFamilies.insert(family) }
                 if does & OpenMessage.sends != 0 { pathSendingFamilies.insert(family) }

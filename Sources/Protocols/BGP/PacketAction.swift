@@ -15,10 +15,14 @@ package enum PacketAction: String, CaseIterable, Sendable {
 
     /// Adds the action to a rule's attributes.
     /// - Parameter codePoint: the DSCP of a name such as `af11`.
-    package func add(_ text: String, to attributes: inout RouteAttributes, codePoint: (String) -> UInt8?) throws(RuleError) {
+    package func add(_ text: String, to attributes: inout RouteAttributes, codePoint: (String) -> UInt8?)
+        throws(RuleError)
+    {
         switch self {
         case .rate:
-            guard let rate = Float(text), rate.isFinite, rate >= 0 else { throw RuleError("expected a rate in bytes/s, or 0 to discard") }
+            guard let rate = Float(text), rate.isFinite, rate >= 0 else {
+                throw RuleError("expected a rate in bytes/s, or 0 to discard")
+            }
             attributes.extendedCommunities.insert(0x8006 << 48 | UInt64(rate.bitPattern))
         case .marking:
             guard let mark = UInt8(text) ?? codePoint(text), mark < 64 else {
@@ -28,7 +32,9 @@ package enum PacketAction: String, CaseIterable, Sendable {
         case .sampling:
             // The last bit lets the rules after this one have the packet, too.
             let actions: [String: UInt64] = ["none": 0, "continue": 1, "sample": 2, "sampleandcontinue": 3]
-            guard let action = actions[text] else { throw RuleError("expected none, continue, sample or sampleandcontinue") }
+            guard let action = actions[text] else {
+                throw RuleError("expected none, continue, sample or sampleandcontinue")
+            }
             attributes.extendedCommunities.insert(0x8007 << 48 | action)
         case .redirectAS:
             let (system, number) = try PacketAction.pair(text, UInt16.self, UInt32.self, example: "65000:100")

@@ -1,5 +1,5 @@
-// Which packets a rule is for: the components of a flow specification (RFC 8955 section 4.2, RFC 8956 section 3) and the texts that
-// people write for them, which are those of sFlow-RT.
+// Which packets a rule is for: the components of a flow specification (RFC 8955 section 4.2, RFC 8956 section 3) and
+// the texts that people write for them, which are those of sFlow-RT.
 
 internal import Bytes
 
@@ -13,7 +13,8 @@ package struct RuleError: Error, Hashable, Sendable {
 package struct PacketMatch: Hashable, Sendable {
     /// In the order in which they are encoded; the raw value is the one on the wire.
     package enum Component: UInt8, CaseIterable, Sendable {
-        case destination = 1, source, `protocol`, port, destinationPort, sourcePort, icmpType, icmpCode, tcpFlags, length, dscp, fragment
+        case destination = 1
+        case source, `protocol`, port, destinationPort, sourcePort, icmpType, icmpCode, tcpFlags, length, dscp, fragment
 
         package var name: String {
             switch self {
@@ -86,8 +87,12 @@ package struct PacketMatch: Hashable, Sendable {
             conditions[component] = try Condition(text, for: component, isIPv6: isIPv6)
             return
         }
-        guard let prefix = AddressPrefix(text) else { throw RuleError("expected a prefix such as 198.51.100.0/24 or 2001:db8::/32") }
-        guard prefix.address.isIPv6 == isIPv6 else { throw RuleError("expected an IPv\(isIPv6 ? 6 : 4) prefix, like the rest of the rule") }
+        guard let prefix = AddressPrefix(text) else {
+            throw RuleError("expected a prefix such as 198.51.100.0/24 or 2001:db8::/32")
+        }
+        guard prefix.address.isIPv6 == isIPv6 else {
+            throw RuleError("expected an IPv\(isIPv6 ? 6 : 4) prefix, like the rest of the rule")
+        }
         prefixes[component] = prefix
     }
 
@@ -105,7 +110,8 @@ package struct PacketMatch: Hashable, Sendable {
                 condition.encode(for: component, into: &bytes)
             }
         }
-        let length = bytes.count < 240 ? [UInt8(bytes.count)] : [0xF0 | UInt8(bytes.count >> 8), UInt8(bytes.count & 255)]
+        let length =
+            bytes.count < 240 ? [UInt8(bytes.count)] : [0xF0 | UInt8(bytes.count >> 8), UInt8(bytes.count & 255)]
         return length + bytes
     }
 
@@ -122,9 +128,12 @@ package struct PacketMatch: Hashable, Sendable {
         /// All twelve components with as many comparisons stay below the 4095 bytes that a rule may have.
         private static let comparisonsMax = 64
         private static let operators: [(text: String, operation: UInt8)] = [
-            ("<=", less | equal), (">=", greater | equal), ("!=", less | greater), ("=", equal), ("<", less), (">", greater),
+            ("<=", less | equal), (">=", greater | equal), ("!=", less | greater), ("=", equal), ("<", less),
+            (">", greater),
         ]
-        private static let bitOperators: [(text: String, operation: UInt8)] = [("!=", not | all), ("=", all), ("!", not)]
+        private static let bitOperators: [(text: String, operation: UInt8)] = [
+            ("!=", not | all), ("=", all), ("!", not),
+        ]
 
         private var comparisons: [Comparison] = []
 
@@ -134,13 +143,19 @@ package struct PacketMatch: Hashable, Sendable {
             for (index, term) in terms.enumerated() {
                 let bare = term.filter { $0 != " " }
                 let isDangling =
-                    index > 0 && bare.first.map("|,".contains) ?? true || index < terms.count - 1 && bare.last.map("|,".contains) ?? true
-                guard !isDangling else { throw RuleError("& needs a comparison on each side, as in \(Condition.example(of: component))") }
+                    index > 0 && bare.first.map("|,".contains) ?? true
+                    || index < terms.count - 1 && bare.last.map("|,".contains) ?? true
+                guard !isDangling else {
+                    throw RuleError("& needs a comparison on each side, as in \(Condition.example(of: component))")
+                }
                 for (position, part) in term.split(whereSeparator: { "|, ".contains($0) }).enumerated() {
-                    comparisons.append(try Condition.comparison(part, isJoined: index > 0 && position == 0, component, isIPv6))
+                    comparisons.append(
+                        try Condition.comparison(part, isJoined: index > 0 && position == 0, component, isIPv6))
                 }
             }
-            guard !comparisons.isEmpty else { throw RuleError("expected a comparison such as \(Condition.example(of: component))") }
+            guard !comparisons.isEmpty else {
+                throw RuleError("expected a comparison such as \(Condition.example(of: component))")
+            }
             guard comparisons.count <= Condition.comparisonsMax else {
                 throw RuleError("has more than \(Condition.comparisonsMax) comparisons")
             }
@@ -150,7 +165,9 @@ package struct PacketMatch: Hashable, Sendable {
 
         func encodedCount(for component: Component) -> Int { plain(for: component).count }
 
-        private static func example(of component: Component) -> String { component.letters == nil ? "=17 or >=1024&<2048" : "=S" }
+        private static func example(of component: Component) -> String {
+            component.letters == nil ? "=17 or >=1024&<2048" : "=S"
+        }
 
         private static func comparison(
             _ text: Substring, isJoined: Bool, _ component: Component, _ isIPv6: Bool
@@ -159,12 +176,20 @@ package struct PacketMatch: Hashable, Sendable {
             let found = (isBits ? bitOperators : operators).first { text.hasPrefix($0.text) }
             let rest = text.dropFirst(found?.text.count ?? 0)
             guard let value = Condition.value(rest, component), value <= component.valueMax else {
-                let expected = component.letters.map { "letters of \(String($0.keys.ordered()))" } ?? "a number up to \(component.valueMax)"
+                let expected =
+                    component.letters.map { "letters of \(String($0.keys.ordered()))" }
+                    ?? "a number up to \(component.valueMax)"
                 throw RuleError(
-                    "\"\(text.prefix(40))\": expected \(expected), after one of \((isBits ? bitOperators : operators).map(\.text))")
+                    """
+                    \"\(text.prefix(40))\": expected \(expected), after one of \
+                    \((isBits ? bitOperators : operators).map(\.text))
+                    """
+                )
             }
             // Routers do not fragment IPv6, so a packet cannot ask them not to (RFC 8956 section 3.7).
-            guard !(isIPv6 && component == .fragment && value & 1 != 0) else { throw RuleError("IPv6 has no don't-fragment bit (D)") }
+            guard !(isIPv6 && component == .fragment && value & 1 != 0) else {
+                throw RuleError("IPv6 has no don't-fragment bit (D)")
+            }
             return Comparison(isJoined: isJoined, operation: found?.operation ?? (isBits ? 0 : equal), value: value)
         }
 
@@ -190,12 +215,16 @@ package struct PacketMatch: Hashable, Sendable {
             }
         }
 
-        /// What holds for the same values without `!=` of numbers, at which some routers end the session: `!=53` is `<=52|>=54`.
+        /// What holds for the same values without `!=` of numbers, at which some routers end the session: `!=53` is
+        /// `<=52|>=54`.
         private func plain(for component: Component) -> [Comparison] {
-            guard component.letters == nil, comparisons.contains(where: { $0.operation == Condition.less | Condition.greater }) else {
+            guard component.letters == nil,
+                comparisons.contains(where: { $0.operation == Condition.less | Condition.greater })
+            else {
                 return comparisons
             }
-            var plain: [Comparison] = [], first: UInt16?
+            var plain: [Comparison] = []
+            var first: UInt16?
             for value in 0...component.valueMax {
                 let holds = holds(for: value, isBits: false)
                 if holds, first == nil { first = value }
@@ -207,10 +236,12 @@ package struct PacketMatch: Hashable, Sendable {
                     continue
                 }
                 if start > 0 || end == component.valueMax {
-                    plain.append(Comparison(isJoined: false, operation: Condition.greater | Condition.equal, value: start))
+                    plain.append(
+                        Comparison(isJoined: false, operation: Condition.greater | Condition.equal, value: start))
                 }
                 if end < component.valueMax {
-                    plain.append(Comparison(isJoined: start > 0, operation: Condition.less | Condition.equal, value: end))
+                    plain.append(
+                        Comparison(isJoined: start > 0, operation: Condition.less | Condition.equal, value: end))
                 }
             }
             return plain.isEmpty ? [Comparison(isJoined: false, operation: Condition.less, value: 0)] : plain
@@ -221,9 +252,11 @@ package struct PacketMatch: Hashable, Sendable {
         }
 
         private func holds(for value: UInt16, isBits: Bool) -> Bool {
-            var holds = false, isChoice = true
+            var holds = false
+            var isChoice = true
             for (place, comparison) in comparisons.enumerated() {
-                let holdsHere = isBits ? Condition.holdsOfBits(comparison, value) : Condition.holdsOfNumbers(comparison, value)
+                let holdsHere =
+                    isBits ? Condition.holdsOfBits(comparison, value) : Condition.holdsOfNumbers(comparison, value)
                 isChoice = comparison.isJoined ? isChoice && holdsHere : holdsHere
                 let isLastOfChoice = place == comparisons.count - 1 || !comparisons[place + 1].isJoined
                 if isLastOfChoice { holds = holds || isChoice }

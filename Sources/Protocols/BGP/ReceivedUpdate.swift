@@ -1,5 +1,5 @@
-// Parses UPDATE messages with the error handling of RFC 7606: a malformed attribute withdraws its routes, and resets the session only if
-// the NLRI cannot be parsed.
+// Parses UPDATE messages with the error handling of RFC 7606: a malformed attribute withdraws its routes, and resets
+// the session only if the NLRI cannot be parsed.
 
 internal import Bytes
 
@@ -34,7 +34,9 @@ struct ReceivedUpdate: Equatable {
     }
 
     init(body: [UInt8], _ terms: Terms) throws(Notification) {
-        var message = MessageReader(body), withdrawn: MessageReader, block: MessageReader
+        var message = MessageReader(body)
+        var withdrawn: MessageReader
+        var block: MessageReader
         do throws(Truncated) {
             withdrawn = try message.part(Int(try message.uint16()))
             block = try message.part(Int(try message.uint16()))
@@ -47,7 +49,8 @@ struct ReceivedUpdate: Equatable {
         var missing: Set<UInt8> = announcedCount > 0 ? [RouteAttributes.Code.nextHop] : []
         var seen: Set<UInt8> = []
         for attribute in splitAttributes(&block) {
-            let isReachability = [RouteAttributes.Code.reachable, RouteAttributes.Code.unreachable].contains(attribute.code)
+            let isReachability = [RouteAttributes.Code.reachable, RouteAttributes.Code.unreachable].contains(
+                attribute.code)
             guard seen.insert(attribute.code).inserted else {
                 // If another attribute is repeated, the first one counts (RFC 7606 section 3 g).
                 guard !isReachability else { throw .malformedAttributes }
@@ -87,7 +90,8 @@ struct ReceivedUpdate: Equatable {
     /// RFC 4760 section 3 and 4
     private mutating func takeReachability(_ attribute: Attribute, _ terms: Terms) throws(Notification) {
         var value = attribute.value
-        let isReachable = attribute.code == RouteAttributes.Code.reachable, family: Family?
+        let isReachable = attribute.code == RouteAttributes.Code.reachable
+        let family: Family?
         do throws(Truncated) {
             family = Family(addressFamily: try value.uint16(), subsequent: try value.uint8())
             if isReachable {
@@ -119,12 +123,15 @@ struct ReceivedUpdate: Equatable {
                 let path = hasPaths ? try reader.uint32() : 0
                 let length = Int(try reader.uint8())
                 if family.isFlowSpec {
-                    // Lengths from 240 on have two bytes, of which the first begins with four ones (RFC 8955 section 4.1).
+                    // Lengths from 240 on have two bytes, of which the first begins with four ones (RFC 8955 section
+                    // 4.1).
                     try reader.skip(length < 240 ? length : (length & 15) << 8 | Int(try reader.uint8()))
                 } else {
                     guard length <= (family.isIPv6 ? 128 : 32) else { throw Truncated() }
                     if terms.keepsRoutes {
-                        if let prefix = try reader.prefix(length, isIPv6: family.isIPv6) { found(RoutedPrefix(prefix, path: path)) }
+                        if let prefix = try reader.prefix(length, isIPv6: family.isIPv6) {
+                            found(RoutedPrefix(prefix, path: path))
+                        }
                     } else {
                         try reader.skip((length + 7) / 8)
                     }
@@ -140,7 +147,9 @@ struct ReceivedUpdate: Equatable {
     // MARK: Attributes
 
     private mutating func check(_ attribute: Attribute, _ terms: Terms) throws(Notification) {
-        let code = attribute.code, length = attribute.value.left, isOptional = attribute.flags & 0x80 != 0
+        let code = attribute.code
+        let length = attribute.value.left
+        let isOptional = attribute.flags & 0x80 != 0
         let isPossible: Bool
         switch code {
         case RouteAttributes.Code.origin: isPossible = !isOptional && length == 1 && attribute.value.rest[0] <= 2

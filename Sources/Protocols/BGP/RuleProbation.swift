@@ -1,7 +1,9 @@
-// Finds a FlowSpec rule at which a neighbor resets the session. Otherwise one such rule would cost it all other rules, again and again.
+// Finds a FlowSpec rule at which a neighbor resets the session. Otherwise one such rule would cost it all other rules,
+// again and again.
 //
-// A rule is proven when the session survives it for two seconds. From the second consecutive reset on, unproven rules are sent in batches whose
-// size halves with each reset. A rule that was alone in its batch at two resets is held back until its definition changes.
+// A rule is proven when the session survives it for two seconds. From the second consecutive reset on, unproven rules
+// are sent in batches whose size halves with each reset. A rule that was alone in its batch at two resets is held back
+// until its definition changes.
 
 struct RuleProbation: Sendable {
     private(set) var heldBack: Set<Announcement.NLRI> = []

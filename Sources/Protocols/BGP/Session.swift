@@ -1,5 +1,5 @@
-// One connection with a neighbour, from the first message to the last (RFC 4271 section 8, without the parts that make connections).
-// Bytes and times come in; bytes to send and facts go out.
+// One connection with a neighbour, from the first message to the last (RFC 4271 section 8, without the parts that make
+// connections). Bytes and times come in; bytes to send and facts go out.
 
 internal import Bytes
 
@@ -135,7 +135,8 @@ struct Session {
         case (.established, .update): try takeUpdate(frame.body)
         case (.established, .routeRefresh):
             // RFC 7313 adds kinds of this message. Without an agreement on them, only the plain one counts.
-            let family = Family(addressFamily: UInt16(frame.body[0]) << 8 | UInt16(frame.body[1]), subsequent: frame.body[3])
+            let family = Family(
+                addressFamily: UInt16(frame.body[0]) << 8 | UInt16(frame.body[1]), subsequent: frame.body[3])
             if let family, families.contains(family) { refreshes.insert(family) }
         case (.openSent, _): throw .unexpectedMessage(in: 1)
         case (.openConfirm, _): throw .unexpectedMessage(in: 2)
@@ -164,8 +165,10 @@ struct Session {
             body: body,
             .init(
                 families: families,
-                pathFamilies: terms.acceptsAddPath ? families.filter { !$0.isFlowSpec }.intersection(peer?.pathSendingFamilies ?? []) : [],
-                isInternal: capabilities.isInternal, hasFourOctetNumbers: capabilities.hasFourOctetNumbers, keepsRoutes: keepsRoutes))
+                pathFamilies: terms.acceptsAddPath
+                    ? families.filter { !$0.isFlowSpec }.intersection(peer?.pathSendingFamilies ?? []) : [],
+                isInternal: capabilities.isInternal, hasFourOctetNumbers: capabilities.hasFourOctetNumbers,
+                keepsRoutes: keepsRoutes))
         announcedCount += update.announcedCount
         withdrawnCount += update.withdrawnCount
         if let fault = update.fault { self.fault = fault }

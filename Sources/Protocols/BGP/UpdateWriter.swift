@@ -12,13 +12,15 @@ struct UpdateWriter {
 
     /// Whether an announcement fits into a message at all.
     static func fits(_ announcement: Announcement, for capabilities: PeerCapabilities) -> Bool {
-        overhead + announcement.nlri.bytes.count + announcement.attributes.encoded(for: capabilities).count <= Message.bytesMax
+        overhead + announcement.nlri.bytes.count + announcement.attributes.encoded(for: capabilities).count
+            <= Message.bytesMax
     }
 
     mutating func withdraw(_ nlris: [Announcement.NLRI]) {
         for (family, nlris) in Dictionary(grouping: nlris, by: \.family) {
             for part in parts(of: nlris, bytesMax: Message.bytesMax - UpdateWriter.overhead) {
-                family == .ipv4 ? write(withdrawn: part, attributes: [], reachable: []) : write(unreachable: part, family)
+                family == .ipv4
+                    ? write(withdrawn: part, attributes: [], reachable: []) : write(unreachable: part, family)
             }
         }
     }
@@ -36,14 +38,18 @@ struct UpdateWriter {
                 value.append(nextHop)
                 attributes.append(attribute: RouteAttributes.Code.nextHop, flags: 0x40, value)
             }
-            for part in parts(of: members.map(\.nlri), bytesMax: Message.bytesMax - UpdateWriter.overhead - attributes.count) {
+            for part in parts(
+                of: members.map(\.nlri), bytesMax: Message.bytesMax - UpdateWriter.overhead - attributes.count)
+            {
                 guard group.family != .ipv4 else {
                     write(withdrawn: [], attributes: attributes, reachable: part)
                     continue
                 }
                 var value = UpdateWriter.head(group.family)
                 var nextHop: [UInt8] = []
-                for address in [group.attributes.nextHop, group.attributes.linkLocalNextHop] { if let address { nextHop.append(address) } }
+                for address in [group.attributes.nextHop, group.attributes.linkLocalNextHop] {
+                    if let address { nextHop.append(address) }
+                }
                 value += [UInt8(nextHop.count)] + nextHop + [0] + part
                 var all: [UInt8] = []
                 all.append(attribute: RouteAttributes.Code.reachable, flags: 0x80, value)

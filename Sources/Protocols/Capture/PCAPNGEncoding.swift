@@ -1,4 +1,5 @@
-// Writes captures in the pcapng format, which has nanoseconds and comments. Big-endian; layouts: see `CaptureFile+PCAPNG.swift`.
+// Writes captures in the pcapng format, which has nanoseconds and comments. Big-endian; layouts: see
+// `CaptureFile+PCAPNG.swift`.
 
 internal import Bytes
 

@@ -43,7 +43,9 @@ package enum PacketKind: Hashable, Sendable, CustomStringConvertible {
             case nil: self = .udp(port: min(source, destination))
             }
         } catch {
-            self = error == .linkType ? .link(frame.linkType) : .ethernet(type: NetworkHeader.etherType(frame.linkType, bytes))
+            self =
+                error == .linkType
+                ? .link(frame.linkType) : .ethernet(type: NetworkHeader.etherType(frame.linkType, bytes))
         }
     }
 
@@ -62,18 +64,21 @@ package enum PacketKind: Hashable, Sendable, CustomStringConvertible {
     }
 
     private static let etherTypes: [UInt16: String] = [
-        0x0800: "malformed IPv4", 0x86DD: "malformed IPv6", 0x0806: "ARP", 0x8847: "MPLS", 0x8863: "PPPoE", 0x8864: "PPPoE",
+        0x0800: "malformed IPv4", 0x86DD: "malformed IPv6", 0x0806: "ARP", 0x8847: "MPLS", 0x8863: "PPPoE",
+        0x8864: "PPPoE",
         0x8809: "LACP", 0x888E: "IEEE 802.1X", 0x88CC: "LLDP", 0x88E5: "MACsec",
     ]
     private static let protocols: [UInt8: String] = [
-        1: "ICMP", 2: "IGMP", 6: "TCP fragments", 17: "UDP fragments", 47: "GRE", 50: "IPsec (ESP)", 58: "ICMPv6", 89: "OSPF",
+        1: "ICMP", 2: "IGMP", 6: "TCP fragments", 17: "UDP fragments", 47: "GRE", 50: "IPsec (ESP)", 58: "ICMPv6",
+        89: "OSPF",
         112: "VRRP", 132: "SCTP",
     ]
 }
 
 extension PacketKind.FlowProtocol: CustomStringConvertible {
-    /// Recognises the protocol by the first bytes of the payload. Counts and lengths must be plausible, too, since any 16 bits
-    /// could be a version number. Sources: RFC 3954, section 5.1; RFC 7011, section 3.1; sFlow version 5, section 5.
+    /// Recognises the protocol by the first bytes of the payload. Counts and lengths must be plausible, too, since any
+    /// 16 bits could be a version number. Sources: RFC 3954, section 5.1; RFC 7011, section 3.1; sFlow version 5,
+    /// section 5.
     /// - Parameter start: offset of the payload, directly behind the UDP header.
     init?(_ bytes: RawSpan, at start: Int) {
         guard let head = try? bytes.uint32(at: start), let length = try? bytes.uint16(at: start - 4) else { return nil }

@@ -1,5 +1,5 @@
-// Weir's HTTP client, on libcurl: for webhooks, scripts, cluster stores and the commands that query a server. Each client has its own
-// threads and connections, so that the requests of one never wait for those of another.
+// Weir's HTTP client, on libcurl: for webhooks, scripts, cluster stores and the commands that query a server. Each
+// client has its own threads and connections, so that the requests of one never wait for those of another.
 
 internal import CCurl
 internal import Datagrams
@@ -16,7 +16,9 @@ package final class OutboundHTTPClient: Sendable {
     /// Further requests wait for a thread, except direct ones.
     private static let threadsMax = 32
 
-    private static let loadError: String? = ccurl_load().map { "libcurl is required: apt-get install libcurl4 (\(String(cString: $0)))" }
+    private static let loadError: String? = ccurl_load().map {
+        "libcurl is required: apt-get install libcurl4 (\(String(cString: $0)))"
+    }
 
     /// A proxy could not reach this machine's loopback interface.
     private static let noProxy: String = {
@@ -27,9 +29,11 @@ package final class OutboundHTTPClient: Sendable {
     /// - Parameters:
     ///   - authoritiesFile: CA certificates in PEM; nil for `SSL_CERT_FILE` and `SSL_CERT_DIR`, or else the system's.
     ///   - addsToSystemRoots: whether `authoritiesFile` adds to those instead of replacing them.
-    ///   - isDirect: for a server of the same installation. Each request is sent at once and only once, without a proxy or redirects.
+    ///   - isDirect: for a server of the same installation. Each request is sent at once and only once, without a proxy
+    ///     or redirects.
     package init(
-        authoritiesFile: String? = nil, addsToSystemRoots: Bool = false, certificate: (path: String, keyPath: String)? = nil,
+        authoritiesFile: String? = nil, addsToSystemRoots: Bool = false,
+        certificate: (path: String, keyPath: String)? = nil,
         isDirect: Bool = false
     ) throws(OutboundError) {
         if let error = OutboundHTTPClient.loadError { throw OutboundError(.other, error) }
@@ -47,7 +51,9 @@ package final class OutboundHTTPClient: Sendable {
             background.threads += 1
             return true
         }
-        if needsThread { startThread(named: "weir-http") { while let job = self.nextJob() { job.finish(self.perform(job)) } } }
+        if needsThread {
+            startThread(named: "weir-http") { while let job = self.nextJob() { job.finish(self.perform(job)) } }
+        }
         return try await transfer.result().get()
     }
 
@@ -63,7 +69,9 @@ package final class OutboundHTTPClient: Sendable {
         guard ["http://", "https://"].contains(where: request.url.lowercased().hasPrefix) else {
             return .failure(OutboundError(.other, "expected http://… or https://…", of: request))
         }
-        guard request.hasValidHead else { return .failure(OutboundError(.other, "invalid method or header field", of: request)) }
+        guard request.hasValidHead else {
+            return .failure(OutboundError(.other, "invalid method or header field", of: request))
+        }
         let session = idleSessions.withLock { $0.popLast() } ?? Session()
         defer { idleSessions.withLock { if $0.count < OutboundHTTPClient.threadsMax { $0.append(session) } } }
         prepare(session.handle, for: request)
@@ -71,13 +79,17 @@ package final class OutboundHTTPClient: Sendable {
     }
 
     private func prepare(_ handle: OpaquePointer?, for request: OutboundRequest) {
-        ccurl_begin(handle, request.url, max(1, Int(request.timeout * 1000)), isDirect ? "*" : OutboundHTTPClient.noProxy)
+        ccurl_begin(
+            handle, request.url, max(1, Int(request.timeout * 1000)), isDirect ? "*" : OutboundHTTPClient.noProxy)
         ccurl_set_method(handle, request.method, request.body, request.body.count)
         if isDirect { ccurl_set_direct(handle) }
         if !request.followsRedirects { ccurl_disable_redirects(handle) }
         // For libcurl, `NAME;` is an empty field, and `NAME:` suppresses one of its own.
-        for (name, value) in request.sentHeaders { ccurl_add_header(handle, value.isEmpty ? "\(name);" : "\(name): \(value)") }
-        for name in ["content-type", "expect"] where !request.headers.contains(where: { $0.name.lowercased() == name }) {
+        for (name, value) in request.sentHeaders {
+            ccurl_add_header(handle, value.isEmpty ? "\(name);" : "\(name): \(value)")
+        }
+        for name in ["content-type", "expect"] where !request.headers.contains(where: { $0.name.lowercased() == name })
+        {
             ccurl_add_header(handle, "\(name):")
         }
         let files = tlsFiles.contents()
@@ -86,7 +98,9 @@ package final class OutboundHTTPClient: Sendable {
             if addsToSystemRoots { pem += [0x0A] + TLSFiles.systemRoots(file: variable("SSL_CERT_FILE")) }
             ccurl_set_authorities(handle, pem, pem.count, !addsToSystemRoots)
         }
-        if let pem = files.certificate, let key = files.key { ccurl_set_certificate(handle, pem, pem.count, key, key.count) }
+        if let pem = files.certificate, let key = files.key {
+            ccurl_set_certificate(handle, pem, pem.count, key, key.count)
+        }
     }
 
     /// nil ends the calling thread.
@@ -107,4 +121,6 @@ private final class Session: Sendable {
     deinit { ccurl_free(handle) }
 }
 
-private func variable(_ name: String) -> String? { getenv(name).flatMap { $0.pointee == 0 ? nil : String(cString: $0) } }
+private func variable(_ name: String) -> String? {
+    getenv(name).flatMap { $0.pointee == 0 ? nil : String(cString: $0) }
+}

@@ -1,8 +1,8 @@
 // Requests to other servers, their responses and errors.
 
 package struct OutboundRequest: Sendable {
-    /// The highest role that a Weir server grants the request, whatever its credentials and source address. Any URL may lead back to
-    /// this server: under another name, through a proxy or by a redirect.
+    /// The highest role that a Weir server grants the request, whatever its credentials and source address. Any URL may
+    /// lead back to this server: under another name, through a proxy or by a redirect.
     package enum RoleLimit: String, Sendable { case write, protect }
 
     /// May contain `USER:PASSWORD@`.
@@ -21,9 +21,11 @@ package struct OutboundRequest: Sendable {
 
     /// `Caller.roleLimitHeader` of the API.
     private static let roleLimitHeader = "weir-role-limit"
-    /// With a wrong length, the body would be read as a second request, which has no role limit. Proxies remove the fields that
-    /// `Connection` names.
-    private static let reservedHeaders: Set = [roleLimitHeader, "content-length", "transfer-encoding", "connection", "upgrade"]
+    /// With a wrong length, the body would be read as a second request, which has no role limit. Proxies remove the
+    /// fields that `Connection` names.
+    private static let reservedHeaders: Set = [
+        roleLimitHeader, "content-length", "transfer-encoding", "connection", "upgrade",
+    ]
 
     package init(_ url: String, method: String, timeout: Double, responseBytesMax: Int?) {
         self.url = url
@@ -45,7 +47,8 @@ package struct OutboundRequest: Sendable {
             + headers.filter { !OutboundRequest.reservedHeaders.contains($0.name.lowercased()) }
     }
 
-    /// libcurl sends these as they are, so that a line break would start another header field. The body of a CONNECT is not HTTP.
+    /// libcurl sends these as they are, so that a line break would start another header field. The body of a CONNECT is
+    /// not HTTP.
     var hasValidHead: Bool {
         // For libcurl, a semicolon ends a name too.
         func isToken(_ text: String) -> Bool {

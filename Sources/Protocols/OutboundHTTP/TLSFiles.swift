@@ -1,4 +1,5 @@
-// The CA certificates and the client certificate of an HTTP client. Kubernetes or an operator may replace their files at any time.
+// The CA certificates and the client certificate of an HTTP client. Kubernetes or an operator may replace their files
+// at any time.
 
 private import COpenSSL
 private import DataFiles
@@ -37,11 +38,15 @@ final class TLSFiles: Sendable {
 
     /// The contents of `file`, or else of the system's CA bundle.
     static func systemRoots(file: String?) -> [UInt8] {
-        let bundles = ["/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem"]
+        let bundles = [
+            "/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem",
+        ]
         return (file.map { [$0] } ?? bundles).lazy.compactMap(bytes).first ?? []
     }
 
-    private static func bytes(_ path: String) -> [UInt8]? { try? Descriptor.file(path: path).readAll(sizeMax: fileBytesMax) }
+    private static func bytes(_ path: String) -> [UInt8]? {
+        try? Descriptor.file(path: path).readAll(sizeMax: fileBytesMax)
+    }
 
     private func read() -> Contents {
         let bytes = TLSFiles.bytes
@@ -64,7 +69,8 @@ final class TLSFiles: Sendable {
         // Without this function, OpenSSL would prompt for a passphrase.
         SSL_CTX_set_default_passwd_cb(context) { _, _, _, _ in -1 }
         guard SSL_CTX_use_PrivateKey_file(context, certificate.keyPath, SSL_FILETYPE_PEM) == 1 else {
-            return "cannot load the private key \(certificate.keyPath): expected a readable PEM file without a passphrase"
+            return
+                "cannot load the private key \(certificate.keyPath): expected a readable PEM file without a passphrase"
         }
         guard SSL_CTX_use_certificate_chain_file(context, certificate.path) == 1 else {
             return "cannot load the client certificate \(certificate.path): expected a readable PEM file"

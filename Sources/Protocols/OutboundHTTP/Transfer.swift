@@ -33,7 +33,8 @@ final class Transfer: Sendable {
         let outcome = ccurl_perform(handle, Reader.receive, Unmanaged.passUnretained(reader).toOpaque())
         if let failure = reader.failure { return .failure(OutboundError(failure.reason, failure.cause, of: request)) }
         guard outcome == ccurl_done || reader.isSufficient else {
-            let reason: OutboundError.Reason = outcome == ccurl_timed_out ? .timeout : outcome == ccurl_tls_failed ? .tls : .other
+            let reason: OutboundError.Reason =
+                outcome == ccurl_timed_out ? .timeout : outcome == ccurl_tls_failed ? .tls : .other
             return .failure(OutboundError(reason, String(cString: ccurl_error(handle)), of: request))
         }
         reader.response.status = ccurl_status(handle)
@@ -68,19 +69,24 @@ final class Transfer: Sendable {
             return reader.failure == nil && !reader.isSufficient && !reader.transfer.isCancelled
         }
 
-        /// The server may have executed the first attempt. A repeated compare-and-swap would then report a conflict with itself.
+        /// The server may have executed the first attempt. A repeated compare-and-swap would then report a conflict
+        /// with itself.
         private func noteSending() {
-            if wasSent, !transfer.maySendAgain { failure = (.other, "the server closed the connection without a response") }
+            if wasSent, !transfer.maySendAgain {
+                failure = (.other, "the server closed the connection without a response")
+            }
             wasSent = true
         }
 
         private func append(body bytes: UnsafeRawBufferPointer) {
             guard let limit = transfer.request.responseBytesMax else {
                 if isError { response.body += bytes.prefix(Reader.errorBytesMax - response.body.count) }
-                return isSufficient = !isError || response.body.count == Reader.errorBytesMax
+                isSufficient = !isError || response.body.count == Reader.errorBytesMax
+                return
             }
             guard bytes.count <= limit - response.body.count else {
-                return failure = (.tooLarge, "the response is larger than \(limit) bytes")
+                failure = (.tooLarge, "the response is larger than \(limit) bytes")
+                return
             }
             response.body += bytes
             isSufficient = transfer.request.isSufficient?(response.body) ?? false
@@ -94,10 +100,13 @@ final class Transfer: Sendable {
                 isError = line.drop { $0 != 0x20 }.dropFirst().first.map("45".utf8.contains) ?? false
             } else if let colon = line.firstIndex(of: UInt8(ascii: ":")) {
                 let value = line[colon...].dropFirst().drop { $0 == 0x20 || $0 == 0x09 }
-                response.headers.append((String(decoding: line[..<colon], as: UTF8.self), String(decoding: value, as: UTF8.self)))
+                response.headers.append(
+                    (String(decoding: line[..<colon], as: UTF8.self), String(decoding: value, as: UTF8.self)))
             }
             headBytes += bytes.count
-            if headBytes > Reader.headBytesMax { failure = (.tooLarge, "the response header is larger than \(Reader.headBytesMax) bytes") }
+            if headBytes > Reader.headBytesMax {
+                failure = (.tooLarge, "the response header is larger than \(Reader.headBytesMax) bytes")
+            }
         }
     }
 }

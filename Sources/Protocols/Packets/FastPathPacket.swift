@@ -1,6 +1,7 @@
-// Plain packets, which nearly all samples are: Ethernet, at most one VLAN tag, IP without options, TCP or UDP without a tunnel, all
-// within the sampled bytes. Their headers have known places, so a few comparisons tell everything about them, and a stack is
-// only written for those who ask for it. The result equals that of the general steps in the other files; a test compares both.
+// Plain packets, which nearly all samples are: Ethernet, at most one VLAN tag, IP without options, TCP or UDP without a
+// tunnel, all within the sampled bytes. Their headers have known places, so a few comparisons tell everything about
+// them, and a stack is only written for those who ask for it. The result equals that of the general steps in the other
+// files; a test compares both.
 
 public import Bytes
 
@@ -24,7 +25,8 @@ public struct FastPathShape: Hashable, Sendable, BitwiseCopyable {
     @inlinable
     public var kinds: LayerKindSet {
         LayerKindSet(.ethernet).union(isTagged ? LayerKindSet(.vlan) : []).union(LayerKindSet(isIPv6 ? .ipv6 : .ipv4))
-            .union(LayerKindSet(isUDP ? .udp : .tcp)).union(hasPayloadLayer ? LayerKindSet(number < 16 ? .dns : .infinibandBTH) : [])
+            .union(LayerKindSet(isUDP ? .udp : .tcp)).union(
+                hasPayloadLayer ? LayerKindSet(number < 16 ? .dns : .infinibandBTH) : [])
     }
 }
 
@@ -47,10 +49,13 @@ public struct FastPathPacket: Sendable, BitwiseCopyable {
         guard header.byteCount >= FastPathPacket.headerBytesMin else { return nil }
         do throws(OutOfBounds) {
             var type = try header.uint16(at: 12)
-            let isTagged = type == 0x8100, network = isTagged ? 18 : 14
+            let isTagged = type == 0x8100
+            let network = isTagged ? 18 : 14
             if isTagged { type = try header.uint16(at: 16) }
-            let start = try header.uint64(at: network), isIPv6 = type == 0x86DD
-            let number: UInt8, headerBytes: Int
+            let start = try header.uint64(at: network)
+            let isIPv6 = type == 0x86DD
+            let number: UInt8
+            let headerBytes: Int
             if isIPv6 {
                 guard start >> 60 == 6 else { return nil }
                 headerBytes = 40
@@ -72,7 +77,8 @@ public struct FastPathPacket: Sendable, BitwiseCopyable {
             if number == 17, let layer = UDPPort.layer(ports: try header.uint32(at: transport)) {
                 // The layer exists if its first byte is within all lengths.
                 guard allowsPayloadLayer, layer == .dns || layer == .infinibandBTH,
-                    min(ipBytes - headerBytes, header.byteCount - transport, Int(try header.uint16(at: transport + 4))) > length
+                    min(ipBytes - headerBytes, header.byteCount - transport, Int(try header.uint16(at: transport + 4)))
+                        > length
                 else { return nil }
                 payload = layer == .dns ? 8 : 16
             }
@@ -103,7 +109,8 @@ public struct FastPathPacket: Sendable, BitwiseCopyable {
     @inlinable
     @inline(__always)
     package func frameBytes(frameLength: UInt32, capturedLength: Int) -> UInt64 {
-        let reported = Int(frameLength), implied = shape.networkOffset + ipBytes + 4
+        let reported = Int(frameLength)
+        let implied = shape.networkOffset + ipBytes + 4
         if reported != 0, reported + 4 >= capturedLength, reported + 22 >= implied { return UInt64(frameLength) }
         return correctedFrameBytes(frameLength, capturedLength)
     }
@@ -132,6 +139,7 @@ extension LayerStack {
     @inline(__always)
     private func record(_ kind: LayerKind, _ offset: Int, _ length: Int) {
         // Exact: headers of a plain packet end within the first 512 bytes.
-        append(Layer(kind: kind, offset: UInt16(truncatingIfNeeded: offset), length: UInt16(truncatingIfNeeded: length)))
+        append(
+            Layer(kind: kind, offset: UInt16(truncatingIfNeeded: offset), length: UInt16(truncatingIfNeeded: length)))
     }
 }

@@ -1,11 +1,14 @@
-// Packet trimming: instead of dropping a packet, a congested switch forwards its start. It shortens the outer IP length, and leaves
-// the UDP length unchanged.
+// Packet trimming: instead of dropping a packet, a congested switch forwards its start. It shortens the outer IP
+// length, and leaves the UDP length unchanged.
 import Bytes
 
 extension LayerStack {
-    /// Whether the first UDP datagram extends beyond an IP packet around it. nil without UDP, and where the lengths prove nothing.
+    /// Whether the first UDP datagram extends beyond an IP packet around it. nil without UDP, and where the lengths
+    /// prove nothing.
     package func isTrimmed(in header: RawSpan) -> Bool? {
-        guard let udp = index(of: LayerKindSet(.udp)), let udpLength = layers[udp].uint16(at: 4, in: header) else { return nil }
+        guard let udp = index(of: LayerKindSet(.udp)), let udpLength = layers[udp].uint16(at: 4, in: header) else {
+            return nil
+        }
         var ipEnd: Int?
         for index in 0..<udp {
             let layer = layers[index]

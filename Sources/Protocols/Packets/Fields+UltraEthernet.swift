@@ -2,7 +2,9 @@
 import Bytes
 
 extension LayerStack {
-    package func uetPrologue(in header: RawSpan) -> UETPrologue? { uint16(.ultraEthernet, 0, at: 0, in: header).flatMap(UETPrologue.init) }
+    package func uetPrologue(in header: RawSpan) -> UETPrologue? {
+        uint16(.ultraEthernet, 0, at: 0, in: header).flatMap(UETPrologue.init)
+    }
 
     /// The packet sequence number: the cumulative one in an ACK, and the packet ID with idempotent delivery.
     package func uetSequenceNumber(in header: RawSpan) -> UInt32? {
@@ -29,7 +31,8 @@ extension LayerStack {
 
     /// 6 bits; nil for requests.
     package func uetReturnCode(in header: RawSpan) -> UInt8? {
-        guard let prologue = uetPrologue(in: header), !prologue.isSemanticRequest, let offset = prologue.semanticOffset else { return nil }
+        guard let prologue = uetPrologue(in: header), !prologue.isSemanticRequest, let offset = prologue.semanticOffset
+        else { return nil }
         return uint8(.ultraEthernet, 0, at: offset + 1, in: header).map { $0 & 0x3F }
     }
 

@@ -1,5 +1,5 @@
-// Kinds of floods: what their packets have in common. The same tells a flood from other traffic to its target, and a router which packets
-// to stop.
+// Kinds of floods: what their packets have in common. The same tells a flood from other traffic to its target, and a
+// router which packets to stop.
 
 internal import Bytes
 
@@ -32,9 +32,12 @@ package enum FloodKind: Hashable, Sendable {
 
     /// Services that answer with far more than they are asked, by their UDP ports.
     package static let amplifiers: [UInt16: String] = [
-        17: "qotd", 19: "chargen", 53: "dns", 69: "tftp", 111: "portmap", 123: "ntp", 137: "netbios", 161: "snmp", 389: "cldap", 427: "slp",
-        520: "rip", 623: "ipmi", 1434: "mssql", 1900: "ssdp", 3283: "ard", 3389: "rdp", 3702: "wsd", 5093: "sentinel", 5351: "natpmp",
-        5353: "mdns", 5683: "coap", 10001: "ubiquiti", 10074: "tp240", 11211: "memcached", 27015: "steam", 32414: "plex", 37810: "dvr",
+        17: "qotd", 19: "chargen", 53: "dns", 69: "tftp", 111: "portmap", 123: "ntp", 137: "netbios", 161: "snmp",
+        389: "cldap", 427: "slp",
+        520: "rip", 623: "ipmi", 1434: "mssql", 1900: "ssdp", 3283: "ard", 3389: "rdp", 3702: "wsd", 5093: "sentinel",
+        5351: "natpmp",
+        5353: "mdns", 5683: "coap", 10001: "ubiquiti", 10074: "tp240", 11211: "memcached", 27015: "steam",
+        32414: "plex", 37810: "dvr",
         47808: "bacnet",
     ]
     /// By port: hashing would cost more than the rest of a sample's classification.
@@ -43,7 +46,8 @@ package enum FloodKind: Hashable, Sendable {
     }
     private static let ports = Dictionary(uniqueKeysWithValues: amplifiers.map { ($0.value, $0.key) })
     private static let named: [String: FloodKind] = [
-        "quic": .quic, "udp": .udp, "syn": .syn, "synack": .synAck, "ack": .ack, "tcp": .tcp, "icmp": .icmp, "fragment": .fragment,
+        "quic": .quic, "udp": .udp, "syn": .syn, "synack": .synAck, "ack": .ack, "tcp": .tcp, "icmp": .icmp,
+        "fragment": .fragment,
         "total": .total, "rst": .rst, "pshack": .pshAck,
     ]
     private static let numberPrefix = "protocol-"
@@ -72,7 +76,9 @@ package enum FloodKind: Hashable, Sendable {
             self = .amplification(port: port)
         } else if let kind = FloodKind.named[name] {
             self = kind
-        } else if name.hasPrefix(FloodKind.numberPrefix), let number = UInt8(name.dropFirst(FloodKind.numberPrefix.utf8.count)) {
+        } else if name.hasPrefix(FloodKind.numberPrefix),
+            let number = UInt8(name.dropFirst(FloodKind.numberPrefix.utf8.count))
+        {
             self = .other(number)
         } else {
             return nil
@@ -97,7 +103,8 @@ extension FloodKind {
 
     package static func udp(sourcePort: UInt16) -> FloodKind {
         if sourcePort == 443 { return .quic }
-        return amplifierBits[Int(sourcePort >> 6)] &>> UInt64(sourcePort) & 1 == 1 ? .amplification(port: sourcePort) : .udp
+        return amplifierBits[Int(sourcePort >> 6)] &>> UInt64(sourcePort) & 1 == 1
+            ? .amplification(port: sourcePort) : .udp
     }
 
     package static func `protocol`(_ number: UInt8) -> FloodKind {

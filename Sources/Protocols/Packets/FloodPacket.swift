@@ -34,16 +34,20 @@ package struct FloodPacket: Hashable, Sendable {
 extension FloodPacket {
     /// Reads a packet that is a `FastPathPacket`; `SampleFacts.floodPacket` takes all others.
     package init(_ header: RawSpan, _ shape: FastPathShape, bytes: UInt32) throws(OutOfBounds) {
-        let network = shape.networkOffset, transport = shape.transportOffset, isIPv6 = shape.isIPv6
+        let network = shape.networkOffset
+        let transport = shape.transportOffset
+        let isIPv6 = shape.isIPv6
         self.init(
             source: try isIPv6 ? header.ipv6(at: network + 8) : header.ipv4(at: network + 12),
-            destination: try isIPv6 ? header.ipv6(at: network + 24) : header.ipv4(at: network + 16), kind: .udp, bytes: bytes)
+            destination: try isIPv6 ? header.ipv6(at: network + 24) : header.ipv4(at: network + 16), kind: .udp,
+            bytes: bytes)
         destinationPort = try header.uint16(at: transport + 2)
         if shape.isUDP {
             sourcePort = try header.uint16(at: transport)
             kind = .udp(sourcePort: sourcePort)
         } else {
-            let word = try header.uint16(at: transport + 12), length = try header.uint16(at: network + (isIPv6 ? 4 : 2))
+            let word = try header.uint16(at: transport + 12)
+            let length = try header.uint16(at: network + (isIPv6 ? 4 : 2))
             kind = .tcp(flags: word, hasData: length > 4 * (word >> 12) + (isIPv6 ? 0 : 20))
             refineKind(tcpFlags: word)
         }

@@ -33,7 +33,9 @@ package struct RDMAPacket: Sendable {
         self.init(source: IPAddress(v4: 0), destination: IPAddress(v4: 0))
         var length: UInt16?
         for index in 0..<stack.count {
-            let layer = stack[index], offset = Int(layer.offset), isIPv4 = layer.kind == .ipv4
+            let layer = stack[index]
+            let offset = Int(layer.offset)
+            let isIPv4 = layer.kind == .ipv4
             guard isIPv4 || layer.kind == .ipv6 else { continue }
             let ttl = Int(try header.uint8(at: offset + (isIPv4 ? 8 : 7)))
             let routers = UInt16((ttl > 128 ? 255 : ttl > 64 ? 128 : 64) - ttl)
@@ -49,7 +51,9 @@ package struct RDMAPacket: Sendable {
         if opcode == 0x81 {
             kind = .congestionNotification
         } else if length < RDMAPacket.dataBytesMin {
-            let isNAK = (stack.ibAckSyndrome(in: header) ?? 0) >> 5 == 3 || opcode == 0xDD || stack.uetNACKCode(in: header) != nil
+            let isNAK =
+                (stack.ibAckSyndrome(in: header) ?? 0) >> 5 == 3 || opcode == 0xDD
+                || stack.uetNACKCode(in: header) != nil
             kind = isNAK ? .nak : .control
         }
     }

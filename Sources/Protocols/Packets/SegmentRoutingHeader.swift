@@ -8,8 +8,10 @@ package struct SegmentRoutingHeader {
 
     /// nil for another type of routing header, and for a segment list that exceeds the header's length.
     fileprivate init?(_ layer: Layer, in header: RawSpan) {
-        guard layer.uint8(at: 2, in: header) == 4, let length = layer.uint8(at: 1, in: header), let left = layer.uint8(at: 3, in: header),
-            let lastEntry = layer.uint8(at: 4, in: header), let tag = layer.uint16(at: 6, in: header), lastEntry < length / 2
+        guard layer.uint8(at: 2, in: header) == 4, let length = layer.uint8(at: 1, in: header),
+            let left = layer.uint8(at: 3, in: header),
+            let lastEntry = layer.uint8(at: 4, in: header), let tag = layer.uint16(at: 6, in: header),
+            lastEntry < length / 2
         else { return nil }
         (segmentsLeft, segmentCount, self.tag, self.layer) = (left, lastEntry + 1, tag, layer)
     }

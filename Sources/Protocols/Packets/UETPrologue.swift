@@ -1,5 +1,5 @@
-// The first 16 bits of an Ultra Ethernet Transport packet, which determine its layout: a header of the packet delivery sublayer (PDS),
-// often followed by one of the semantic sublayer (SES). Ultra Ethernet specification 1.0.
+// The first 16 bits of an Ultra Ethernet Transport packet, which determine its layout: a header of the packet delivery
+// sublayer (PDS), often followed by one of the semantic sublayer (SES). Ultra Ethernet specification 1.0.
 
 package struct UETPrologue: Sendable, BitwiseCopyable {
     package enum PacketType: UInt8, Sendable, BitwiseCopyable {

@@ -1,6 +1,6 @@
-// Flow samples as nearly all agents send them: a sampled Ethernet packet first, then perhaps a few other known records, everything
-// complete, and at most one interface on either side. They are read in one step, in a third of the time that a call for each part
-// takes.
+// Flow samples as nearly all agents send them: a sampled Ethernet packet first, then perhaps a few other known records,
+// everything complete, and at most one interface on either side. They are read in one step, in a third of the time that
+// a call for each part takes.
 
 public import Bytes
 
@@ -43,9 +43,12 @@ public struct FastPathSample: Sendable, BitwiseCopyable {
     ///   - body: the part of it after the sample's tag and length.
     @inline(__always)
     init?(_ bytes: RawSpan, at body: Range<Int>, isExpanded: Bool) {
-        let count: UInt32, first: Int
+        let count: UInt32
+        let first: Int
         if !isExpanded {
-            guard let (number, source, rate, pool, drops, input, output, records) = try? bytes.eightWords(at: body.lowerBound),
+            guard
+                let (number, source, rate, pool, drops, input, output, records) = try? bytes.eightWords(
+                    at: body.lowerBound),
                 // The formats are in the highest bits.
                 input | output < Interface.internalCompact
             else { return nil }
@@ -57,7 +60,9 @@ public struct FastPathSample: Sendable, BitwiseCopyable {
             self.output = output
             (count, first) = (records, body.lowerBound &+ 32)
         } else {
-            guard let (number, kind, index, rate, pool, drops, inputFormat, input) = try? bytes.eightWords(at: body.lowerBound),
+            guard
+                let (number, kind, index, rate, pool, drops, inputFormat, input) = try? bytes.eightWords(
+                    at: body.lowerBound),
                 let (outputFormat, output, records, _, _, _, _, _) = try? bytes.eightWords(at: body.lowerBound &+ 32),
                 inputFormat | outputFormat == 0, input | output < Interface.internalCompact
             else { return nil }
@@ -69,18 +74,23 @@ public struct FastPathSample: Sendable, BitwiseCopyable {
             self.output = output
             (count, first) = (records, body.lowerBound &+ 44)
         }
-        // The sampled packet: tag, length; protocol, frame length, stripped bytes, length of the header. Protocol 1 is Ethernet.
+        // The sampled packet: tag, length; protocol, frame length, stripped bytes, length of the header. Protocol 1 is
+        // Ethernet.
         guard count &- 1 < FastPathSample.recordsMax, let head = try? bytes.uint64(at: first),
-            let packet = try? bytes.uint64(at: first &+ 8), let claimed = try? bytes.uint32(at: first &+ 20), head >> 32 == 1,
+            let packet = try? bytes.uint64(at: first &+ 8), let claimed = try? bytes.uint32(at: first &+ 20),
+            head >> 32 == 1,
             packet >> 32 == 1
         else { return nil }
         let length = Int(truncatingIfNeeded: head & 0xFFFF_FFFF)
-        guard length & 3 == 0, length <= body.upperBound &- first &- Frame.headBytes, Int(claimed) <= length &- 16 else { return nil }
+        guard length & 3 == 0, length <= body.upperBound &- first &- Frame.headBytes, Int(claimed) <= length &- 16
+        else { return nil }
         frameLength = UInt32(truncatingIfNeeded: packet)
         (packetOffset, packetByteCount) = (UInt32(truncatingIfNeeded: first &+ 24), claimed)
         recordCount = count
         let next = first &+ Frame.headBytes &+ length
-        guard let layouts = FastPathSample.layouts(bytes, count &- 1, from: next, to: body.upperBound) else { return nil }
+        guard let layouts = FastPathSample.layouts(bytes, count &- 1, from: next, to: body.upperBound) else {
+            return nil
+        }
         self.layouts = layouts
     }
 
@@ -91,10 +101,13 @@ public struct FastPathSample: Sendable, BitwiseCopyable {
         self.init(datagram, at: frame.start..<frame.end, isExpanded: frame.tag.rawValue == Tag.expandedFlowSample)
     }
 
-    /// The formats of a sampled packet and of the records after it; nil unless these are known, complete, and no packets.
+    /// The formats of a sampled packet and of the records after it; nil unless these are known, complete, and no
+    /// packets.
     @inline(__always)
     private static func layouts(_ bytes: RawSpan, _ count: UInt32, from start: Int, to end: Int) -> FlowLayoutSet? {
-        var layouts = FlowLayoutSet(), offset = start, left = count
+        var layouts = FlowLayoutSet()
+        var offset = start
+        var left = count
         layouts.insert(0)
         while left > 0 {
             guard end &- offset >= Frame.headBytes, let head = try? bytes.uint64(at: offset) else { return nil }
@@ -131,15 +144,19 @@ public struct FastPathSample: Sendable, BitwiseCopyable {
     /// The same as the decoder gives it.
     public var flowSample: FlowSample {
         FlowSample(
-            sequenceNumber: sequenceNumber, dataSource: dataSource, samplingRate: samplingRate, samplePool: samplePool, drops: drops,
+            sequenceNumber: sequenceNumber, dataSource: dataSource, samplingRate: samplingRate, samplePool: samplePool,
+            drops: drops,
             input: Interface(plain: input), output: Interface(plain: output), isACLTriggered: false)
     }
 
     /// The body of the first record, and the other records with their tags and lengths.
     @inlinable
     @inline(__always)
-    public func records(in datagram: RawSpan) throws(OutOfBounds) -> (header: Range<Int>, others: Range<Int>, otherCount: UInt32) {
-        let start = Int(packetOffset) &- 16, headerEnd = start &+ Int(try datagram.uint32(at: start &- 4))
+    public func records(in datagram: RawSpan) throws(OutOfBounds) -> (
+        header: Range<Int>, others: Range<Int>, otherCount: UInt32
+    ) {
+        let start = Int(packetOffset) &- 16
+        let headerEnd = start &+ Int(try datagram.uint32(at: start &- 4))
         var end = headerEnd
         for _ in 1..<recordCount { end &+= 8 &+ Int(try datagram.uint32(at: end &+ 4)) }
         return (start..<headerEnd, headerEnd..<end, recordCount &- 1)
@@ -149,7 +166,8 @@ public struct FastPathSample: Sendable, BitwiseCopyable {
     public func forEachRecord(in datagram: RawSpan, _ body: (_ layout: FlowLayoutID, _ place: Range<Int>) -> Void) {
         var offset = Int(packetOffset) - 24
         for _ in 0..<recordCount {
-            guard let frame = try? Frame(datagram, at: offset, end: datagram.byteCount, of: .record), let layout = FlowLayoutID(frame.tag)
+            guard let frame = try? Frame(datagram, at: offset, end: datagram.byteCount, of: .record),
+                let layout = FlowLayoutID(frame.tag)
             else { return }
             body(layout, frame.start..<frame.end)
             offset = frame.end

@@ -1,5 +1,5 @@
-// Reads datagrams before their turn. For a receiver with more state than fits into the processor's caches, which can prefetch what
-// it is going to need, and then does not have to read the samples again.
+// Reads datagrams before their turn. For a receiver with more state than fits into the processor's caches, which can
+// prefetch what it is going to need, and then does not have to read the samples again.
 
 public import Bytes
 
@@ -42,14 +42,17 @@ public struct SamplesAhead: ~Copyable {
     /// - Returns: their indices; nil if there is no room, or if anything is wrong with the datagram as a whole: use
     ///   ``decodeSamples(_:_:into:)`` then.
     public mutating func read(_ datagram: RawSpan, _ header: DatagramHeader) -> Range<Int>? {
-        let first = count, end = datagram.byteCount
-        guard header.sampleCount <= samples.count &- first, end <= SamplesAhead.datagramBytesMax, !header.isNullAddressPadded(in: datagram)
+        let first = count
+        let end = datagram.byteCount
+        guard header.sampleCount <= samples.count &- first, end <= SamplesAhead.datagramBytesMax,
+            !header.isNullAddressPadded(in: datagram)
         else { return nil }
         let places = first..<first &+ Int(header.sampleCount)
         var offset = header.firstSampleOffset
         for index in places {
             guard let head = try? datagram.uint64(at: offset) else { return nil }
-            let length = Int(truncatingIfNeeded: head & 0xFFFF_FFFF), body = offset &+ Frame.headBytes
+            let length = Int(truncatingIfNeeded: head & 0xFFFF_FFFF)
+            let body = offset &+ Frame.headBytes
             guard length & 3 == 0, length <= end &- body else { return nil }
             samples[index] = SampleAhead(offset: Int32(truncatingIfNeeded: offset))
             offset = body &+ length
@@ -78,12 +81,15 @@ public struct SamplesAhead: ~Copyable {
     }
 
     /// - Parameter body: where the sample's body begins: its number, then its data source.
-    private mutating func note(_ kind: SampleAhead.Kind, _ datagram: RawSpan, at body: Int, isExpanded: Bool, _ index: Int) {
+    private mutating func note(
+        _ kind: SampleAhead.Kind, _ datagram: RawSpan, at body: Int, isExpanded: Bool, _ index: Int
+    ) {
         guard let source = try? datagram.uint64(at: body &+ 4) else { return }
         let first = UInt32(truncatingIfNeeded: source >> 32)
         samples[index].kind = kind
         samples[index].dataSource =
-            isExpanded ? DataSource(classNumber: first, index: UInt32(truncatingIfNeeded: source)) : DataSource(compact: first)
+            isExpanded
+            ? DataSource(classNumber: first, index: UInt32(truncatingIfNeeded: source)) : DataSource(compact: first)
     }
 
     @inlinable public subscript(index: Int) -> SampleAhead {

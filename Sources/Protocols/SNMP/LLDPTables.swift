@@ -27,14 +27,18 @@ package struct LLDPTables: Sendable {
     package private(set) var hasAllPorts = true, hasAllNeighbors = true
 
     private enum Column {
-        private static func lldp(_ name: String, _ suffix: [UInt32]) -> MIBColumn { MIBColumn(name, [1, 0, 8802, 1, 1, 2, 1] + suffix) }
+        private static func lldp(_ name: String, _ suffix: [UInt32]) -> MIBColumn {
+            MIBColumn(name, [1, 0, 8802, 1, 1, 2, 1] + suffix)
+        }
 
         static let chassisId = lldp("lldpLocChassisId", [3, 2]), sysName = lldp("lldpLocSysName", [3, 3])
         static let portId = lldp("lldpLocPortId", [3, 7, 1, 3]), portDesc = lldp("lldpLocPortDesc", [3, 7, 1, 4])
         static let remChassisIdSubtype = lldp("lldpRemChassisIdSubtype", [4, 1, 1, 4])
         static let remChassisId = lldp("lldpRemChassisId", [4, 1, 1, 5])
-        static let remPortIdSubtype = lldp("lldpRemPortIdSubtype", [4, 1, 1, 6]), remPortId = lldp("lldpRemPortId", [4, 1, 1, 7])
-        static let remPortDesc = lldp("lldpRemPortDesc", [4, 1, 1, 8]), remSysName = lldp("lldpRemSysName", [4, 1, 1, 9])
+        static let remPortIdSubtype = lldp("lldpRemPortIdSubtype", [4, 1, 1, 6]),
+            remPortId = lldp("lldpRemPortId", [4, 1, 1, 7])
+        static let remPortDesc = lldp("lldpRemPortDesc", [4, 1, 1, 8]),
+            remSysName = lldp("lldpRemSysName", [4, 1, 1, 9])
         static let ifPhysAddress = MIBColumn("ifPhysAddress", [1, 3, 6, 1, 2, 1, 2, 2, 1, 6])
         static let basePortIfIndex = MIBColumn("dot1dBasePortIfIndex", [1, 3, 6, 1, 2, 1, 17, 1, 4, 1, 2])
     }
@@ -42,7 +46,8 @@ package struct LLDPTables: Sendable {
     private struct RemoteIndex: Hashable {
         let port: UInt32, serial: UInt32
 
-        /// The standard has a time mark, the local port and a serial number. Some devices omit the first, or add a fourth part.
+        /// The standard has a time mark, the local port and a serial number. Some devices omit the first, or add a
+        /// fourth part.
         init?(_ index: [UInt32]) {
             guard (2...4).contains(index.count) else { return nil }
             port = index.count == 2 && index[0] != 0 ? index[0] : index[1]
@@ -53,48 +58,67 @@ package struct LLDPTables: Sendable {
     private static let neighborsMax = 4096
 
     /// - Parameters: the device's ifName, ifDescr and ifAlias.
-    init(_ reader: inout MIBReader, names: [UInt32: String], descriptions: [UInt32: String], aliases: [UInt32: String]) {
+    init(_ reader: inout MIBReader, names: [UInt32: String], descriptions: [UInt32: String], aliases: [UInt32: String])
+    {
         let failureCount = reader.failures.count
-        let ids = reader.rows(Column.portId), remoteIDs = reader.rows(Column.remPortId, by: RemoteIndex.init)
+        let ids = reader.rows(Column.portId)
+        let remoteIDs = reader.rows(Column.remPortId, by: RemoteIndex.init)
         var interfaces: [UInt32: UInt32] = [:]
-        if !ids.isEmpty || !remoteIDs.isEmpty || reader.hasFailed(Column.remPortId) && !reader.hasFailed(Column.portId) {
+        if !ids.isEmpty || !remoteIDs.isEmpty || reader.hasFailed(Column.remPortId) && !reader.hasFailed(Column.portId)
+        {
             let texts = reader.texts(Column.portDesc)
             var finder = InterfaceFinder(names: names, descriptions: descriptions, aliases: aliases)
             for port in Set(ids.keys).union(remoteIDs.keys.map(\.port)).ordered() {
-                guard let ifIndex = finder.interface(ofPort: port, id: ids[port], description: texts[port], &reader) else { continue }
+                guard let ifIndex = finder.interface(ofPort: port, id: ids[port], description: texts[port], &reader)
+                else { continue }
                 interfaces[port] = ifIndex
-                ports.append(LocalPort(ifIndex: ifIndex, name: ids[port]?.name, mac: ids[port]?.mac, description: texts[port]))
+                ports.append(
+                    LocalPort(ifIndex: ifIndex, name: ids[port]?.name, mac: ids[port]?.mac, description: texts[port]))
             }
             chassisMAC = reader.scalar(Column.chassisId)?.mac
             systemName = reader.scalar(Column.sysName)?.text
         }
         hasAllPorts = reader.failures.dropFirst(failureCount).allSatisfy { $0.column == Column.remPortId }
-        if !remoteIDs.isEmpty || reader.hasFailed(Column.remPortId) && !ports.isEmpty { readNeighbors(&reader, remoteIDs, interfaces) }
+        if !remoteIDs.isEmpty || reader.hasFailed(Column.remPortId) && !ports.isEmpty {
+            readNeighbors(&reader, remoteIDs, interfaces)
+        }
         hasAllNeighbors = reader.failures.count == failureCount
     }
 
-    private mutating func readNeighbors(_ reader: inout MIBReader, _ ids: [RemoteIndex: SNMPSession.Row], _ interfaces: [UInt32: UInt32]) {
+    private mutating func readNeighbors(
+        _ reader: inout MIBReader, _ ids: [RemoteIndex: SNMPSession.Row], _ interfaces: [UInt32: UInt32]
+    ) {
         func rows(_ column: MIBColumn) -> [RemoteIndex: SNMPSession.Row] { reader.rows(column, by: RemoteIndex.init) }
-        let chassisTypes = rows(Column.remChassisIdSubtype), chassis = rows(Column.remChassisId)
-        let portTypes = rows(Column.remPortIdSubtype), descriptions = rows(Column.remPortDesc), systems = rows(Column.remSysName)
+        let chassisTypes = rows(Column.remChassisIdSubtype)
+        let chassis = rows(Column.remChassisId)
+        let portTypes = rows(Column.remPortIdSubtype)
+        let descriptions = rows(Column.remPortDesc)
+        let systems = rows(Column.remSysName)
         let indexes = Set(ids.keys).union(descriptions.keys).ordered { ($0.port, $0.serial) < ($1.port, $1.serial) }
-        if indexes.count > LLDPTables.neighborsMax { reader.fail(Column.remPortId, "more than \(LLDPTables.neighborsMax) rows") }
+        if indexes.count > LLDPTables.neighborsMax {
+            reader.fail(Column.remPortId, "more than \(LLDPTables.neighborsMax) rows")
+        }
         var seen: Set<RemoteSystem> = []
         for index in indexes.prefix(LLDPTables.neighborsMax) {
-            guard let ifIndex = interfaces[index.port] ?? (ids.isEmpty && ports.contains { $0.ifIndex == index.port } ? index.port : nil)
+            guard
+                let ifIndex = interfaces[index.port]
+                    ?? (ids.isEmpty && ports.contains { $0.ifIndex == index.port } ? index.port : nil)
             else { continue }
             // A MAC address is chassis subtype 4 and port subtype 3; port subtype 4 is a network address.
-            let id = ids[index], type = portTypes[index]?.integer
+            let id = ids[index]
+            let type = portTypes[index]?.integer
             let mac = type == 3 || type != 4 && id?.name == nil ? id?.mac : nil
             let remote = RemoteSystem(
                 ifIndex: ifIndex, systemName: systems[index]?.text,
                 chassisMAC: chassisTypes[index]?.integer ?? 4 == 4 ? chassis[index]?.mac : nil,
-                portName: mac != nil || type == 4 ? nil : id?.text, portMAC: mac, portDescription: descriptions[index]?.text)
+                portName: mac != nil || type == 4 ? nil : id?.text, portMAC: mac,
+                portDescription: descriptions[index]?.text)
             if seen.insert(remote).inserted { neighbors.append(remote) }
         }
     }
 
-    /// Finds the ifIndex of LLDP port numbers. The two are often equal, but not on bridges that number their ports themselves.
+    /// Finds the ifIndex of LLDP port numbers. The two are often equal, but not on bridges that number their ports
+    /// themselves.
     private struct InterfaceFinder {
         private let names: [UInt32: String], aliases: [UInt32: String], aliasTexts: Set<String>
         private let byName: [String: UInt32], byDescription: [String: UInt32], byAlias: [String: UInt32]
@@ -115,14 +139,17 @@ package struct LLDPTables: Sendable {
             Dictionary(values.map { ($1, Optional($0)) }) { _, _ in nil }.compactMapValues(\.self)
         }
 
-        mutating func interface(ofPort port: UInt32, id: SNMPSession.Row?, description: String?, _ reader: inout MIBReader) -> UInt32? {
+        mutating func interface(
+            ofPort port: UInt32, id: SNMPSession.Row?, description: String?, _ reader: inout MIBReader
+        ) -> UInt32? {
             guard let found = identify(port, id, description, &reader) else { return nil }
             // Junos may run LLDP on the logical unit 0, while sFlow reports the physical port.
             return names[found].flatMap { $0.hasSuffix(".0") ? byName[String($0.dropLast(2))] : nil } ?? found
         }
 
-        private mutating func identify(_ port: UInt32, _ id: SNMPSession.Row?, _ description: String?, _ reader: inout MIBReader) -> UInt32?
-        {
+        private mutating func identify(
+            _ port: UInt32, _ id: SNMPSession.Row?, _ description: String?, _ reader: inout MIBReader
+        ) -> UInt32? {
             if let name = id?.name, let found = byName[name] ?? byDescription[name] ?? byAlias[name] { return found }
             if let mac = id?.mac {
                 byMAC = byMAC ?? Self.inverted(reader.rows(Column.ifPhysAddress).compactMapValues(\.mac))
@@ -132,14 +159,20 @@ package struct LLDPTables: Sendable {
             if let description {
                 if aliases[number ?? port] == description { return number ?? port }
                 // An ifAlias may be the name of the port at the other end.
-                let found = aliasTexts.contains(description) ? byAlias[description] : byName[description] ?? byDescription[description]
+                let found =
+                    aliasTexts.contains(description)
+                    ? byAlias[description] : byName[description] ?? byDescription[description]
                 if let found { return found }
             }
             if let number, number != port, names[number] != nil { return number }
             basePorts = basePorts ?? reader.rows(Column.basePortIfIndex)
-            // The port number is the last resort, and wrong on some devices. A column that failed might have shown that.
-            guard ![Column.portId, Column.portDesc, Column.basePortIfIndex].contains(where: reader.hasFailed) else { return nil }
-            let bridged = number == port && names[port] != nil ? nil : basePorts?[port].flatMap { UInt32(exactly: $0.integer) }
+            // The port number is the last resort, and wrong on some devices. A column that failed might have shown
+            // that.
+            guard ![Column.portId, Column.portDesc, Column.basePortIfIndex].contains(where: reader.hasFailed) else {
+                return nil
+            }
+            let bridged =
+                number == port && names[port] != nil ? nil : basePorts?[port].flatMap { UInt32(exactly: $0.integer) }
             return [bridged, port].compactMap(\.self).first { names[$0] != nil }
         }
     }

@@ -20,7 +20,9 @@ struct MIBReader {
 
     func hasFailed(_ column: MIBColumn) -> Bool { failures.contains { $0.column == column } }
 
-    mutating func fail(_ column: MIBColumn, _ cause: String) { if !hasFailed(column) { failures.append((column, cause)) } }
+    mutating func fail(_ column: MIBColumn, _ cause: String) {
+        if !hasFailed(column) { failures.append((column, cause)) }
+    }
 
     mutating func scalar(_ column: MIBColumn) -> SNMPSession.Row? {
         do { return try session.first(column.identifier) } catch { fail(column, error.description) }
@@ -55,19 +57,25 @@ extension SNMPSession.Row {
         return UInt64(digits, radix: 16).map { MACAddress($0) }
     }
 
-    /// Up to the first NUL, with spaces for control characters and none at the ends; nil if empty. What is not UTF-8 is Latin-1.
+    /// Up to the first NUL, with spaces for control characters and none at the ends; nil if empty. What is not UTF-8 is
+    /// Latin-1.
     var text: String? {
         var visible = bytes.prefix { $0 != 0 }.map { $0 < 0x20 || $0 == 0x7F ? 0x20 : $0 }.drop { $0 == 0x20 }
         while visible.last == 0x20 { visible.removeLast() }
         guard !visible.isEmpty else { return nil }
         let utf8 = String(decoding: visible, as: UTF8.self)
         // Devices truncate a text in the middle of a character.
-        let isUTF8 = !utf8.dropLast().contains("\u{FFFD}") && (utf8.last != "\u{FFFD}" || visible.count { $0 >= 0x80 } > 1)
-        return isUTF8 ? utf8 : String(String.UnicodeScalarView(visible.map { Unicode.Scalar((0x80..<0xA0).contains($0) ? 0x20 : $0) }))
+        let isUTF8 =
+            !utf8.dropLast().contains("\u{FFFD}") && (utf8.last != "\u{FFFD}" || visible.count { $0 >= 0x80 } > 1)
+        return isUTF8
+            ? utf8
+            : String(String.UnicodeScalarView(visible.map { Unicode.Scalar((0x80..<0xA0).contains($0) ? 0x20 : $0) }))
     }
 
     /// The text of an ID that may also be a binary address.
-    var name: String? { bytes.count == 6 && bytes.contains { !(0x20..<0x7F).contains($0) } && !isPaddedText ? nil : text }
+    var name: String? {
+        bytes.count == 6 && bytes.contains { !(0x20..<0x7F).contains($0) } && !isPaddedText ? nil : text
+    }
 
     private var isPaddedText: Bool { bytes.prefix(4).allSatisfy { (0x20..<0x7F).contains($0) } && bytes[5] == 0 }
 }

@@ -36,11 +36,17 @@ package struct SNMPClient: Sendable {
     /// - Parameters:
     ///   - known: from earlier polls. They stand in for what cannot be read.
     ///   - failureCount: of the polls before this one.
-    package func inventory(of device: IPAddress, known: DeviceInventory.Names, failureCount: Int) throws(SNMPError) -> DeviceInventory {
+    package func inventory(of device: IPAddress, known: DeviceInventory.Names, failureCount: Int) throws(SNMPError)
+        -> DeviceInventory
+    {
         let peer = device.isIPv6 ? "udp6:[\(device)]:\(port)" : "udp:\(device):\(port)"
-        guard let handle = csnmp_open(peer, Int(timeoutSeconds * 1e6), 1) else { throw SNMPError(description: "cannot open a socket") }
+        guard let handle = csnmp_open(peer, Int(timeoutSeconds * 1e6), 1) else {
+            throw SNMPError(description: "cannot open a socket")
+        }
         defer { csnmp_close(handle) }
-        let session = SNMPSession(now: { monotonicNow }) { name, count throws(SNMPError) in try objects(handle, after: name, count: count) }
+        let session = SNMPSession(now: { monotonicNow }) { name, count throws(SNMPError) in
+            try objects(handle, after: name, count: count)
+        }
         return try DeviceInventory(session, known: known, probesInterfaces: failureCount % 2 == 1)
     }
 }
@@ -61,9 +67,11 @@ private func objects(_ handle: OpaquePointer, after name: [UInt32], count: Int) 
             // Some devices send a numeric port ID as an integer.
             let value =
                 bytes == nil
-                ? Array(String(integer).utf8) : Array(UnsafeBufferPointer(start: bytes, count: min(byteCount, Response.valueBytesMax)))
+                ? Array(String(integer).utf8)
+                : Array(UnsafeBufferPointer(start: bytes, count: min(byteCount, Response.valueBytesMax)))
             Unmanaged<Response>.fromOpaque(owner).takeUnretainedValue().rows.append(
-                SNMPSession.Row(index: Array(UnsafeBufferPointer(start: name, count: nameCount)), bytes: value, integer: integer))
+                SNMPSession.Row(
+                    index: Array(UnsafeBufferPointer(start: name, count: nameCount)), bytes: value, integer: integer))
         }, Unmanaged.passUnretained(response).toOpaque(), &concernsObject)
     if let error { throw SNMPError(description: String(cString: error), concernsObject: concernsObject != 0) }
     return response.rows

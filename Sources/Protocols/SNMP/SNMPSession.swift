@@ -7,7 +7,8 @@ final class SNMPSession {
         var bytes: [UInt8] = [], integer = 0
     }
 
-    /// Requests up to `count` objects that follow an identifier, with GETNEXT if it is 1. Their `index` is the complete identifier.
+    /// Requests up to `count` objects that follow an identifier, with GETNEXT if it is 1. Their `index` is the complete
+    /// identifier.
     typealias Request = (_ after: [UInt32], _ count: Int) throws(SNMPError) -> [Row]
 
     private let request: Request
@@ -32,12 +33,16 @@ final class SNMPSession {
         return try request(column, 1).first.flatMap { $0.index.starts(with: column) ? $0 : nil }
     }
 
-    /// The rows of a column in the device's order; none if it does not have the column. With an error, the rows that arrived before it.
+    /// The rows of a column in the device's order; none if it does not have the column. With an error, the rows that
+    /// arrived before it.
     func walk(_ column: [UInt32], rowsMax: Int = SNMPSession.rowsMax) -> (rows: [Row], error: SNMPError?) {
         let deadline = min(deadline, now() + SNMPSession.columnSecondsMax * 1_000_000_000)
-        var rows: [Row] = [], seen: Set<[UInt32]> = [column], last = column
+        var rows: [Row] = []
+        var seen: Set<[UInt32]> = [column]
+        var last = column
         while now() < deadline {
-            let objects: [Row], count = rows.count
+            let objects: [Row]
+            let count = rows.count
             do { objects = try next(after: last) } catch { return (rows, error) }
             for var object in objects {
                 guard object.index.starts(with: column) else { return (rows, nil) }
@@ -55,7 +60,8 @@ final class SNMPSession {
         return (rows, SNMPError(description: "too slow"))
     }
 
-    /// Some devices reject large responses or GETBULK altogether, and some networks drop fragments. The size that works is retained.
+    /// Some devices reject large responses or GETBULK altogether, and some networks drop fragments. The size that works
+    /// is retained.
     private func next(after name: [UInt32]) throws(SNMPError) -> [Row] {
         for count in [25, 4] where count <= repetitions {
             guard let objects = try? request(name, count), !objects.isEmpty else { continue }

@@ -20,11 +20,14 @@ extension FabricSimulator {
         }
         guard down != traffic.downPorts else { return }
         traffic.downPorts = down
-        for index in flows.indices { flows[index].hops = layout.hops(of: flows[index], seed: configuration.seed, avoiding: down) }
+        for index in flows.indices {
+            flows[index].hops = layout.hops(of: flows[index], seed: configuration.seed, avoiding: down)
+        }
     }
 
     func node(of placed: PlacedFault) -> Int {
-        placed.port(in: layout).map { ports[$0].node } ?? (placed.fault.kind == .switchDown ? placed.spine : layout.leafNode(placed.leaf))
+        placed.port(in: layout).map { ports[$0].node }
+            ?? (placed.fault.kind == .switchDown ? placed.spine : layout.leafNode(placed.leaf))
     }
 
     private mutating func apply(_ placed: PlacedFault, age: Int, down: inout Set<Int>) {

@@ -43,7 +43,9 @@ struct FaultSchedule: Hashable, Sendable {
     }
 
     func validate() throws(SimulatedFaultError) {
-        if let periodSeconds, durationSeconds ?? .max >= periodSeconds { throw SimulatedFaultError("every requires a shorter duration") }
+        if let periodSeconds, durationSeconds ?? .max >= periodSeconds {
+            throw SimulatedFaultError("every requires a shorter duration")
+        }
     }
 
     /// Ticks since the current occurrence began; nil between occurrences.
@@ -58,6 +60,8 @@ struct FaultSchedule: Hashable, Sendable {
 
     /// The occurrences that began before `end`, cut off there. Unit: seconds.
     func occurrences(before end: Int) -> [Range<Int>] {
-        stride(from: startSecond, to: end, by: periodSeconds ?? max(end, 1)).map { $0..<min(end, $0 + (durationSeconds ?? end)) }
+        stride(from: startSecond, to: end, by: periodSeconds ?? max(end, 1)).map {
+            $0..<min(end, $0 + (durationSeconds ?? end))
+        }
     }
 }

@@ -22,7 +22,8 @@ package struct SimulatedAttack: Hashable, Sendable {
     /// Reads `ntp`, or `syn:ipv6:carpet:pulses`; nil for anything else.
     package init?(_ text: String) {
         let words = text.split(separator: ":", omittingEmptySubsequences: false).map(String.init)
-        guard let kind = words.first.flatMap({ Kind(rawValue: $0) }), words.dropFirst().allSatisfy(["ipv6", "carpet", "pulses"].contains)
+        guard let kind = words.first.flatMap({ Kind(rawValue: $0) }),
+            words.dropFirst().allSatisfy(["ipv6", "carpet", "pulses"].contains)
         else { return nil }
         self.kind = kind
         isIPv6 = words.contains("ipv6")
@@ -75,6 +76,8 @@ package struct SimulatedAttack: Hashable, Sendable {
     func target(_ host: IPAddress, _ random: inout SplitMix64) -> IPAddress {
         guard isCarpet else { return host }
         let number = UInt64(1 + random.next(below: 250))
-        return isIPv6 ? IPAddress(v6High: host.high, low: number) : IPAddress(v4: UInt32(truncatingIfNeeded: host.low & ~0xFF | number))
+        return isIPv6
+            ? IPAddress(v6High: host.high, low: number)
+            : IPAddress(v4: UInt32(truncatingIfNeeded: host.low & ~0xFF | number))
     }
 }

@@ -30,7 +30,8 @@ package struct SimulatedFault: Hashable, Sendable {
         self.init(kind: parsed.kind)
         for (name, value) in parsed.options where try !schedule.set(name, to: value) {
             guard name == "percent", kind == .errors || kind == .silentLoss else {
-                throw SimulatedFaultError("unknown option '\(name)'; valid: start, duration, every, and percent for errors and silent-loss")
+                throw SimulatedFaultError(
+                    "unknown option '\(name)'; valid: start, duration, every, and percent for errors and silent-loss")
             }
             guard let percent = Double(value), (0.0001...100).contains(percent) else {
                 throw SimulatedFaultError("percent must be 0.0001 to 100")
@@ -43,11 +44,13 @@ package struct SimulatedFault: Hashable, Sendable {
     /// One fault after the other, each for two minutes and followed by two healthy ones.
     package static let demo: [SimulatedFault] = {
         let kinds: [Kind] = [
-            .silentLoss, .linkDown, .saturation, .errors, .pfc, .linkFlap, .ecmpImbalance, .discards, .darkLane, .switchSilent,
+            .silentLoss, .linkDown, .saturation, .errors, .pfc, .linkFlap, .ecmpImbalance, .discards, .darkLane,
+            .switchSilent,
         ]
         return kinds.enumerated().map { index, kind in
             var fault = SimulatedFault(kind: kind)
-            fault.schedule = FaultSchedule(startSecond: 120 + 240 * index, durationSeconds: 120, periodSeconds: 240 * kinds.count)
+            fault.schedule = FaultSchedule(
+                startSecond: 120 + 240 * index, durationSeconds: 120, periodSeconds: 240 * kinds.count)
             return fault
         }
     }()

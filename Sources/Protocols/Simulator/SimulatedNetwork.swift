@@ -68,7 +68,8 @@ package struct DatagramOutput: Sendable {
         payloads.append32(UInt32(truncatingIfNeeded: nanoseconds / 1_000_000))
         payloads.append32(node.pendingCount)
         payloads.append(contentsOf: node.pending)
-        datagrams.append(SimulatedDatagram(timeNanoseconds: nanoseconds, agent: node.agent, payload: start..<payloads.count))
+        datagrams.append(
+            SimulatedDatagram(timeNanoseconds: nanoseconds, agent: node.agent, payload: start..<payloads.count))
     }
 
     /// Distributes the tick's datagrams evenly over its second half.

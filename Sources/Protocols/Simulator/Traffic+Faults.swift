@@ -15,7 +15,8 @@ extension Traffic {
 
     /// Adds the flows of one occurrence, and returns those that a diagnosis should name.
     mutating func beginFlows(of placed: PlacedFault, tick: UInt64, into flows: inout [SimulatedFlow]) -> [FlowTuple] {
-        let end = placed.fault.schedule.durationSeconds.map { tick + UInt64($0 * FabricSimulator.ticksPerSecond) } ?? .max
+        let end =
+            placed.fault.schedule.durationSeconds.map { tick + UInt64($0 * FabricSimulator.ticksPerSecond) } ?? .max
         var plans: [Plan] = []
         switch placed.fault.kind {
         case .saturation:
@@ -36,11 +37,14 @@ extension Traffic {
                 return tuple(of: plan)
             }
         case .ecmpImbalance:
-            let hosts = min(4, layout.hostsPerLeaf), count = max(2, hosts)
+            let hosts = min(4, layout.hostsPerLeaf)
+            let count = max(2, hosts)
             for number in 0..<count {
                 var plan = outbound(of: placed, number, percent: 70 * hosts, shares: count, until: end)
                 steer(&plan) {
-                    $0[0].output == $1.leafPort(placed.leaf, toSpine: placed.spine, member: (placed.member + number) % $1.members)
+                    $0[0].output
+                        == $1.leafPort(
+                            placed.leaf, toSpine: placed.spine, member: (placed.member + number) % $1.members)
                 }
                 plans.append(plan)
             }
@@ -51,8 +55,11 @@ extension Traffic {
         return plans.map(tuple)
     }
 
-    /// Loads all uplinks of the leaf evenly except in one LAG, so that ECMP stays balanced. Returns the flows that collide.
-    private mutating func beginLAGImbalance(_ placed: PlacedFault, until end: UInt64, _ flows: inout [SimulatedFlow]) -> [Plan] {
+    /// Loads all uplinks of the leaf evenly except in one LAG, so that ECMP stays balanced. Returns the flows that
+    /// collide.
+    private mutating func beginLAGImbalance(_ placed: PlacedFault, until end: UInt64, _ flows: inout [SimulatedFlow])
+        -> [Plan]
+    {
         let count = layout.spines * layout.members
         var colliding: [Plan] = []
         for number in 0..<count {
@@ -60,7 +67,8 @@ extension Traffic {
             // No host sends more than 70 % of its port's speed.
             let flowsPerHost = (count + layout.hostsPerLeaf - 1) / layout.hostsPerLeaf
             var plan = outbound(of: placed, number, percent: 70, shares: flowsPerHost, until: end)
-            let first = layout.leafPort(placed.leaf, toSpine: spine, member: spine == placed.spine ? placed.member : member)
+            let first = layout.leafPort(
+                placed.leaf, toSpine: spine, member: spine == placed.spine ? placed.member : member)
             let second = layout.spinePort(spine, toLeaf: layout.rack(ofHost: plan.destination), member: member)
             steer(&plan) { hops, _ in hops[0].output == first && hops[1].output == second }
             if spine == placed.spine { colliding.append(plan) } else { add(plan, to: &flows) }
@@ -101,7 +109,9 @@ extension Traffic {
     }
 
     /// A TCP flow with one of `shares` equal parts of `percent` of a host port's speed.
-    private mutating func bulk(from source: Int, to destination: Int, percent: Int, shares: Int = 1, until end: UInt64) -> Plan {
+    private mutating func bulk(from source: Int, to destination: Int, percent: Int, shares: Int = 1, until end: UInt64)
+        -> Plan
+    {
         var plan = Plan(source, destination, Transport.tcp, packetOctets: 1500)
         plan.sourcePort = ephemeralPort()
         plan.destinationPort = 5201
@@ -112,7 +122,9 @@ extension Traffic {
     }
 
     /// Flow `number` from the hosts of the fault's rack to those of the next.
-    private mutating func outbound(of placed: PlacedFault, _ number: Int, percent: Int, shares: Int, until end: UInt64) -> Plan {
+    private mutating func outbound(of placed: PlacedFault, _ number: Int, percent: Int, shares: Int, until end: UInt64)
+        -> Plan
+    {
         let source = placed.leaf * layout.hostsPerLeaf + number % layout.hostsPerLeaf
         return bulk(from: source, to: remoteHost(of: placed, number), percent: percent, shares: shares, until: end)
     }

@@ -1,5 +1,5 @@
-// Sends messages to servers that do not answer, such as log servers: each over a connection of its own, since they are rare and the server
-// may have been restarted in between.
+// Sends messages to servers that do not answer, such as log servers: each over a connection of its own, since they are
+// rare and the server may have been restarted in between.
 
 package import NIOCore
 private import NIOPosix
@@ -15,8 +15,9 @@ package final class MessageSender: Sendable {
     private static let connectTime = TimeAmount.seconds(5)
     /// Limit for the TLS handshake and the message together.
     private static let sendTime = TimeAmount.seconds(5)
-    /// A server may check the client's certificate after the handshake, and reject it by closing the connection, which looks like
-    /// success once the message is written. So the first message waits this long, and later ones do once a minute.
+    /// A server may check the client's certificate after the handshake, and reject it by closing the connection, which
+    /// looks like success once the message is written. So the first message waits this long, and later ones do once a
+    /// minute.
     private static let rejectionTime = TimeAmount.milliseconds(300)
 
     private let authoritiesFile: String?
@@ -44,7 +45,8 @@ package final class MessageSender: Sendable {
         }
     }
 
-    /// Returns when the message has left this machine; with TLS, when the server has read it, as far as that can be known.
+    /// Returns when the message has left this machine; with TLS, when the server has read it, as far as that can be
+    /// known.
     package func send(_ message: ByteBuffer, to host: String, port: Int, over way: Scheme) async throws {
         switch way {
         case .udp: try await closing(datagramChannel(host, port)) { try await $0.writeAndFlush(message).get() }
@@ -55,8 +57,11 @@ package final class MessageSender: Sendable {
 
     private func sendOverTLS(_ message: ByteBuffer, _ host: String, _ port: Int) async throws {
         let recent = accepted.withLock { $0.take() }.flatMap { $0.until > .now ? $0 : nil }
-        let trust = try recent?.trust ?? loadTrust(), alerts = TLSAlerts()
-        let channel = try await connection(host, port) { try $0.addHandlers(TLSHandler(trust, serverName: host), alerts) }
+        let trust = try recent?.trust ?? loadTrust()
+        let alerts = TLSAlerts()
+        let channel = try await connection(host, port) {
+            try $0.addHandlers(TLSHandler(trust, serverName: host), alerts)
+        }
         let hasUnreadData = channel.eventLoop.makePromise(of: Bool.self)
         var serverCloses = false
         do {
@@ -65,13 +70,18 @@ package final class MessageSender: Sendable {
                 try await channel.writeAndFlush(ByteBuffer()).get()
                 if recent == nil { await waitForClose(of: channel) }
                 try await channel.eventLoop.flatSubmit { () -> EventLoopFuture<Void> in
-                    guard channel.isActive else { return channel.eventLoop.makeFailedFuture(ChannelError.ioOnClosedChannel) }
+                    guard channel.isActive else {
+                        return channel.eventLoop.makeFailedFuture(ChannelError.ioOnClosedChannel)
+                    }
                     let detector = UnreadDataDetector(hasUnreadData: hasUnreadData)
                     return channel.eventLoop.makeCompletedFuture {
                         try channel.pipeline.syncOperations.addHandler(detector, position: .first)
-                    }.flatMap { channel.setOption(.allowRemoteHalfClosure, value: true) }.flatMap { channel.writeAndFlush(message) }
+                    }.flatMap { channel.setOption(.allowRemoteHalfClosure, value: true) }.flatMap {
+                        channel.writeAndFlush(message)
+                    }
                 }.get()
-                // Some servers close after one message. They would leave the end of TLS unread, which looks like a rejection.
+                // Some servers close after one message. They would leave the end of TLS unread, which looks like a
+                // rejection.
                 guard recent?.serverCloses ?? true else { return }
                 try await holdWrites(true, of: channel)
                 await waitForClose(of: channel)
@@ -100,9 +110,11 @@ package final class MessageSender: Sendable {
     }
 
     private func rejection(_ alert: TLSError?) -> MessageSendError {
-        let advice = certificate == nil ? "it may require a client certificate" : "it may not accept the client certificate"
+        let advice =
+            certificate == nil ? "it may require a client certificate" : "it may not accept the client certificate"
         return MessageSendError(
-            description: "the server closed the connection after the TLS handshake\(alert.map { " (\($0))" } ?? ""); \(advice)")
+            description:
+                "the server closed the connection after the TLS handshake\(alert.map { " (\($0))" } ?? ""); \(advice)")
     }
 
     private func closing(_ channel: any Channel, after send: (any Channel) async throws -> Void) async throws {
@@ -130,7 +142,9 @@ package final class MessageSender: Sendable {
     ) async throws -> any Channel {
         try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
             .connectTimeout(MessageSender.connectTime)
-            .channelInitializer { channel in channel.eventLoop.makeCompletedFuture { try prepare(channel.pipeline.syncOperations) } }
+            .channelInitializer { channel in
+                channel.eventLoop.makeCompletedFuture { try prepare(channel.pipeline.syncOperations) }
+            }
             .connect(host: host, port: port).get()
     }
 }

@@ -1,5 +1,5 @@
-// Finds out whether a server has closed a connection without reading all that was sent. Syslog has no acknowledgements, but TCP
-// resets such a connection.
+// Finds out whether a server has closed a connection without reading all that was sent. Syslog has no acknowledgements,
+// but TCP resets such a connection.
 
 private import Glibc
 internal import NIOCore
@@ -9,7 +9,8 @@ final class UnreadDataDetector: ChannelDuplexHandler {
     typealias InboundIn = ByteBuffer
     typealias OutboundIn = ByteBuffer
 
-    /// While set, nothing is sent before the connection is closed: it would reset one that the server has closed after reading.
+    /// While set, nothing is sent before the connection is closed: it would reset one that the server has closed after
+    /// reading.
     var holdsWrites = false
 
     private let hasUnreadData: EventLoopPromise<Bool>
@@ -29,7 +30,11 @@ final class UnreadDataDetector: ChannelDuplexHandler {
     }
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
-        if event as? ChannelEvent == .inputClosed { finish(context) } else { context.fireUserInboundEventTriggered(event) }
+        if event as? ChannelEvent == .inputClosed {
+            finish(context)
+        } else {
+            context.fireUserInboundEventTriggered(event)
+        }
     }
 
     /// Without an orderly end of the input, the connection was reset.

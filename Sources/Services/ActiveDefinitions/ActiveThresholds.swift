@@ -7,7 +7,8 @@ internal import Synchronization
 
 package final class ActiveThresholds: Sendable {
     private let catalogue: Catalogue
-    private let state = Mutex((definitions: PersistentDictionary<String, ThresholdDefinition>(), active: SortedByName<ActiveThreshold>()))
+    private let state = Mutex(
+        (definitions: PersistentDictionary<String, ThresholdDefinition>(), active: SortedByName<ActiveThreshold>()))
 
     package init(catalogue: Catalogue) { self.catalogue = catalogue }
 

@@ -1,4 +1,5 @@
-// The text of one file in the data directory. The text of each definition is cached, so a change formats only what it has changed.
+// The text of one file in the data directory. The text of each definition is cached, so a change formats only what it
+// has changed.
 
 internal import Definitions
 internal import JSON
@@ -16,7 +17,9 @@ struct DefinitionFile {
     mutating func text(of set: DefinitionSet) -> [UInt8] {
         guard !kind.isOnlyOne else { return set.document(kinds: [kind]).bytes(indent: 1) + [UInt8(ascii: "\n")] }
         for name in set.changedNames(of: kind, since: formatted).sorted() {
-            members[name] = set.isUserDefined(kind, name: name) ? set.storedJSON(of: kind, name: name).map { member(name, $0) } : nil
+            members[name] =
+                set.isUserDefined(kind, name: name)
+                ? set.storedJSON(of: kind, name: name).map { member(name, $0) } : nil
         }
         formatted = set.only(kind)
         var text = Array("{\n \"version\": \(set.version),\n \"\(kind.member)\": {".utf8)
@@ -29,9 +32,11 @@ struct DefinitionFile {
 
     /// Formatted inside a document of its own, which gives it the right indentation.
     private func member(_ name: String, _ json: JSONValue) -> [UInt8] {
-        var named = JSONObject(), document = JSONObject()
+        var named = JSONObject()
+        var document = JSONObject()
         named.set(name, json)
         document.set("", .object(named))
-        return [UInt8(ascii: ",")] + JSONValue.object(document).bytes(indent: 1).dropFirst("{\n \"\": {".count).dropLast("\n }\n}".count)
+        return [UInt8(ascii: ",")]
+            + JSONValue.object(document).bytes(indent: 1).dropFirst("{\n \"\": {".count).dropLast("\n }\n}".count)
     }
 }

@@ -14,8 +14,8 @@ extension DefinitionService {
         package var setFlows: @Sendable ([ActiveFlow]) async -> Void
         /// nil where there are no thresholds to test.
         package var setThresholds: (@Sendable (PersistentDictionary<String, ThresholdDefinition>) async -> Void)?
-        /// Called before the shards get the flows, so that no record reaches an exporter that does not know its definition. nil
-        /// where nothing is exported.
+        /// Called before the shards get the flows, so that no record reaches an exporter that does not know its
+        /// definition. nil where nothing is exported.
         package var setExports: (@Sendable ([String: FlowDefinition]) -> Void)?
         /// Announces routes and rules to BGP neighbours. nil: there is no BGP speaker.
         package var setRouting: (@Sendable (RoutingPlan) async -> Void)?
@@ -29,7 +29,8 @@ extension DefinitionService {
             setFlows: @escaping @Sendable ([ActiveFlow]) async -> Void = { _ in },
             setThresholds: (@Sendable (PersistentDictionary<String, ThresholdDefinition>) async -> Void)? = nil,
             setExports: (@Sendable ([String: FlowDefinition]) -> Void)? = nil,
-            setRouting: (@Sendable (RoutingPlan) async -> Void)? = nil, spread: (@Sendable (DefinitionSet) async -> Void)? = nil
+            setRouting: (@Sendable (RoutingPlan) async -> Void)? = nil,
+            spread: (@Sendable (DefinitionSet) async -> Void)? = nil
         ) {
             self.setRouting = setRouting
             self.spread = spread

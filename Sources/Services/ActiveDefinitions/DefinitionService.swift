@@ -1,9 +1,11 @@
-// The only place where definitions change: flows, thresholds, groups, maps, topology. A change is checked, compiled, stored and
-// activated everywhere before it is acknowledged. Each change succeeds or fails as a whole. Changes that arrive while others are being
-// stored and activated wait, and then take one turn together: many cost little more than one.
+// The only place where definitions change: flows, thresholds, groups, maps, topology. A change is checked, compiled,
+// stored and activated everywhere before it is acknowledged. Each change succeeds or fails as a whole. Changes that
+// arrive while others are being stored and activated wait, and then take one turn together: many cost little more than
+// one.
 //
-// The exception are routes and rules of scripts, which come by the ten thousand, one request each. They are active on this node when
-// they are acknowledged, and replicated in the background; after a failover the script sets them again anyway.
+// The exception are routes and rules of scripts, which come by the ten thousand, one request each. They are active on
+// this node when they are acknowledged, and replicated in the background; after a failover the script sets them again
+// anyway.
 
 internal import BGP
 internal import Bytes
@@ -62,7 +64,8 @@ package actor DefinitionService {
     ///   - report: called with warnings for the operator: unusable files, definitions that were left out.
     package init(
         targets: Targets, store: (any DefinitionKeeper)? = nil, files: AddressFiles = AddressFiles(.init()),
-        reverseNames: any ReverseNames = NothingKnown(), reservedMetricNames: Set<String>, catalogue: Catalogue = .standard,
+        reverseNames: any ReverseNames = NothingKnown(), reservedMetricNames: Set<String>,
+        catalogue: Catalogue = .standard,
         definitionsMax: Int = DefinitionLimits.definitionsPerKind, report: @escaping @Sendable (String) -> Void
     ) {
         self.definitionsMax = definitionsMax
@@ -77,15 +80,15 @@ package actor DefinitionService {
         programs = FlowPrograms(environment: environment)
     }
 
-    /// Activates the stored definitions and applies the file of `--define` to them. Called before the first datagram, and when
-    /// a coordinator becomes the leader.
+    /// Activates the stored definitions and applies the file of `--define` to them. Called before the first datagram,
+    /// and when a coordinator becomes the leader.
     /// Throws `StoreError` or `FlowRefusal` when the file of this start is invalid, or when nothing can be stored.
     package func start(define: DefineFile? = nil) async throws {
         try await inTurn { try await $0.load(define) }
     }
 
-    /// Makes a change, which is active everywhere and stored when this returns. A change that repeats the current state does
-    /// nothing.
+    /// Makes a change, which is active everywhere and stored when this returns. A change that repeats the current state
+    /// does nothing.
     /// Throws `DefinitionError` or `FlowRefusal` for an invalid change, `StoreError` when it cannot be stored.
     package func apply(_ change: DefinitionChange) async throws {
         try await withCheckedThrowingContinuation { continuation in
@@ -95,8 +98,8 @@ package actor DefinitionService {
         }
     }
 
-    /// Puts everything in a document in force beside what there is, or nothing if a part of it is not possible, or a probable mistake.
-    /// Throws the same as for a single change.
+    /// Puts everything in a document in force beside what there is, or nothing if a part of it is not possible, or a
+    /// probable mistake. Throws the same as for a single change.
     package func apply(_ document: DefinitionDocument, by script: String? = nil) async throws {
         try await inTurn { try await $0.add(document, by: script) }
     }
@@ -106,15 +109,17 @@ package actor DefinitionService {
         try? await inTurn { $0.gracePeriods.restart(script, owning: $0.current.definitionsByScript[script] ?? []) }
     }
 
-    /// Removes the definitions of scripts whose grace period has ended. Called periodically on the node that runs the scripts.
+    /// Removes the definitions of scripts whose grace period has ended. Called periodically on the node that runs the
+    /// scripts.
     package func releaseDefinitions(notWantedBy scripts: RunningScripts) async {
         try? await inTurn { service in
-            try await service.remove(service.gracePeriods.releases(in: service.current, scripts, at: Double(monotonicNow) / 1e9))
+            try await service.remove(
+                service.gracePeriods.releases(in: service.current, scripts, at: Double(monotonicNow) / 1e9))
         }
     }
 
-    /// Activates the definition document that another node has sent. If any of it is invalid for this version of the program,
-    /// throws `DefinitionError` or `FlowRefusal` and changes nothing.
+    /// Activates the definition document that another node has sent. If any of it is invalid for this version of the
+    /// program, throws `DefinitionError` or `FlowRefusal` and changes nothing.
     package func adopt(_ document: [UInt8]) async throws {
         try await inTurn { try await $0.takeOver(document) }
     }
@@ -135,13 +140,15 @@ package actor DefinitionService {
 
     package func reopenFiles() async throws { try await inTurn { await $0.followFiles() } }
 
-    /// Removes routes and rules that have expired. It is not leader-only: a leader that has lost the store must still withdraw those of
-    /// scripts.
+    /// Removes routes and rules that have expired. It is not leader-only: a leader that has lost the store must still
+    /// withdraw those of scripts.
     /// - Parameter connected: names of the BGP neighbours with a session.
     package nonisolated func expiryJob(connected: @escaping @Sendable () async -> Set<String>) -> Job {
         Job("route-expiry", every: .seconds(1)) { clock in
             guard await !self.isFollower else { return }
-            guard await !self.active.removals(at: Double(clock.now()) / 1e9, connected: connected()).isEmpty else { return }
+            guard await !self.active.removals(at: Double(clock.now()) / 1e9, connected: connected()).isEmpty else {
+                return
+            }
             try await self.inTurn { service in
                 // Checked again: a route that was added meanwhile may be for a session that did not exist before.
                 let connected = await connected()
@@ -188,7 +195,11 @@ package actor DefinitionService {
             set = try define.put(into: stored).begun(at: DefinitionService.now)
             if define.set.protection != .none, set.protection != define.set.protection {
                 report(
-                    "the protection settings in the --define file are unchanged since they were last applied; later changes remain active")
+                    """
+                    the protection settings in the --define file are unchanged since they were last applied; later \
+                    changes remain active
+                    """
+                )
             }
             programs = try programs.changed(from: stored, to: set)
             try await keep(set, kinds: DefinitionKind.allCases.filter { !set.isSame(as: stored, in: $0) })
@@ -216,7 +227,9 @@ package actor DefinitionService {
     private func add(_ document: DefinitionDocument, by script: String?) async throws {
         await followFiles()
         var warning: DefinitionError?
-        let set = try current.applying(document, by: script, reservedMetricNames: reservedMetricNames) { warning = warning ?? $0 }.begun(
+        let set = try current.applying(document, by: script, reservedMetricNames: reservedMetricNames) {
+            warning = warning ?? $0
+        }.begun(
             at: DefinitionService.now)
         if let warning { throw warning }
         try await commit(set, programs.changed(from: current, to: set), kinds: document.kinds)
@@ -225,8 +238,10 @@ package actor DefinitionService {
 
     private func remove(_ removals: [DefinitionChange]) async throws {
         guard !removals.isEmpty else { return }
-        let set = current.applying(removals: removals), kinds = Set(removals.map(\.kind))
-        try await commit(set, programs.changed(from: current, to: set), kinds: DefinitionKind.allCases.filter(kinds.contains))
+        let set = current.applying(removals: removals)
+        let kinds = Set(removals.map(\.kind))
+        try await commit(
+            set, programs.changed(from: current, to: set), kinds: DefinitionKind.allCases.filter(kinds.contains))
     }
 
     private func makeWaitingChanges() async {
@@ -243,12 +258,14 @@ package actor DefinitionService {
     /// Makes several changes at once. Invalid ones are left out.
     private func make(_ changes: [DefinitionChange]) async -> [Result<Void, any Error>] {
         if changes.contains(where: { $0.kind.category == .analytics }) { await followFiles() }
-        var set = current, programs = programs
+        var set = current
+        var programs = programs
         var results: [Result<Void, any Error>] = []
         for change in changes {
             results.append(
                 Result {
-                    let next = try set.applying(change, reservedMetricNames: reservedMetricNames).begun(at: DefinitionService.now)
+                    let next = try set.applying(change, reservedMetricNames: reservedMetricNames).begun(
+                        at: DefinitionService.now)
                     guard next.version != set.version else { return }
                     programs = try programs.changed(from: set, to: next)
                     set = next
@@ -280,7 +297,8 @@ package actor DefinitionService {
             await activate(set, programs, kinds: kinds)
             return replicateInBackground(kinds)
         } else {
-            try await keep(set, kinds: DefinitionKind.allCases.filter { kinds.contains($0) || unreplicated.contains($0) })
+            try await keep(
+                set, kinds: DefinitionKind.allCases.filter { kinds.contains($0) || unreplicated.contains($0) })
             unreplicated = []
         }
         await putInForce(set, programs, kinds: kinds)
@@ -322,14 +340,17 @@ package actor DefinitionService {
     }
 
     /// Activates a set on this node and on all others.
-    private func putInForce(_ set: DefinitionSet, _ programs: FlowPrograms, kinds: [DefinitionKind], isStart: Bool = false) async {
+    private func putInForce(
+        _ set: DefinitionSet, _ programs: FlowPrograms, kinds: [DefinitionKind], isStart: Bool = false
+    ) async {
         await activate(set, programs, kinds: kinds, isStart: isStart) { await targets.spread?(set) }
     }
 
     /// Topology first, since flows use its names; flows before thresholds, which test them.
     /// - Parameter spread: runs before queries on this node see the set.
     private func activate(
-        _ set: DefinitionSet, _ programs: FlowPrograms, kinds: [DefinitionKind], isStart: Bool = false, spread: () async -> Void = {}
+        _ set: DefinitionSet, _ programs: FlowPrograms, kinds: [DefinitionKind], isStart: Bool = false,
+        spread: () async -> Void = {}
     ) async {
         if kinds.contains(.topology) { await targets.setTopology(set.topology) }
         let exportsChange = set.flows.changedKeys(since: current.flows).contains { name in

@@ -1,4 +1,5 @@
-// Reads stored definitions for `--check`. A server may be using the directory, so nothing is created, locked, moved or written.
+// Reads stored definitions for `--check`. A server may be using the directory, so nothing is created, locked, moved or
+// written.
 
 package import DataFiles
 package import Definitions
@@ -24,7 +25,9 @@ extension DefinitionStore {
                 case .unusable(let reason): messages.append("\(file): \(reason); a start would move it aside")
                 case .document(let document, _):
                     var warnings: [String] = []
-                    let rejected = set.restore(document, reservedMetricNames: reservedMetricNames) { warnings.append("\($0)") }
+                    let rejected = set.restore(document, reservedMetricNames: reservedMetricNames) {
+                        warnings.append("\($0)")
+                    }
                     messages += DefinitionStore.messages(suspect: warnings, in: file)
                     messages += rejected.map { "\(file): \($0); a start would skip it" }
                 }

@@ -1,5 +1,6 @@
-// Decides when the definitions of a script are removed. They stay active while it restarts, so that flows keep their rates and routes are
-// not withdrawn and advertised again. What the script has not set again by the end of the grace period is removed.
+// Decides when the definitions of a script are removed. They stay active while it restarts, so that flows keep their
+// rates and routes are not withdrawn and advertised again. What the script has not set again by the end of the grace
+// period is removed.
 
 internal import Definitions
 
@@ -19,7 +20,8 @@ struct GracePeriods {
     /// The changes that are due. They are returned again until they have been made.
     mutating func releases(in set: DefinitionSet, _ scripts: RunningScripts, at now: Double) -> [DefinitionChange] {
         let owned = set.definitionsByScript
-        var due: [DefinitionChange] = [], starts: [String: (time: Double, isLoaded: Bool)] = [:]
+        var due: [DefinitionChange] = []
+        var starts: [String: (time: Double, isLoaded: Bool)] = [:]
         unconfirmed = unconfirmed.filter { owned[$0.key] != nil && !$0.value.isEmpty }
         for (script, definitions) in owned where !scripts.loading.contains(script) {
             let isLoaded = scripts.loaded.contains(script)

@@ -10,7 +10,8 @@ struct SortedByName<Value: Sendable>: Sendable {
             return exists ? values[index] : nil
         }
         set {
-            let (index, exists) = search(name), old = index..<index + (exists ? 1 : 0)
+            let (index, exists) = search(name)
+            let old = index..<index + (exists ? 1 : 0)
             if exists != (newValue != nil) { names.replaceSubrange(old, with: exists ? [] : [name]) }
             values.replaceSubrange(old, with: newValue.map { [$0] } ?? [])
         }
@@ -19,7 +20,8 @@ struct SortedByName<Value: Sendable>: Sendable {
     mutating func updateAll(_ transform: (Value) -> Value) { values = values.map(transform) }
 
     private func search(_ name: String) -> (index: Int, exists: Bool) {
-        var low = 0, high = names.count
+        var low = 0
+        var high = names.count
         while low < high {
             let middle = (low + high) / 2
             if names[middle] < name { low = middle + 1 } else { high = middle }

@@ -27,7 +27,9 @@ struct AlertDetails: Sendable {
         var alert = alert
         if alert.rule.source == .threshold, let threshold = set.thresholds[alert.rule.name] {
             let locations = alert.symptoms.prefix(Incident.symptomsListedMax).map(\.condition.location)
-            describe(&alert, threshold, await MetricRows(threshold.metric, at: locations, queries, at: instant, allowsPartial: true))
+            describe(
+                &alert, threshold,
+                await MetricRows(threshold.metric, at: locations, queries, at: instant, allowsPartial: true))
         }
         if withFlows { alert.topFlows = await topFlows(of: alert, at: instant) }
         return alert
@@ -41,13 +43,17 @@ struct AlertDetails: Sendable {
             condition.labels["port"] = row?.labels?.interfaceName?.shortened(to: 256)
             // A row has the value of its largest flow only.
             if condition.value == nil, !threshold.byFlow {
-                condition.value = rows?.reading(at: condition.location).flatMap { $0.value > threshold.value ? $0.value : nil }
+                condition.value = rows?.reading(at: condition.location).flatMap {
+                    $0.value > threshold.value ? $0.value : nil
+                }
             }
-            let labels = condition.labels, port = labels["port"] ?? labels["dataSource"].map { "data source \($0)" }
+            let labels = condition.labels
+            let port = labels["port"] ?? labels["dataSource"].map { "data source \($0)" }
             let location = (labels["node"] ?? labels["agent"]).map { "on \($0) \(port ?? "")" } ?? "in the fabric"
             condition.summary =
                 "\(threshold.metric) is \(condition.value.map { "\(AlertMessage.scaled($0)), " } ?? "")"
-                + "above \(AlertMessage.scaled(threshold.value)) \(location)\(labels["flowKey"].map { " for flow \($0)" } ?? "")"
+                + "above \(AlertMessage.scaled(threshold.value)) "
+                + "\(location)\(labels["flowKey"].map { " for flow \($0)" } ?? "")"
             alert.symptoms[index].condition = condition
         }
         guard alert.labels["agent"] != nil else { return }
@@ -58,7 +64,8 @@ struct AlertDetails: Sendable {
     private func topFlows(of alert: Incident, at instant: Instant) async -> [Incident.Flow] {
         guard let agent = alert.symptoms[0].condition.labels["agent"], let filter = alert.portFilter else { return [] }
         // Counters describe the last polling interval, and a spike may be over by now.
-        let end = instant.nanoseconds + 1, start = max(end - 2 * AlertDetails.flowWindow, min(end, alert.start) - AlertDetails.flowWindow)
+        let end = instant.nanoseconds + 1
+        let start = max(end - 2 * AlertDetails.flowWindow, min(end, alert.start) - AlertDetails.flowWindow)
         let definition = FlowDefinition(keys: AlertDetails.flowKeys, value: "bytes", filter: filter, dropped: false)
         var query = HistoryFlowsQuery(definition, agents: AgentSelector(listing: [agent]), interval: start..<end)
         query.count = 3
@@ -69,7 +76,8 @@ struct AlertDetails: Sendable {
                 port == "none" ? address : address.contains(":") ? "[\(address)]:\(port)" : "\(address):\(port)"
             }
             let transport = ["1": "icmp", "6": "tcp", "17": "udp", "58": "icmpv6"][keys[2]] ?? "protocol \(keys[2])"
-            return Incident.Flow(key: "\(end(keys[0], keys[3])) -> \(end(keys[1], keys[4])) \(transport)", bitsPerSecond: 8 * rate)
+            return Incident.Flow(
+                key: "\(end(keys[0], keys[3])) -> \(end(keys[1], keys[4])) \(transport)", bitsPerSecond: 8 * rate)
         }
     }
 }

@@ -15,11 +15,16 @@ extension AlertService {
 
     /// Sends a firing and a resolved test notification, without retries.
     package func test(_ name: String, _ destination: NotificationDefinition) async -> DeliveryError? {
-        let now = clock.now(), alert = Incident.test(destination: name, url: "\(console)/html/index.html", at: now)
+        let now = clock.now()
+        let alert = Incident.test(destination: name, url: "\(console)/html/index.html", at: now)
         // Only these receivers would keep an incident open.
-        for status in [AlertStatus.firing] + ([.pagerduty, .alertmanager].contains(destination.format) ? [.resolved] : []) {
+        for status in [AlertStatus.firing]
+            + ([.pagerduty, .alertmanager].contains(destination.format) ? [.resolved] : [])
+        {
             let message = AlertMessage(alert, status, to: name, destination, at: now)
-            if let error = await notifier.attempt(message, to: Notifier.Destination(name, destination.address)) { return error }
+            if let error = await notifier.attempt(message, to: Notifier.Destination(name, destination.address)) {
+                return error
+            }
         }
         return nil
     }
@@ -30,13 +35,18 @@ extension AlertService {
             outlet.sender?.cancel()
             notifier.cancel(name, keepingStatistics: destinations[name] != nil)
             outlets[name] = nil
-            if let new = destinations[name], !new.hasSameReceiver(as: outlet.definition) { tracker.repeatOpenIncidents(to: name) }
+            if let new = destinations[name], !new.hasSameReceiver(as: outlet.definition) {
+                tracker.repeatOpenIncidents(to: name)
+            }
         }
         if !destinations.isEmpty, !isDurable, !hasWarnedOfLoss {
             hasWarnedOfLoss = true
-            logger.warning("Without --data-dir, nothing survives a restart: destinations, incidents and known switches are lost")
+            logger.warning(
+                "Without --data-dir, nothing survives a restart: destinations, incidents and known switches are lost")
         }
-        for (name, definition) in destinations where outlets[name] == nil { outlets[name] = DestinationState(name, definition) }
+        for (name, definition) in destinations where outlets[name] == nil {
+            outlets[name] = DestinationState(name, definition)
+        }
     }
 
     func dispatch() {
@@ -44,19 +54,24 @@ extension AlertService {
         for name in outlets.keys.ordered() {
             reportBacklog(of: name)
             outlets[name]?.discardPlan()
-            if outlets[name]?.sender == nil, nextWork(for: name) != nil { outlets[name]?.sender = Task { await send(to: name) } }
+            if outlets[name]?.sender == nil, nextWork(for: name) != nil {
+                outlets[name]?.sender = Task { await send(to: name) }
+            }
         }
     }
 
     func giveUpUndelivered(at now: Int64) {
         for (name, all) in Dictionary(grouping: tracker.giveUpUndelivered(at: now), by: \.self) {
-            logger.error("Gave up notifying of resolved incidents", metadata: ["destination": "\(name)", "incidents": "\(all.count)"])
+            logger.error(
+                "Gave up notifying of resolved incidents",
+                metadata: ["destination": "\(name)", "incidents": "\(all.count)"])
             reportBacklog(of: name, givenUp: all.count)
         }
     }
 
     private func nextWork(for name: String) -> DestinationState.Work? {
-        let incidents = tracker.active, held = incomplete.union(unstored)
+        let incidents = tracker.active
+        let held = incomplete.union(unstored)
         return outlets[name]?.next(among: incidents, except: held, at: clock.elapsed())
     }
 
@@ -87,12 +102,14 @@ extension AlertService {
             }
             var error: DeliveryError?
             for message in messages where error == nil {
-                error = await notifier.attempt(message, to: Notifier.Destination(name, outlet.definition.address), isFinal: false)
+                error = await notifier.attempt(
+                    message, to: Notifier.Destination(name, outlet.definition.address), isFinal: false)
             }
             guard !Task.isCancelled else { return }
             outlets[name]?.finish(work, with: error, at: clock.elapsed())
             if let error, outlet.failures == 0 {
-                logger.warning("Failed to send notification; retrying", metadata: ["destination": "\(name)", "error": "\(error)"])
+                logger.warning(
+                    "Failed to send notification; retrying", metadata: ["destination": "\(name)", "error": "\(error)"])
             } else if error == nil, outlet.failures > 0 {
                 logger.notice("Notifications are delivered again", metadata: ["destination": "\(name)"])
             }
@@ -108,18 +125,26 @@ extension AlertService {
     }
 
     /// - Returns: also the severity that they state; nil if the work is no longer due.
-    private func messages(for work: DestinationState.Work, to outlet: DestinationState) -> ([AlertMessage], AlertSeverity)? {
-        let now = clock.now(), name = outlet.name, definition = outlet.definition
+    private func messages(for work: DestinationState.Work, to outlet: DestinationState) -> (
+        [AlertMessage], AlertSeverity
+    )? {
+        let now = clock.now()
+        let name = outlet.name
+        let definition = outlet.definition
         switch work {
         case .incident(let id, let status):
-            guard let incident = tracker.active.first(where: { $0.id == id }), outlet.due(incident) == status else { return nil }
+            guard let incident = tracker.active.first(where: { $0.id == id }), outlet.due(incident) == status else {
+                return nil
+            }
             return ([AlertMessage(incident, status, to: name, definition, at: now)], incident.severity)
         case .refresh:
             // Proxies limit the size of a request.
-            let known = outlet.confirmed(among: tracker.active), size = 200
+            let known = outlet.confirmed(among: tracker.active)
+            let size = 200
             let batches = stride(from: 0, to: known.count, by: size).map { Array(known[$0...].prefix(size)) }
             return (batches.map { AlertMessage(refreshing: $0, to: name, definition, at: now) }, .info)
-        case .heartbeat: return ([AlertMessage(heartbeatTo: definition, url: "\(console)/html/index.html", at: now)], .info)
+        case .heartbeat:
+            return ([AlertMessage(heartbeatTo: definition, url: "\(console)/html/index.html", at: now)], .info)
         }
     }
 }

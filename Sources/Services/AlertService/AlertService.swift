@@ -1,8 +1,10 @@
-// Once per second, on a single server or the leading coordinator: collects the conditions of thresholds, fabric problems and attacks and
-// the evidence of recoveries, has `IncidentTracker` turn them into incidents, stores those, and brings the destinations up to date.
+// Once per second, on a single server or the leading coordinator: collects the conditions of thresholds, fabric
+// problems and attacks and the evidence of recoveries, has `IncidentTracker` turn them into incidents, stores those,
+// and brings the destinations up to date.
 //
-// An incident is stored before it is sent, unless that takes longer than a second, and a delivery is stored after it was confirmed. A leader
-// that dies in between makes its successor repeat the messages of about one second, with the same IDs; none is lost.
+// An incident is stored before it is sent, unless that takes longer than a second, and a delivery is stored after it
+// was confirmed. A leader that dies in between makes its successor repeat the messages of about one second, with the
+// same IDs; none is lost.
 
 package import Alerts
 internal import Bytes
@@ -39,7 +41,8 @@ package actor AlertService: PersistentService {
     private var lastDefinitions = DefinitionSet.empty
     private var nextEvent: Int64?
     private var isDamaged = false
-    /// The incidents of a term that ended while the store was failing. Destinations know more of them than the store does.
+    /// The incidents of a term that ended while the store was failing. Destinations know more of them than the store
+    /// does.
     private var orphans: [Incident] = []
     private var evaluationCount = 0, standbyCount = 0
     private let knownOutages = Mutex<[Range<Int64>]>([])
@@ -51,7 +54,8 @@ package actor AlertService: PersistentService {
     private static let scansMax = 10
 
     package init(
-        _ sources: AlertSources, records: RecordBackend, notifier: Notifier, leader: LeaderStatus, clock: JobClock, logger: Logger
+        _ sources: AlertSources, records: RecordBackend, notifier: Notifier, leader: LeaderStatus, clock: JobClock,
+        logger: Logger
     ) {
         self.sources = sources
         self.notifier = notifier
@@ -117,8 +121,11 @@ package actor AlertService: PersistentService {
         return incident != nil && outcome == .alreadyResolved ? .done : outcome
     }
 
-    private func change(_ body: (inout IncidentTracker, Int64) -> IncidentTracker.Outcome) async throws -> IncidentTracker.Outcome {
-        let now = alertTime(on: clock), outcome = body(&tracker, now)
+    private func change(_ body: (inout IncidentTracker, Int64) -> IncidentTracker.Outcome) async throws
+        -> IncidentTracker.Outcome
+    {
+        let now = alertTime(on: clock)
+        let outcome = body(&tracker, now)
         if outcome == .notFound, !persistence.isLoaded { throw JobError("the stored incidents are not loaded yet") }
         guard outcome == .done else { return outcome }
         do {
@@ -134,9 +141,12 @@ package actor AlertService: PersistentService {
     private func evaluate(on clock: JobClock) async throws {
         nextEvent = nextEvent ?? sources.nextEvent
         standbyCount = 0
-        // Incidents matter more than their history: if the store stays unreadable, they start afresh and are merged later.
+        // Incidents matter more than their history: if the store stays unreadable, they start afresh and are merged
+        // later.
         try await waitForLoad(on: clock)
-        let set = sources.queries.definitions(), instant = sources.queries.now, now = alertTime(on: clock)
+        let set = sources.queries.definitions()
+        let instant = sources.queries.now
+        let now = alertTime(on: clock)
         follow(set.notifications.dictionary)
         followDeletions(in: set)
         // A store that fails or hangs must not hold back notifications.
@@ -192,7 +202,8 @@ package actor AlertService: PersistentService {
     private func addDetails(in set: DefinitionSet, at instant: Instant) async {
         let details = AlertDetails(queries: sources.queries)
         var scans = 0
-        for incident in tracker.active.filter({ incomplete.contains($0.id) }).ordered(by: { $0.severity > $1.severity }) {
+        for incident in tracker.active.filter({ incomplete.contains($0.id) }).ordered(by: { $0.severity > $1.severity })
+        {
             if !incident.recipients.isEmpty { scans += 1 }
             let withFlows = !incident.recipients.isEmpty && scans <= AlertService.scansMax
             let complete = await details.complete(incident, in: set, withFlows: withFlows, at: instant)
@@ -225,7 +236,9 @@ package actor AlertService: PersistentService {
                 outlet.sender?.cancel()
                 notifier.cancel(name, keepingStatistics: true)
             }
-            if persistence.isFailing { orphans = tracker.incidents(in: alertTime(on: clock) - 3_600_000_000_000..<Int64.max) + orphans }
+            if persistence.isFailing {
+                orphans = tracker.incidents(in: alertTime(on: clock) - 3_600_000_000_000..<Int64.max) + orphans
+            }
             endTerm()
             outlets = [:]
             tracker = IncidentTracker()

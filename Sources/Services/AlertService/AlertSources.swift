@@ -1,4 +1,5 @@
-// Collects what is wrong, as the conditions of rules, and the evidence that it is over: for thresholds, fabric problems and attacks.
+// Collects what is wrong, as the conditions of rules, and the evidence that it is over: for thresholds, fabric problems
+// and attacks.
 
 package import Alerts
 internal import Bytes
@@ -58,17 +59,23 @@ package struct AlertSources: Sendable {
         let found = await thresholds.rules(in: set, firstEvent: firstEvent, naming: report, at: instant)
         let problems = report.rules(for: set.notifications.dictionary.compactMapValues(\.problems))
         return Observation(
-            set: set, instant: instant, report: report, rules: found.rules + problems + [attackRule(set)], nextEvent: found.nextEvent)
+            set: set, instant: instant, report: report, rules: found.rules + problems + [attackRule(set)],
+            nextEvent: found.nextEvent)
     }
 
-    /// Retires the unplugged edge ports or the lost workers of an incident. They would otherwise open another incident when it is closed.
+    /// Retires the unplugged edge ports or the lost workers of an incident. They would otherwise open another incident
+    /// when it is closed.
     func retireCauses(of incident: Incident) async throws {
-        if incident.rule.kind == FabricProblem.Kind.collectorDown.rawValue, incident.symptoms[0].condition.magnitude != nil {
+        if incident.rule.kind == FabricProblem.Kind.collectorDown.rawValue,
+            incident.symptoms[0].condition.magnitude != nil
+        {
             await fabricMonitor.retireLostWorkers()
         }
         let key = AlertRule(.problem, name: FabricProblem.Kind.linkDown.rawValue, destinations: [:]).key
         let ports = incident.symptoms.filter { $0.rule == key }.map(\.condition.location).compactMap { location in
-            location.agent.flatMap { IPAddress($0) }.flatMap { agent in location.ifIndex.flatMap { UInt32($0) }.map { (agent, $0) } }
+            location.agent.flatMap { IPAddress($0) }.flatMap { agent in
+                location.ifIndex.flatMap { UInt32($0) }.map { (agent, $0) }
+            }
         }
         if !ports.isEmpty { try await fabricMonitor.retire(edgePorts: ports) }
     }
@@ -86,9 +93,12 @@ package struct AlertSources: Sendable {
     /// - Parameters:
     ///   - symptoms: those that the observation lacks.
     ///   - number: of the evaluation. Not each one repeats the queries for agents that are away.
-    func recoveries(of symptoms: [Symptom], after observation: Observation, number: Int, at now: Int64) async -> [Symptom.Key: Recovery] {
+    func recoveries(of symptoms: [Symptom], after observation: Observation, number: Int, at now: Int64) async
+        -> [Symptom.Key: Recovery]
+    {
         var found: [Symptom.Key: Recovery] = [:]
-        let report = observation.report, byRule = Dictionary(grouping: symptoms, by: \.rule)
+        let report = observation.report
+        let byRule = Dictionary(grouping: symptoms, by: \.rule)
         for rule in observation.rules {
             guard let symptoms = byRule[rule.key] else { continue }
             switch rule.key.source {
@@ -102,7 +112,8 @@ package struct AlertSources: Sendable {
                 guard let threshold = observation.set.thresholds[rule.key.name] else { continue }
                 let due = symptoms.filter { number % 5 == 0 || now - $0.lastFailing < 5_000_000_000 }
                 let evidence = ThresholdRecovery(
-                    queries: queries, observation: observation, threshold: threshold, isComplete: rule.isComplete, now: now)
+                    queries: queries, observation: observation, threshold: threshold, isComplete: rule.isComplete,
+                    now: now)
                 found.merge(await evidence.recoveries(of: due)) { $1 }
             }
         }

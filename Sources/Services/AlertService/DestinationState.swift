@@ -1,5 +1,5 @@
-// Chooses the next message for one destination by comparing what it should know with what it has confirmed. Nothing is queued, so an
-// outage of any length loses nothing, and no message is outdated when it is sent.
+// Chooses the next message for one destination by comparing what it should know with what it has confirmed. Nothing is
+// queued, so an outage of any length loses nothing, and no message is outdated when it is sent.
 
 internal import Alerts
 internal import Bytes
@@ -38,10 +38,14 @@ struct DestinationState {
         self.definition = definition
     }
 
-    func due(_ incident: Incident) -> AlertStatus? { incident.due(to: name, acceptsAcknowledgement: definition.format == .pagerduty) }
+    func due(_ incident: Incident) -> AlertStatus? {
+        incident.due(to: name, acceptsAcknowledgement: definition.format == .pagerduty)
+    }
 
     /// The open incidents that it knows.
-    func confirmed(among incidents: [Incident]) -> [Incident] { incidents.filter { $0.end == nil && $0.recipients[name]?.severity != nil } }
+    func confirmed(among incidents: [Incident]) -> [Incident] {
+        incidents.filter { $0.end == nil && $0.recipients[name]?.severity != nil }
+    }
 
     mutating func discardPlan() { plan = [] }
 
@@ -55,8 +59,10 @@ struct DestinationState {
     /// Open incidents first, and among them the most severe.
     private mutating func work(among incidents: [Incident], except held: Set<String>, at now: Duration) -> [Work] {
         rejected = rejected.filter { $0.value > now }
-        // Alertmanager cannot tell two incidents of one cause apart, so the later one waits for the end of the earlier one.
-        var chains: [(work: Work, urgency: (Int, AlertSeverity))] = [], chainOfCause: [Symptom.Key: Int] = [:]
+        // Alertmanager cannot tell two incidents of one cause apart, so the later one waits for the end of the earlier
+        // one.
+        var chains: [(work: Work, urgency: (Int, AlertSeverity))] = []
+        var chainOfCause: [Symptom.Key: Int] = [:]
         for incident in incidents where !held.contains(incident.id) {
             guard let status = due(incident), rejected[.incident(id: incident.id, status)] == nil else { continue }
             let urgency = (incident.end == nil ? 1 : 0, incident.severity)
@@ -77,8 +83,12 @@ struct DestinationState {
 
     private mutating func periodicWork(_ incidents: [Incident], at now: Duration) -> [Work] {
         var work: [Work] = []
-        if let seconds = definition.heartbeat, lastHeartbeat.map({ now - $0 >= .seconds(seconds) }) ?? true { work.append(.heartbeat) }
-        if definition.format == .alertmanager, lastRefresh.map({ now - $0 >= .nanoseconds(AlertMessage.refreshInterval) }) ?? true {
+        if let seconds = definition.heartbeat, lastHeartbeat.map({ now - $0 >= .seconds(seconds) }) ?? true {
+            work.append(.heartbeat)
+        }
+        if definition.format == .alertmanager,
+            lastRefresh.map({ now - $0 >= .nanoseconds(AlertMessage.refreshInterval) }) ?? true
+        {
             if confirmed(among: incidents).isEmpty { lastRefresh = now } else { work.append(.refresh) }
         }
         return work
@@ -94,7 +104,10 @@ struct DestinationState {
             return
         }
         failures += 1
-        guard !error.isRejection else { return rejected[work] = now + DestinationState.rejectionDelay }
+        guard !error.isRejection else {
+            rejected[work] = now + DestinationState.rejectionDelay
+            return
+        }
         let backoff = min(1 << min(failures - 1, 5), DestinationState.backoffSecondsMax)
         retryTime = now + .seconds(max(backoff, min(error.retryAfterSeconds, DestinationState.retryAfterSecondsMax)))
         failed.insert(work)

@@ -1,5 +1,5 @@
-// Where incidents outlive a process. They are not definitions: they change by themselves, and a backup of them would resolve or repeat
-// alerts of the past.
+// Where incidents outlive a process. They are not definitions: they change by themselves, and a backup of them would
+// resolve or repeat alerts of the past.
 
 internal import Alerts
 internal import JSON
@@ -26,8 +26,11 @@ actor IncidentStorage {
     }
 
     func load() async throws -> (stored: [Incident], migrated: [Incident], isDamaged: Bool) {
-        let document = try await backend.read(IncidentStorage.alertsKey), migrated = document.flatMap(Incident.migrate)
-        if document != nil, migrated == nil { logger.warning("The stored alerts are damaged; alerts that fire will be sent again") }
+        let document = try await backend.read(IncidentStorage.alertsKey)
+        let migrated = document.flatMap(Incident.migrate)
+        if document != nil, migrated == nil {
+            logger.warning("The stored alerts are damaged; alerts that fire will be sent again")
+        }
         isMigrating = migrated?.isEmpty == false
         let loaded = try await records.load()
         let stored = loaded.compactMap { id, value -> Incident? in
@@ -61,7 +64,9 @@ actor IncidentStorage {
     func readOutages() async throws -> [Range<Int64>] { try await read(IncidentStorage.outagesKey)?.periods ?? [] }
 
     func readSilences() async throws -> [String: [Range<Int64>]] {
-        (try await read(IncidentStorage.silencesKey)?.object?.members ?? []).reduce(into: [:]) { $0[$1.name] = $1.value.periods }
+        (try await read(IncidentStorage.silencesKey)?.object?.members ?? []).reduce(into: [:]) {
+            $0[$1.name] = $1.value.periods
+        }
     }
 
     private func read(_ key: String) async throws -> JSONValue? {

@@ -11,16 +11,24 @@ struct MetricRows {
     private var rows: [String: Row] = [:]
 
     /// nil if the query has failed or is needed in full and lacks shards.
-    init?(_ metric: String, at locations: [AlertLocation], _ queries: QueryCoordinator, at instant: Instant, allowsPartial: Bool = false)
+    init?(
+        _ metric: String, at locations: [AlertLocation], _ queries: QueryCoordinator, at instant: Instant,
+        allowsPartial: Bool = false
+    )
         async
     {
         names = [metric, MetricName(metric, in: queries.catalogue).name]
-        let agents = Set(locations.compactMap(\.agent)), keys = Set(locations.map(MetricRows.key)), completeness = Completeness()
+        let agents = Set(locations.compactMap(\.agent))
+        let keys = Set(locations.map(MetricRows.key))
+        let completeness = Completeness()
         guard !agents.isEmpty else { return }
         let found = try? await Completeness.$current.withValue(completeness) {
             let columns = try [metric, "ifindex"].map { try MetricReference($0, in: queries.catalogue) }
-            let query = RowQuery(agents: AgentSelector(listing: Array(agents)), columns: .anyOf(columns), filter: .none, wantsLabels: true)
-            var merged = try await queries.rows(query, at: instant), found: [String: Row] = [:]
+            let query = RowQuery(
+                agents: AgentSelector(listing: Array(agents)), columns: .anyOf(columns), filter: .none,
+                wantsLabels: true)
+            var merged = try await queries.rows(query, at: instant)
+            var found: [String: Row] = [:]
             while let row = try await merged.next() {
                 let key = "\(row.place.agent) \(row.place.source)"
                 if keys.contains(key) { found[key] = row }

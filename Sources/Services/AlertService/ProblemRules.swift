@@ -18,9 +18,11 @@ extension FabricReport {
             rule.conditions = (byKind[kind] ?? []).map { problem in
                 var condition = problem.condition
                 let agents = [problem.location.agent, problem.peer?.agent].compactMap(\.self)
-                condition.isStale = kind == .switchSilent ? listeningSince == nil : !agents.isEmpty && agents.allSatisfy(isOverdue)
+                condition.isStale =
+                    kind == .switchSilent ? listeningSince == nil : !agents.isEmpty && agents.allSatisfy(isOverdue)
                 condition.isExpiring = former.contains(problem.id) || condition.isStale && kind != .switchSilent
-                condition.lags = [problem.location, problem.peer].compactMap { $0.flatMap(lag(of:)) }.map(AlertLocation.init)
+                condition.lags = [problem.location, problem.peer].compactMap { $0.flatMap(lag(of:)) }.map(
+                    AlertLocation.init)
                 return condition
             }
             rule.observed = time
@@ -32,11 +34,14 @@ extension FabricReport {
     }
 
     /// Whether an agent has missed its polls, for whatever reason.
-    func isOverdue(_ agent: IPAddress) -> Bool { liveness.pollingInterval(agent) > 0 && !liveness.isReporting(agent, at: time) }
+    func isOverdue(_ agent: IPAddress) -> Bool {
+        liveness.pollingInterval(agent) > 0 && !liveness.isReporting(agent, at: time)
+    }
 
     func recovery(of symptom: Symptom) -> Recovery? {
         guard let kind = FabricProblem.Kind(rawValue: symptom.rule.name) else { return nil }
-        let location = symptom.condition.location, agent = location.agent.flatMap { IPAddress($0) }
+        let location = symptom.condition.location
+        let agent = location.agent.flatMap { IPAddress($0) }
         let job = kind.isOfJob ? location.node : nil
         guard agent != nil || job != nil || kind == .collectorDown else { return recovery(ofUnlocated: symptom) }
         let state =
@@ -46,24 +51,32 @@ extension FabricReport {
                     lastFailing: symptom.lastFailing)
             }
             ?? self.state(
-                of: kind, agent: agent, ifIndex: location.ifIndex.flatMap { UInt32($0) }, value: symptom.condition.magnitude,
+                of: kind, agent: agent, ifIndex: location.ifIndex.flatMap { UInt32($0) },
+                value: symptom.condition.magnitude,
                 lastFailing: symptom.lastFailing, isShutdown: kind == .linkDown && symptom.condition.severity == .info)
         guard case .ok(let since, let reason) = state else { return nil }
         return Recovery(at: since, because: reason)
     }
 
-    /// Release 0.2 stored the locations of only three conditions of an alert. The others are over if they do not show again.
+    /// Release 0.2 stored the locations of only three conditions of an alert. The others are over if they do not show
+    /// again.
     func recovery(ofUnlocated symptom: Symptom) -> Recovery? {
-        listeningSince.flatMap { time - max($0, symptom.lastFailing) > 3 * FabricReport.settling ? Recovery(at: time) : nil }
+        listeningSince.flatMap {
+            time - max($0, symptom.lastFailing) > 3 * FabricReport.settling ? Recovery(at: time) : nil
+        }
     }
 
-    /// Flows and attacks end by disappearing, so the evidence is that Weir and the agent that sampled them would have noticed more.
+    /// Flows and attacks end by disappearing, so the evidence is that Weir and the agent that sampled them would have
+    /// noticed more.
     func recovery(ofTraffic symptom: Symptom, at now: Int64) -> Recovery? {
         // The collector is checked less often than traffic is.
         let slack: Int64 = 5_000_000_000
         guard var since = listeningSince else { return nil }
-        if let agent = symptom.condition.location.agent.flatMap({ IPAddress($0) }), liveness.pollingInterval(agent) > 0 {
-            guard let heard = liveness.heard(agent), heard.upperBound >= min(symptom.lastFailing, time) else { return nil }
+        if let agent = symptom.condition.location.agent.flatMap({ IPAddress($0) }), liveness.pollingInterval(agent) > 0
+        {
+            guard let heard = liveness.heard(agent), heard.upperBound >= min(symptom.lastFailing, time) else {
+                return nil
+            }
             since = max(since, heard.lowerBound)
         } else if now - symptom.lastFailing < slack {
             return nil
@@ -91,9 +104,11 @@ extension FabricProblem {
             case .warning: .warning
             case .critical: .critical
             }
-        // A shutdown or a mild imbalance may last for weeks. It must not keep the incident of a cut or of saturation open.
+        // A shutdown or a mild imbalance may last for weeks. It must not keep the incident of a cut or of saturation
+        // open.
         let variant = severity == .info && [.linkDown, .ecmpImbalance, .lagImbalance].contains(kind) ? " mild" : ""
-        var condition = AlertCondition(id: id + variant, scope: labels["agent"] ?? location.node, severity: severity, labels: labels)
+        var condition = AlertCondition(
+            id: id + variant, scope: labels["agent"] ?? location.node, severity: severity, labels: labels)
         condition.summary = summary.shortened(to: 1024)
         condition.since = start
         condition.peer = peer.map(AlertLocation.init)
@@ -107,6 +122,8 @@ extension FabricProblem {
 
 extension AlertLocation {
     init(_ location: FabricProblem.Location) {
-        self.init(agent: location.agent?.description, node: location.node, ifIndex: location.ifIndex?.description, port: location.port)
+        self.init(
+            agent: location.agent?.description, node: location.node, ifIndex: location.ifIndex?.description,
+            port: location.port)
     }
 }

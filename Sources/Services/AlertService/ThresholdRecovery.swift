@@ -1,5 +1,5 @@
-// Decides whether a threshold that is no longer triggered has recovered. It also stops being triggered when its agent goes silent, when a
-// shard loses its state, and when Weir restarts.
+// Decides whether a threshold that is no longer triggered has recovered. It also stops being triggered when its agent
+// goes silent, when a shard loses its state, and when Weir restarts.
 
 internal import Alerts
 internal import Bytes
@@ -13,7 +13,8 @@ struct ThresholdRecovery: Sendable {
     let queries: QueryCoordinator
     let observation: AlertSources.Observation
     let threshold: ThresholdDefinition
-    /// Whether all triggered states are known. Otherwise only a value is evidence, and only if no timeout may be running.
+    /// Whether all triggered states are known. Otherwise only a value is evidence, and only if no timeout may be
+    /// running.
     let isComplete: Bool
     let now: Int64
 
@@ -26,7 +27,10 @@ struct ThresholdRecovery: Sendable {
         guard isComplete || !isFlow && threshold.timeout == nil else { return [:] }
         let agents = symptoms.map { $0.condition.location.agent.flatMap { IPAddress($0) } }
         let rows =
-            isFlow ? nil : await MetricRows(threshold.metric, at: symptoms.map(\.condition.location), queries, at: observation.instant)
+            isFlow
+            ? nil
+            : await MetricRows(
+                threshold.metric, at: symptoms.map(\.condition.location), queries, at: observation.instant)
         var found: [Symptom.Key: Recovery] = [:]
         for (symptom, agent) in zip(symptoms, agents) {
             if let metric = symptom.condition.labels["metric"], metric != threshold.metric {
@@ -36,7 +40,9 @@ struct ThresholdRecovery: Sendable {
             } else if isFlow {
                 found[symptom.key] = report.recovery(ofTraffic: symptom, at: now)
             } else if let agent {
-                found[symptom.key] = rows.flatMap { counterRecovery(of: symptom, agent, $0.reading(at: symptom.condition.location)) }
+                found[symptom.key] = rows.flatMap {
+                    counterRecovery(of: symptom, agent, $0.reading(at: symptom.condition.location))
+                }
             } else {
                 found[symptom.key] = report.recovery(ofUnlocated: symptom)
             }
@@ -44,7 +50,9 @@ struct ThresholdRecovery: Sendable {
         return found
     }
 
-    private func counterRecovery(of symptom: Symptom, _ agent: IPAddress, _ reading: (value: Double, arrival: Int64)?) -> Recovery? {
+    private func counterRecovery(of symptom: Symptom, _ agent: IPAddress, _ reading: (value: Double, arrival: Int64)?)
+        -> Recovery?
+    {
         guard let heard = report.liveness.heard(agent) else { return nil }
         let isUninterrupted = heard.lowerBound <= symptom.condition.since ?? .min
         if let reading, reading.value <= threshold.value {
@@ -53,13 +61,17 @@ struct ThresholdRecovery: Sendable {
             return isUninterrupted || now - heard.lowerBound >= timeout ? Recovery(at: reading.arrival) : nil
         }
         // After an interruption, names that a filter needs and slow counters take a while to return.
-        let patience = max(3 * report.liveness.pollingInterval(agent), (isUninterrupted ? 10 : 600) * ThresholdRecovery.second)
-        guard isComplete, report.listeningSince != nil, heard.upperBound - max(heard.lowerBound, symptom.lastFailing) > patience else {
+        let patience = max(
+            3 * report.liveness.pollingInterval(agent), (isUninterrupted ? 10 : 600) * ThresholdRecovery.second)
+        guard isComplete, report.listeningSince != nil,
+            heard.upperBound - max(heard.lowerBound, symptom.lastFailing) > patience
+        else {
             return nil
         }
         guard let reading else { return Recovery(at: now, because: "the metric is no longer reported") }
         let isChecked =
-            reading.arrival > symptom.lastFailing && observation.instant.nanoseconds - reading.arrival > ThresholdRecovery.second
+            reading.arrival > symptom.lastFailing
+            && observation.instant.nanoseconds - reading.arrival > ThresholdRecovery.second
         return isChecked ? Recovery(at: now, because: "the threshold no longer applies to the data source") : nil
     }
 }

@@ -1,5 +1,5 @@
-// The conditions of thresholds that have destinations. The shards' triggered states say what is exceeded; events add the values, and the
-// crossings that began and ended between two polls.
+// The conditions of thresholds that have destinations. The shards' triggered states say what is exceeded; events add
+// the values, and the crossings that began and ended between two polls.
 
 internal import Alerts
 internal import Bytes
@@ -26,9 +26,11 @@ struct ThresholdRules: Sendable {
     ) {
         let thresholds = set.thresholds.filter { !$0.value.notify.isEmpty }.ordered { $0.key < $1.key }
         guard !thresholds.isEmpty else { return ([], events.events.nextID) }
-        // A triggered state lasts for the timeout after the value has fallen, which must not count towards the duration.
+        // A triggered state lasts for the timeout after the value has fallen, which must not count towards the
+        // duration.
         let delayed = thresholds.filter { $0.value.duration > 0 && $0.value.timeout != nil }.map(\.key)
-        let completeness = Completeness(), all = TriggeredQuery(agents: .all, thresholds: thresholds.map(\.key))
+        let completeness = Completeness()
+        let all = TriggeredQuery(agents: .all, thresholds: thresholds.map(\.key))
         let (triggered, exceeded) = await Completeness.$current.withValue(completeness) {
             (
                 try? await queries.gather(all, at: instant),
@@ -36,18 +38,23 @@ struct ThresholdRules: Sendable {
             )
         }
         let states = Dictionary(grouping: (triggered ?? []) + (await fabric.triggered(all)), by: \.threshold)
-        let above = Dictionary(grouping: (exceeded ?? []) + (await fabric.triggered(all, onlyExceeded: true)), by: \.threshold)
+        let above = Dictionary(
+            grouping: (exceeded ?? []) + (await fabric.triggered(all, onlyExceeded: true)), by: \.threshold)
         let recent = await events.events(after: firstEvent - 1, thresholds: [], limit: nil, timeout: .zero)
         let crossings = Dictionary(grouping: recent.reversed().map(\.record), by: \.threshold)
-        let isComplete = triggered != nil && exceeded != nil && completeness.share.map { $0.isComplete && $0.warming == 0 } ?? true
+        let isComplete =
+            triggered != nil && exceeded != nil && completeness.share.map { $0.isComplete && $0.warming == 0 } ?? true
         let rules = thresholds.map { name, threshold in
             let known = threshold.notify.filter { set.notifications[$0].map { $0.format != .ddosProtect } ?? false }
-            var rule = AlertRule(.threshold, name: name, destinations: Dictionary(known.map { ($0, .info) }, uniquingKeysWith: { $1 }))
+            var rule = AlertRule(
+                .threshold, name: name, destinations: Dictionary(known.map { ($0, .info) }, uniquingKeysWith: { $1 }))
             (rule.duration, rule.isComplete) = (Int64(threshold.duration * 1e9), isComplete)
             let active = delayed.contains(name) ? Set((above[name] ?? []).map { id($0.place, $0.flowKey) }) : nil
             var current: Set<String> = []
             var found = states[name] ?? []
-            if found.count > ThresholdRules.statesMax { (found, rule.isComplete) = (Array(found.prefix(ThresholdRules.statesMax)), false) }
+            if found.count > ThresholdRules.statesMax {
+                (found, rule.isComplete) = (Array(found.prefix(ThresholdRules.statesMax)), false)
+            }
             for state in found {
                 let id = id(state.place, state.flowKey)
                 var condition = condition(id, of: threshold, at: state.place, flowKey: state.flowKey)
@@ -55,8 +62,10 @@ struct ThresholdRules: Sendable {
                 if !condition.isExpiring { current.insert(id) }
                 rule.conditions.append(condition)
             }
-            for event in crossings[name] ?? [] where event.metric == threshold.metric && event.level == threshold.value {
-                let place = Place(agent: event.agent, source: event.source), id = id(place, threshold.byFlow ? event.flowKey : nil)
+            for event in crossings[name] ?? [] where event.metric == threshold.metric && event.level == threshold.value
+            {
+                let place = Place(agent: event.agent, source: event.source)
+                let id = id(place, threshold.byFlow ? event.flowKey : nil)
                 guard threshold.duration == 0 || current.contains(id) else { continue }
                 var condition = condition(id, of: threshold, at: place, flowKey: event.flowKey)
                 (condition.since, condition.value) = (event.time, event.value)
@@ -73,7 +82,8 @@ struct ThresholdRules: Sendable {
         let location = condition.location
         guard let agent = location.agent.flatMap({ IPAddress($0) }) else { return }
         let named = report.location(agent: agent, ifIndex: location.ifIndex.flatMap { UInt32($0) })
-        condition.location = AlertLocation(agent: location.agent, node: named.node, ifIndex: location.ifIndex, port: named.port)
+        condition.location = AlertLocation(
+            agent: location.agent, node: named.node, ifIndex: location.ifIndex, port: named.port)
         condition.lags = report.lag(of: named).map { [AlertLocation($0)] } ?? []
         condition.isStale = report.isOverdue(agent)
         condition.isUnconfirmed = !report.liveness.hasLatestPolls(of: agent, at: report.time)
@@ -82,7 +92,9 @@ struct ThresholdRules: Sendable {
 
     private func id(_ place: Place, _ flowKey: String?) -> String { "\(place.agent) \(place.source) \(flowKey ?? "")" }
 
-    private func condition(_ id: String, of threshold: ThresholdDefinition, at place: Place, flowKey: String?) -> AlertCondition {
+    private func condition(_ id: String, of threshold: ThresholdDefinition, at place: Place, flowKey: String?)
+        -> AlertCondition
+    {
         var labels = place == .fabric ? [:] : ["agent": "\(place.agent)", "dataSource": "\(place.source)"]
         (labels["metric"], labels["flowKey"]) = (threshold.metric, flowKey)
         return AlertCondition(id: id, scope: labels["agent"] ?? "", severity: threshold.severity, labels: labels)

@@ -34,7 +34,8 @@ final class ConnectionHandler: ChannelInboundHandler {
 func words(of error: any Error) -> String {
     switch error {
     case let error as IOError: SystemError(number: error.errnoCode).text
-    case let error as NIOConnectionError: error.connectionErrors.first.map { words(of: $0.error) } ?? "connection timed out"
+    case let error as NIOConnectionError:
+        error.connectionErrors.first.map { words(of: $0.error) } ?? "connection timed out"
     case ChannelError.connectTimeout: "connection timed out"
     default: "\(error)"
     }

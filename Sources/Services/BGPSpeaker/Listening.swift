@@ -23,7 +23,9 @@ struct Listening {
             .childChannelOption(.autoRead, value: false)
             .childChannelInitializer { channel in
                 // The connection has its addresses when it is active.
-                channel.eventLoop.makeCompletedFuture { try channel.pipeline.syncOperations.addHandler(AcceptHandler(accepted)) }
+                channel.eventLoop.makeCompletedFuture {
+                    try channel.pipeline.syncOperations.addHandler(AcceptHandler(accepted))
+                }
             }
         do {
             let channel = try await bind(bootstrap)
@@ -34,12 +36,18 @@ struct Listening {
         } catch {
             throw SpeakerError(
                 description:
-                    "cannot listen for BGP on \(configuration.address ?? "any address"), port \(configuration.port): \(words(of: error))")
+                    """
+                    cannot listen for BGP on \(configuration.address ?? "any address"), port \(configuration.port): \
+                    \(words(of: error))
+                    """
+            )
         }
     }
 
     private func bind(_ bootstrap: ServerBootstrap) async throws -> any Channel {
-        func local(_ host: String) throws -> SocketAddress { try SocketAddress(resolving: host, port: configuration.port) }
+        func local(_ host: String) throws -> SocketAddress {
+            try SocketAddress(resolving: host, port: configuration.port)
+        }
         if let address = configuration.address { return try await bootstrap.bind(to: local(address)).get() }
         do {
             let onlyIPv6 = ChannelOptions.Types.SocketOption(level: .ipv6, name: .ipv6_v6only)
@@ -68,7 +76,9 @@ private final class AcceptHandler: ChannelInboundHandler, RemovableChannelHandle
 extension IPAddress {
     /// An IPv4 address that came over a socket for both is one.
     init?(_ address: SocketAddress?) {
-        guard let text = address?.ipAddress, let address = IPAddress(String(text.prefix { $0 != "%" })) else { return nil }
+        guard let text = address?.ipAddress, let address = IPAddress(String(text.prefix { $0 != "%" })) else {
+            return nil
+        }
         self = address.unmapped
     }
 }

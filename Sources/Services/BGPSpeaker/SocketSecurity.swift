@@ -1,4 +1,5 @@
-// What protects a session below BGP: signed segments (RFC 2385), and segments that only near machines can send (RFC 5082).
+// What protects a session below BGP: signed segments (RFC 2385), and segments that only near machines can send (RFC
+// 5082).
 
 internal import BGP
 internal import Bytes
@@ -17,7 +18,8 @@ struct SocketSecurity {
     func apply(to channel: any Channel, isIPv6: Bool) -> EventLoopFuture<Void> {
         applyHops(to: channel, isIPv6: isIPv6).flatMap {
             definition.password == nil
-                ? channel.eventLoop.makeSucceededVoidFuture() : setPassword(definition.password, on: channel, isIPv6: isIPv6)
+                ? channel.eventLoop.makeSucceededVoidFuture()
+                : setPassword(definition.password, on: channel, isIPv6: isIPv6)
         }
     }
 
@@ -44,9 +46,13 @@ struct SocketSecurity {
 
     /// - Parameter password: nil to accept unsigned segments again.
     func setPassword(_ password: String?, on channel: any Channel, isIPv6: Bool) -> EventLoopFuture<Void> {
-        guard let socket = channel as? any SocketOptionProvider else { return channel.eventLoop.makeSucceededVoidFuture() }
-        let key = Array((password ?? "").utf8), address = definition.address
-        let signature = csocket_tcp_signature_make(address.high, address.low, address.isIPv6 ? 1 : 0, isIPv6 ? 1 : 0, key, key.count)
+        guard let socket = channel as? any SocketOptionProvider else {
+            return channel.eventLoop.makeSucceededVoidFuture()
+        }
+        let key = Array((password ?? "").utf8)
+        let address = definition.address
+        let signature = csocket_tcp_signature_make(
+            address.high, address.low, address.isIPv6 ? 1 : 0, isIPv6 ? 1 : 0, key, key.count)
         return socket.unsafeSetSocketOption(
             level: .tcp, name: NIOBSDSocket.Option(rawValue: csocket_tcp_signature_option), value: signature)
     }

@@ -1,5 +1,5 @@
-// The BGP speaker: performs the socket operations that `BGP.Neighbor` requests. The actor runs on the event loop of the sockets, so no lock
-// is needed.
+// The BGP speaker: performs the socket operations that `BGP.Neighbor` requests. The actor runs on the event loop of the
+// sockets, so no lock is needed.
 
 package import BGP
 internal import Bytes
@@ -48,11 +48,15 @@ package actor Speaker {
     /// How long after the start the Restart State bit is set. Unit: seconds.
     private static let restartSeconds = 120.0
     private static let tickMilliseconds: Int64 = 100
-    /// Offers that come after others within this time are announced together: hundreds of them cost little more than one. Unit: seconds.
+    /// Offers that come after others within this time are announced together: hundreds of them cost little more than
+    /// one. Unit: seconds.
     private static let announcementPause = 0.01
 
     /// - Parameter deliver: takes the neighbors' tables to where samples are evaluated; nil when there are none.
-    package init(_ configuration: Configuration, logger: Logger, deliver: @escaping @Sendable (AgentRoutes?) async -> Void = { _ in }) {
+    package init(
+        _ configuration: Configuration, logger: Logger,
+        deliver: @escaping @Sendable (AgentRoutes?) async -> Void = { _ in }
+    ) {
         tables = Tables(deliver: deliver)
         self.configuration = configuration
         self.logger = logger
@@ -62,10 +66,13 @@ package actor Speaker {
     /// Begins to listen, and to connect to neighbors that are connected to.
     /// - Returns: the port.
     package func start() async throws -> Int {
-        let channel = try await Listening(configuration, group: group).open { [weak self] channel in self?.accepted(channel) }
+        let channel = try await Listening(configuration, group: group).open { [weak self] channel in
+            self?.accepted(channel)
+        }
         listener = channel
         setPasswords(of: neighbors.values.map(\.definition))
-        ticking = loop.scheduleRepeatedTask(initialDelay: .zero, delay: .milliseconds(Speaker.tickMilliseconds)) { [weak self] _ in
+        ticking = loop.scheduleRepeatedTask(initialDelay: .zero, delay: .milliseconds(Speaker.tickMilliseconds)) {
+            [weak self] _ in
             self?.assumeIsolated { $0.tick() }
         }
         return channel.localAddress?.port ?? configuration.port
@@ -95,7 +102,9 @@ package actor Speaker {
         offers = plan.offers
         (tables.outline.sources, tables.outline.nextHops) = (plan.sources, plan.nextHops)
         let read = plan.sources.reduce(into: Set<String>()) { $0.formUnion([$1.neighbor, $1.neighbor6]) }
-        for name in neighbors.keys { change(name) { neighbor, now in neighbor.keepTable(read.contains(name), now: now) } }
+        for name in neighbors.keys {
+            change(name) { neighbor, now in neighbor.keepTable(read.contains(name), now: now) }
+        }
         guard !isAnnouncementDue else { return }
         isAnnouncementDue = true
         guard now < nextAnnouncement else { return announceIfDue() }
@@ -118,7 +127,8 @@ package actor Speaker {
         let before = neighbors.mapValues(\.exportSet)
         for (name, new) in exportSets.update(to: offers, neighbors: neighbors.mapValues(\.definition)) {
             guard let old = before[name] else { continue }
-            let step = [ObjectIdentifier(old), ObjectIdentifier(new)], difference = differences[step] ?? old.difference(to: new)
+            let step = [ObjectIdentifier(old), ObjectIdentifier(new)]
+            let difference = differences[step] ?? old.difference(to: new)
             differences[step] = difference
             change(name) { neighbor, now in neighbor.export(new, difference: difference, now: now) }
         }
@@ -136,7 +146,9 @@ package actor Speaker {
     package var connected: Set<String> { Set(neighbors.keys.filter { neighbors[$0]?.isEstablished == true }) }
 
     /// Number of defined routes or rules.
-    package func offerCount(flowSpec: Bool) -> Int { offers.values.count { $0.announcement.nlri.family.isFlowSpec == flowSpec } }
+    package func offerCount(flowSpec: Bool) -> Int {
+        offers.values.count { $0.announcement.nlri.family.isFlowSpec == flowSpec }
+    }
 
     /// The state of an announcement at each neighbor that it is for.
     package func states(of offer: RoutingPlan.Offer) -> [String: AdjRIBOut.State] {
@@ -171,7 +183,9 @@ package actor Speaker {
     }
 
     /// The changes of a neighbor's Adj-RIB-In since a position; nil if it has none.
-    package func news(of name: String, since position: RoutePosition?) -> RouteChanges? { neighbors[name]?.news(since: position) }
+    package func news(of name: String, since position: RoutePosition?) -> RouteChanges? {
+        neighbors[name]?.news(since: position)
+    }
 
     /// What a neighbor has announced, as of a second ago; nil when that is not kept.
     package func routes(of name: String) -> RouteView? { tables.views[name] }
@@ -235,7 +249,8 @@ package actor Speaker {
     private nonisolated func accepted(_ channel: any Channel) {
         assumeIsolated { speaker in
             guard let address = IPAddress(channel.remoteAddress) else { return channel.close(promise: nil) }
-            guard let (name, neighbor) = speaker.neighbors.first(where: { $0.value.definition.address == address }) else {
+            guard let (name, neighbor) = speaker.neighbors.first(where: { $0.value.definition.address == address })
+            else {
                 channel.close(promise: nil)
                 if let swallowed = speaker.throttle.admit("", nowSeconds: speaker.now) {
                     speaker.logger.warning(
@@ -245,10 +260,11 @@ package actor Speaker {
                 return
             }
             let definition = neighbor.definition
-            SocketSecurity(definition).applyHops(to: channel, isIPv6: channel.localAddress?.protocol == .inet6).whenComplete {
-                [weak speaker] _ in
-                speaker?.assumeIsolated { $0.add(channel, to: name, definition, isOutgoing: false) }
-            }
+            SocketSecurity(definition).applyHops(to: channel, isIPv6: channel.localAddress?.protocol == .inet6)
+                .whenComplete {
+                    [weak speaker] _ in
+                    speaker?.assumeIsolated { $0.add(channel, to: name, definition, isOutgoing: false) }
+                }
         }
     }
 

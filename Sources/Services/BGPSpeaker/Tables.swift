@@ -1,4 +1,5 @@
-// Takes the neighbours' tables to where samples are evaluated: as views that never change, made anew when a table has changed.
+// Takes the neighbours' tables to where samples are evaluated: as views that never change, made anew when a table has
+// changed.
 
 internal import BGP
 

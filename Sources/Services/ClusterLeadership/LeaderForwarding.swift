@@ -1,5 +1,5 @@
-// Forwards to the leader the public requests that a following coordinator cannot serve. It runs after routing and the permission
-// check, and decides by the route, not by the spelling of the path.
+// Forwards to the leader the public requests that a following coordinator cannot serve. It runs after routing and the
+// permission check, and decides by the route, not by the spelling of the path.
 
 internal import ClusterRPC
 package import Transport
@@ -24,16 +24,21 @@ package struct LeaderForwarding: Sendable {
         guard !isLocal(route) else { return nil }
         let node = node()
         let isInformed = await node?.isInformed ?? false
-        guard request.method != "GET" || needsLeader(route) || !isInformed, await node?.leader == nil else { return nil }
+        guard request.method != "GET" || needsLeader(route) || !isInformed, await node?.leader == nil else {
+            return nil
+        }
         guard let client = await node?.leaderClient else {
             // Monitoring of the cluster reports its leader, and having none is a valid result.
-            return route.hasPrefix("/prometheus/cluster/") ? nil : errorResponse(503, "no coordinator is currently the leader; try again")
+            return route.hasPrefix("/prometheus/cluster/")
+                ? nil : errorResponse(503, "no coordinator is currently the leader; try again")
         }
         do {
             let stream = try await client.open(ClusterPath.forward, headers: caller)
             try await stream.send(ForwardedRequest(request))
             stream.finish()
-            guard let answer: ForwardedResponse = try await stream.receive() else { throw PeerError(.closed, "no response") }
+            guard let answer: ForwardedResponse = try await stream.receive() else {
+                throw PeerError(.closed, "no response")
+            }
             if request.method != "GET" { await node?.catchUp(with: answer.definitionsVersion) }
             return answer.response
         } catch {
@@ -49,12 +54,15 @@ package struct LeaderForwarding: Sendable {
 
     /// Whether only the leader has the data of a GET route.
     private func needsLeader(_ route: String) -> Bool {
-        // Scrapes below /app and top prefixes define flows, which only the leader may do. Only the leader detects attacks.
+        // Scrapes below /app and top prefixes define flows, which only the leader may do. Only the leader detects
+        // attacks.
         let prefixes = [
             "/history/compare/", "/setup/", "/views/", "/view/",
-            "/events/", "/flows/", "/cluster/", "/analyzer/", "/prometheus/analyzer/", "/prometheus/cluster/", "/audit/", "/warnings/",
+            "/events/", "/flows/", "/cluster/", "/analyzer/", "/prometheus/analyzer/", "/prometheus/cluster/",
+            "/audit/", "/warnings/",
             "/jobs/", "/job/", "/prometheus/jobs/",
-            "/bgp/topprefixes", "/bgp/topnetworks", "/protection/attacks", "/protection/measures", "/protection/mitigations",
+            "/bgp/topprefixes", "/bgp/topnetworks", "/protection/attacks", "/protection/measures",
+            "/protection/mitigations",
             "/prometheus/protection/", "/scripts/", "/script/", "/forwarding/", "/tenant/", "/snmp/",
             "/alerts/", "/notification/", "/incidents/", "/inventory/", "/workload/", "/workloads/",
             "/fabric/", "/prometheus/fabric/", "/topology/discovered/",

@@ -1,4 +1,5 @@
-// A former leader reports how many of its records the new leader lacks, because clients read the statistics of the leader.
+// A former leader reports how many of its records the new leader lacks, because clients read the statistics of the
+// leader.
 
 internal import ClusterRPC
 internal import ShardEngine

@@ -1,4 +1,5 @@
-// What the leader distributes besides shard maps and the workers' definitions. Members of released versions do not get it.
+// What the leader distributes besides shard maps and the workers' definitions. Members of released versions do not get
+// it.
 
 internal import Bytes
 internal import Membership
@@ -52,7 +53,9 @@ struct MemberFeeds {
 
     /// Split so that no message exceeds the size limit.
     private func updates(changed: DeviceDirectory, prunes: Bool) -> [DeviceDirectoryUpdate] {
-        var updates: [DeviceDirectoryUpdate] = [], part: DeviceDirectory = [:], count = 0
+        var updates: [DeviceDirectoryUpdate] = []
+        var part: DeviceDirectory = [:]
+        var count = 0
         for (agent, names) in changed {
             part[agent] = names
             count += 1 + names.names.count + names.aliases.count + 2 * names.otherNames.count

@@ -1,5 +1,5 @@
-// A worker's history as a host for queries. Each request is a stream of its own. Workers of earlier versions refuse it, and what they
-// have received becomes a gap.
+// A worker's history as a host for queries. Each request is a stream of its own. Workers of earlier versions refuse it,
+// and what they have received becomes a gap.
 
 internal import ClusterRPC
 internal import History

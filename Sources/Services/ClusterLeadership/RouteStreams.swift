@@ -14,7 +14,9 @@ package struct RouteStreams: StreamAcceptor {
     /// Routes in one message.
     private static let changesMax = 2_000
 
-    package init(_ speaker: Speaker?, beside others: any StreamAcceptor) { (self.speaker, self.others) = (speaker, others) }
+    package init(_ speaker: Speaker?, beside others: any StreamAcceptor) {
+        (self.speaker, self.others) = (speaker, others)
+    }
 
     package func accepts(path: String) -> Bool { path == ClusterPath.routes || others.accepts(path: path) }
 

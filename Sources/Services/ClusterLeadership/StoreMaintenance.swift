@@ -1,5 +1,5 @@
-// The leader's housekeeping in the store: garbage collection, compaction, and a reserve of free space that only mitigations, the shard
-// map and the election may use up. A full etcd rejects all of these.
+// The leader's housekeeping in the store: garbage collection, compaction, and a reserve of free space that only
+// mitigations, the shard map and the election may use up. A full etcd rejects all of these.
 
 internal import Clocks
 package import ClusterStore
@@ -66,11 +66,13 @@ actor StoreMaintenance {
 
     func noteWrite() { hasGarbage = true }
 
-    /// Accounts for a write, or rejects it if it would leave less than a share of the reserve free even after reclaiming space.
+    /// Accounts for a write, or rejects it if it would leave less than a share of the reserve free even after
+    /// reclaiming space.
     func admit(_ byteCount: Int, reserveShare: Double) async throws(StoreFault) {
         let needed = byteCount + byteCount / 4 + StoreMaintenance.overheadBytes
         func isShort() -> Bool {
-            status.usage.map { Double($0.freeBytes - writtenBytes - needed) < Double($0.reservedBytes) * reserveShare } ?? false
+            status.usage.map { Double($0.freeBytes - writtenBytes - needed) < Double($0.reservedBytes) * reserveShare }
+                ?? false
         }
         // Mitigations never wait for housekeeping.
         if reserveShare > 0 {
@@ -80,11 +82,13 @@ actor StoreMaintenance {
             if isShort(), let usage = status.usage {
                 throw StoreFault(
                     .tooLarge,
-                    "the store has \(usage.freeBytes) bytes free, this change needs \(needed), and \(usage.reservedBytes) are reserved for "
-                        + "DDoS mitigation; delete definitions, or compact or enlarge the store")
+                    "the store has \(usage.freeBytes) bytes free, this change needs \(needed), and "
+                        + "\(usage.reservedBytes) are reserved for DDoS mitigation; delete definitions, or compact or "
+                        + "enlarge the store")
             }
             if let usage = status.usage, usage.allocatedBytes + min(needed, store.valueBytesMax) > usage.capacityBytes {
-                throw StoreFault(.tooLarge, "the database file of etcd has nearly reached its quota; run etcdctl defrag")
+                throw StoreFault(
+                    .tooLarge, "the database file of etcd has nearly reached its quota; run etcdctl defrag")
             }
         }
         writtenBytes += needed
@@ -156,7 +160,9 @@ actor StoreMaintenance {
         defer { if restored == nil { hasGarbage = true } }
         restored = try await writer.collectGarbage()
         if let restored, restored > 0 {
-            logger.warning("Restored definition chunks that were missing from the cluster store", metadata: ["count": "\(restored)"])
+            logger.warning(
+                "Restored definition chunks that were missing from the cluster store",
+                metadata: ["count": "\(restored)"])
         }
     }
 
@@ -175,10 +181,12 @@ actor StoreMaintenance {
         if result != lastCompaction {
             switch result {
             case .unnecessary: break
-            case .compacted: logger.notice("Compacted the history of etcd; this is repeated as it grows (compact=off disables it)")
+            case .compacted:
+                logger.notice("Compacted the history of etcd; this is repeated as it grows (compact=off disables it)")
             case .skipped(let reason):
                 logger.notice(
-                    "Not compacting etcd; make sure that it runs with --auto-compaction-retention", metadata: ["reason": "\(reason)"])
+                    "Not compacting etcd; make sure that it runs with --auto-compaction-retention",
+                    metadata: ["reason": "\(reason)"])
             }
         }
         lastCompaction = result

@@ -1,10 +1,11 @@
-// Encrypts the secret members of definitions in the stored document. The kinds that have such members move to its first line:
+// Encrypts the secret members of definitions in the stored document. The kinds that have such members move to its first
+// line:
 //
 //     {"encryptedSecrets":{"neighbors":{"edge1":{"address":"…","password":{"ciphertext":"…"}}},"notifications":{…}},
 //     "version":7,"flows":{…},…}
 //
-// Secrets thus change atomically with the other definitions, and a lost key costs only the secrets. Earlier releases reject the unknown
-// member, and then neither lead nor overwrite the document.
+// Secrets thus change atomically with the other definitions, and a lost key costs only the secrets. Earlier releases
+// reject the unknown member, and then neither lead nor overwrite the document.
 
 internal import Bytes
 internal import ClusterStore
@@ -22,8 +23,8 @@ struct StoredSecrets: Sendable {
         fileprivate var context: String { "\(kind.member)/\(member)/\(name)" }
     }
 
-    /// A secret whose key is lost. Its definition stays active with a placeholder, so that everything that refers to it remains valid,
-    /// and users can see, replace and delete it. Until they do, the ciphertext is stored again.
+    /// A secret whose key is lost. Its definition stays active with a placeholder, so that everything that refers to it
+    /// remains valid, and users can see, replace and delete it. Until they do, the ciphertext is stored again.
     struct Unreadable: Sendable {
         let ciphertext: String
         let placeholder: String
@@ -43,19 +44,24 @@ struct StoredSecrets: Sendable {
     func use(_ key: EncryptionKey?) -> Bool { keys.isSubset(of: [key]) }
 
     func canRecover(with keys: [EncryptionKey]) -> Bool {
-        unreadable.contains { location, secret in keys.contains { $0.decrypt(secret.ciphertext, context: location.context) != nil } }
+        unreadable.contains { location, secret in
+            keys.contains { $0.decrypt(secret.ciphertext, context: location.context) != nil }
+        }
     }
 
     /// The first few definitions with unreadable secrets, for messages; nil if there are none.
     var unreadableSummary: String? {
-        let names = Set(unreadable.keys.map { "\($0.kind.name) \($0.name)" }).ordered(), shownMax = 3
+        let names = Set(unreadable.keys.map { "\($0.kind.name) \($0.name)" }).ordered()
+        let shownMax = 3
         guard !names.isEmpty else { return nil }
-        return names.prefix(shownMax).joined(separator: ", ") + (names.count > shownMax ? " and \(names.count - shownMax) more" : "")
+        return names.prefix(shownMax).joined(separator: ", ")
+            + (names.count > shownMax ? " and \(names.count - shownMax) more" : "")
     }
 
     /// The revision after this one, and the first line of its document; nil if nothing is encrypted.
     func encrypting(_ set: DefinitionSet, with key: EncryptionKey?) -> (secrets: StoredSecrets, firstLine: [UInt8]?) {
-        var next = StoredSecrets(), isEncrypted = false
+        var next = StoredSecrets()
+        var isEncrypted = false
         let clear = set.document(kinds: StoredSecrets.kinds).object?.without("version") ?? JSONObject()
         let stored = StoredSecrets.mapSecrets(in: clear) { value, location, _ in
             guard case .string(let text) = value else { return value }
@@ -71,11 +77,16 @@ struct StoredSecrets: Sendable {
             isEncrypted = true
             return .object(wrapper)
         }
-        return (next, isEncrypted ? StoredSecrets.start + JSONValue.object(stored).bytes(indent: 0) + StoredSecrets.end : nil)
+        return (
+            next,
+            isEncrypted ? StoredSecrets.start + JSONValue.object(stored).bytes(indent: 0) + StoredSecrets.end : nil
+        )
     }
 
     /// The revision after this one, and its document in the format of `--define`. Parses only the first line.
-    func decrypting(_ document: [UInt8], with keys: [EncryptionKey]) throws(StoreFault) -> (secrets: StoredSecrets, document: [UInt8]) {
+    func decrypting(_ document: [UInt8], with keys: [EncryptionKey]) throws(StoreFault) -> (
+        secrets: StoredSecrets, document: [UInt8]
+    ) {
         var next = StoredSecrets()
         guard StoredSecrets.isEncrypted(document) else { return (next, document) }
         let line = document.prefix { $0 != UInt8(ascii: "\n") }
@@ -97,13 +108,21 @@ struct StoredSecrets: Sendable {
             next.unreadable[location] = Unreadable(ciphertext: ciphertext, placeholder: placeholder)
             return .string(placeholder)
         }
-        return (next, JSONValue.object(clear).bytes(indent: 0).dropLast() + [UInt8(ascii: ",")] + document.dropFirst(line.count + 1))
+        return (
+            next,
+            JSONValue.object(clear).bytes(indent: 0).dropLast() + [UInt8(ascii: ",")]
+                + document.dropFirst(line.count + 1)
+        )
     }
 
-    /// Valid as any secret of the definition, and useless: as a URL it never resolves (RFC 6761), and as a password nobody knows it.
+    /// Valid as any secret of the definition, and useless: as a URL it never resolves (RFC 6761), and as a password
+    /// nobody knows it.
     private static func placeholder(in definition: JSONObject) -> String {
-        let isSyslog = [NotificationDefinition.Format.syslog, .ddosProtect].contains { definition["format"] == .string($0.rawValue) }
-        return "\(isSyslog ? "udp" : "https")://undecryptable-secret-\(String(UInt64.random(in: .min ... .max), radix: 16)).invalid."
+        let isSyslog = [NotificationDefinition.Format.syslog, .ddosProtect].contains {
+            definition["format"] == .string($0.rawValue)
+        }
+        return
+            "\(isSyslog ? "udp" : "https")://undecryptable-secret-\(String(UInt64.random(in: .min ... .max), radix: 16)).invalid."
     }
 
     private static func mapSecrets(
@@ -116,7 +135,8 @@ struct StoredSecrets: Sendable {
                 guard var definition = entry.value.object else { continue }
                 for member in kind.secrets.keys {
                     guard let value = definition[member] else { continue }
-                    definition.set(member, transform(value, Location(kind: kind, name: entry.name, member: member), definition))
+                    definition.set(
+                        member, transform(value, Location(kind: kind, name: entry.name, member: member), definition))
                 }
                 definitions.set(entry.name, .object(definition))
             }

@@ -32,25 +32,35 @@ final class CollectorConnection: Sendable {
         let peer = socket.destination
         address = peer?.description ?? collector.host
         if let listener, listener.port == collector.port, let peer, listener.receives(at: peer, from: socket.source) {
-            throw Failure(message: "forwarding loop: \(collector.host) port \(collector.port) is this server's sFlow port", isLoop: true)
+            throw Failure(
+                message: "forwarding loop: \(collector.host) port \(collector.port) is this server's sFlow port",
+                isLoop: true)
         }
         let descriptor = socket.descriptor
         var size = CollectorConnection.sendBufferBytes
-        if setsockopt(descriptor, SOL_SOCKET, SO_SNDBUFFORCE, &size, 4) != 0 { setsockopt(descriptor, SOL_SOCKET, SO_SNDBUF, &size, 4) }
+        if setsockopt(descriptor, SOL_SOCKET, SO_SNDBUFFORCE, &size, 4) != 0 {
+            setsockopt(descriptor, SOL_SOCKET, SO_SNDBUF, &size, 4)
+        }
     }
 
     /// Counts every datagram as sent or failed.
     /// - Returns: the last error.
-    func send(_ datagrams: [DatagramList.Entry], of list: DatagramList, counting statistics: inout ForwardingStatistics) -> String? {
+    func send(_ datagrams: [DatagramList.Entry], of list: DatagramList, counting statistics: inout ForwardingStatistics)
+        -> String?
+    {
         let plan = SendPlan(datagrams, canSegment: canSegment.load(ordering: .relaxed))
-        var counts = plan.counts, lastError: Int32?
+        var counts = plan.counts
+        var lastError: Int32?
         list.bytes.withUnsafeBytes { bytes in
             let vectors = plan.order.map { index in
                 iovec(
-                    iov_base: UnsafeMutableRawPointer(mutating: bytes.baseAddress?.advanced(by: datagrams[index].offset)),
+                    iov_base: UnsafeMutableRawPointer(
+                        mutating: bytes.baseAddress?.advanced(by: datagrams[index].offset)),
                     iov_len: datagrams[index].byteCount)
             }
-            var message = 0, vector = 0, isRetry = false
+            var message = 0
+            var vector = 0
+            var isRetry = false
             while message < counts.count {
                 let result = vectors[vector...].withUnsafeBufferPointer { vectors in
                     counts[message...].withUnsafeBufferPointer {
@@ -80,12 +90,15 @@ final class CollectorConnection: Sendable {
                 }
             }
         }
-        return lastError.map { "cannot send to \(address): \($0 == EAGAIN ? "the send buffer is full" : String(cString: strerror($0)))" }
+        return lastError.map {
+            "cannot send to \(address): \($0 == EAGAIN ? "the send buffer is full" : String(cString: strerror($0)))"
+        }
     }
 }
 
 extension DatagramForwarder.Listener {
-    /// The kernel sends to an address of this machine from that same address, or from 127.0.0.1 for the rest of 127.0.0.0/8.
+    /// The kernel sends to an address of this machine from that same address, or from 127.0.0.1 for the rest of
+    /// 127.0.0.0/8.
     fileprivate func receives(at destination: IPAddress, from source: IPAddress?) -> Bool {
         if let address, address.high | address.low != 0 { return address == destination }
         return source == destination || source == IPAddress(v4: 0x7F00_0001)

@@ -1,5 +1,6 @@
-// Forwards received datagrams to other collectors (`/forwarding`, `/tenant`). The receiving threads only check for loops and copy them into a
-// bounded queue; everything else happens on one thread of its own, so that no destination can delay ingest.
+// Forwards received datagrams to other collectors (`/forwarding`, `/tenant`). The receiving threads only check for
+// loops and copy them into a bounded queue; everything else happens on one thread of its own, so that no destination
+// can delay ingest.
 
 package import Bytes
 internal import Clocks
@@ -60,9 +61,12 @@ package final class DatagramForwarder: Sendable {
         return Tee(forwarder: self, next: sink)
     }
 
-    /// Whether a received datagram is one that was forwarded a moment ago. It must be neither forwarded nor processed again.
+    /// Whether a received datagram is one that was forwarded a moment ago. It must be neither forwarded nor processed
+    /// again.
     package func isLooping(_ datagram: RawSpan, from source: IPAddress, at arrival: Int64) -> Bool {
-        guard isLive, isActive.load(ordering: .relaxed), !recent.withLock({ $0.insert(datagram, at: arrival) }) else { return false }
+        guard isLive, isActive.load(ordering: .relaxed), !recent.withLock({ $0.insert(datagram, at: arrival) }) else {
+            return false
+        }
         let agent = DatagramForwarder.agent(of: datagram, from: source)
         for (destination, agents) in targets.collectors.values where agents.isEmpty || agents.contains(agent) {
             destination.count { $0.looped += 1 }
@@ -95,7 +99,9 @@ package final class DatagramForwarder: Sendable {
     }
 
     package var statistics: [ForwardingStatistics] {
-        targets.destinations.map(\.statistics).ordered { ($0.name, $0.isTenant ? 1 : 0) < ($1.name, $1.isTenant ? 1 : 0) }
+        targets.destinations.map(\.statistics).ordered {
+            ($0.name, $0.isTenant ? 1 : 0) < ($1.name, $1.isTenant ? 1 : 0)
+        }
     }
 
     private var targets: ForwardingTargets { configuration.withLock { $0.targets } }
@@ -110,12 +116,16 @@ package final class DatagramForwarder: Sendable {
             func destination(_ name: String, _ collector: CollectorEndpoint, isTenant: Bool) -> Destination {
                 let existing = isTenant ? old.tenants[name]?.destination : old.collectors[name]?.destination
                 if let existing, existing.collector == collector { return existing }
-                return Destination(collector, listener: listener, statistics: existing?.statistics ?? .init(name: name, isTenant: isTenant))
+                return Destination(
+                    collector, listener: listener,
+                    statistics: existing?.statistics ?? .init(name: name, isTenant: isTenant))
             }
             let corePorts = Set(ports.lazy.filter(\.isCore).map { TenantFilter.Port(agent: $0.agent, key: $0.ifIndex) })
             var targets = ForwardingTargets()
             for (name, definition) in configuration.collectors {
-                targets.collectors[name] = (destination(name, definition.collector, isTenant: false), PrefixSet(definition.agents))
+                targets.collectors[name] = (
+                    destination(name, definition.collector, isTenant: false), PrefixSet(definition.agents)
+                )
             }
             for (name, definition) in configuration.tenants {
                 let filter = TenantFilter(definition, known: ports, corePorts: corePorts)
@@ -140,7 +150,9 @@ package final class DatagramForwarder: Sendable {
     private func enqueue(_ batch: DatagramBatch) {
         while !tryEnqueue(batch) {
             guard !isLive else {
-                for destination in targets.destinations { destination.count { $0.dropped += UInt64(batch.envelopes.count) } }
+                for destination in targets.destinations {
+                    destination.count { $0.dropped += UInt64(batch.envelopes.count) }
+                }
                 return
             }
             usleep(1000)
@@ -150,11 +162,14 @@ package final class DatagramForwarder: Sendable {
     private func tryEnqueue(_ batch: DatagramBatch) -> Bool {
         queue.withLock { queue in
             let count = queue.list.entries.count
-            guard queue.list.bytes.count < DatagramForwarder.queueBytesMax, count < DatagramForwarder.queueDatagramsMax else {
+            guard queue.list.bytes.count < DatagramForwarder.queueBytesMax, count < DatagramForwarder.queueDatagramsMax
+            else {
                 return false
             }
             for envelope in batch.envelopes {
-                batch.withBytes(of: envelope) { queue.list.append($0, agent: DatagramForwarder.agent(of: $0, from: envelope.udpSource)) }
+                batch.withBytes(of: envelope) {
+                    queue.list.append($0, agent: DatagramForwarder.agent(of: $0, from: envelope.udpSource))
+                }
             }
             if !queue.hasThread { startThread(named: "weir-forward") { [self] in run() } }
             queue.hasThread = true
@@ -164,7 +179,9 @@ package final class DatagramForwarder: Sendable {
     }
 
     private func run() {
-        var pass = ForwardingPass(nodeName: nodeName), list = DatagramList(), isStopping = false
+        var pass = ForwardingPass(nodeName: nodeName)
+        var list = DatagramList()
+        var isStopping = false
         while !isStopping {
             hasWork.wait()
             queue.withLock { queue in
@@ -173,7 +190,9 @@ package final class DatagramForwarder: Sendable {
             }
             pass.forward(list, to: targets) { built in
                 let now = SteadyClock.now
-                for entry in built.entries { built.withBytes(of: entry) { bytes in _ = recent.withLock { $0.insert(bytes, at: now) } } }
+                for entry in built.entries {
+                    built.withBytes(of: entry) { bytes in _ = recent.withLock { $0.insert(bytes, at: now) } }
+                }
             }
             // Under load, let the queue fill: the more datagrams there are, the more of them share a system call.
             if isLive, list.entries.count >= SendPlan.segmentedBatchMin { usleep(2000) }

@@ -19,8 +19,10 @@ final class Destination: Sendable {
         var nextConnect = Int64.max, lastError: Int64 = 0
     }
 
-    /// Intervals between name lookups after a success and after a failure, and how long an error is shown. Unit: nanoseconds.
-    private static let refreshInterval: Int64 = 30_000_000_000, retryInterval: Int64 = 2_000_000_000, errorLifetime: Int64 = 30_000_000_000
+    /// Intervals between name lookups after a success and after a failure, and how long an error is shown. Unit:
+    /// nanoseconds.
+    private static let refreshInterval: Int64 = 30_000_000_000, retryInterval: Int64 = 2_000_000_000,
+        errorLifetime: Int64 = 30_000_000_000
 
     /// - Parameter statistics: those of the definition's earlier version, which continue.
     init(_ collector: CollectorEndpoint, listener: DatagramForwarder.Listener?, statistics: ForwardingStatistics) {
@@ -67,16 +69,20 @@ final class Destination: Sendable {
 
     private func connectInBackground() { startThread(named: "weir-resolve") { [self] in connect() } }
 
-    /// An existing connection is kept while the name server fails or the address stays the same, so that the source port stays too.
+    /// An existing connection is kept while the name server fails or the address stays the same, so that the source
+    /// port stays too.
     private func connect() {
-        let result = Result { () throws(CollectorConnection.Failure) in try CollectorConnection(collector, listener: listener) }
+        let result = Result { () throws(CollectorConnection.Failure) in
+            try CollectorConnection(collector, listener: listener)
+        }
         state.withLock { state in
             switch (state.connection, result) {
             case (.success(let old)?, .success(let new)) where old.address == new.address: break
             case (.success?, .failure(let failure)) where !failure.isLoop: break
             default: state.connection = result
             }
-            state.nextConnect = monotonicNow + ((try? result.get()) == nil ? Destination.retryInterval : Destination.refreshInterval)
+            state.nextConnect =
+                monotonicNow + ((try? result.get()) == nil ? Destination.retryInterval : Destination.refreshInterval)
         }
     }
 }

@@ -22,7 +22,8 @@ struct ForwardingPass {
     /// When the head starts so far are paid for, at one per second, by the monotonic clock.
     private var headStartDebt = Duration.zero
 
-    /// Three times as long as an ingest node collects datagrams before it sends them to the workers. Unit: microseconds.
+    /// Three times as long as an ingest node collects datagrams before it sends them to the workers. Unit:
+    /// microseconds.
     private static let headStart: UInt32 = 50_000
 
     /// - Parameter nodeName: nil in a single server.
@@ -34,10 +35,13 @@ struct ForwardingPass {
     /// - Parameter willSend: called with the new datagrams of each tenant.
     mutating func forward(_ list: DatagramList, to targets: ForwardingTargets, willSend: (DatagramList) -> Void) {
         for (destination, agents) in targets.collectors.values {
-            destination.send(agents.isEmpty ? list.entries : list.entries.filter { agents.contains($0.agent) }, of: list)
+            destination.send(
+                agents.isEmpty ? list.entries : list.entries.filter { agents.contains($0.agent) }, of: list)
         }
         streams = targets.tenants.reduce(into: [:]) { $0[$1.key] = streams[$1.key] ?? TenantStream(nodeID: nodeID) }
-        let tenants = targets.tenants.compactMap { name, tenant in streams[name].map { (tenant.destination, tenant.filter, $0) } }
+        let tenants = targets.tenants.compactMap { name, tenant in
+            streams[name].map { (tenant.destination, tenant.filter, $0) }
+        }
         guard !tenants.isEmpty else { return }
         var selected: [SampleSummary] = []
         for entry in list.entries {
@@ -46,7 +50,9 @@ struct ForwardingPass {
                 reader.read(bytes, header)
                 for (destination, filter, stream) in tenants {
                     selected.removeAll(keepingCapacity: true)
-                    for sample in reader.samples where filter.selects(sample, of: header.agent) { selected.append(sample) }
+                    for sample in reader.samples where filter.selects(sample, of: header.agent) {
+                        selected.append(sample)
+                    }
                     if selected.isEmpty { continue }
                     if TenantStream.isLooping(header) {
                         destination.count { $0.looped += 1 }
@@ -56,7 +62,8 @@ struct ForwardingPass {
                 }
             }
         }
-        // If a tenant leads to another ingest node, a shard recognizes the copies only once it has an original of the agent.
+        // If a tenant leads to another ingest node, a shard recognizes the copies only once it has an original of the
+        // agent.
         if isClustered, streams.values.contains(where: \.hasNewSubAgent) { giveHeadStart() }
         for (destination, _, stream) in tenants {
             willSend(stream.list)

@@ -39,7 +39,8 @@ struct RecentDatagrams {
 
     /// Covers all bytes, because some agents repeat sequence numbers and uptimes.
     private func hash(_ datagram: RawSpan) -> UInt64 {
-        var hash = seed &+ UInt64(datagram.byteCount), offset = 0
+        var hash = seed &+ UInt64(datagram.byteCount)
+        var offset = 0
         while offset &+ 16 <= datagram.byteCount {
             hash = mix(
                 hash ^ datagram.unsafeLoadUnaligned(fromByteOffset: offset, as: UInt64.self),
@@ -47,7 +48,8 @@ struct RecentDatagrams {
             offset &+= 16
         }
         for offset in offset..<datagram.byteCount {
-            hash = mix(hash ^ UInt64(datagram.unsafeLoad(fromByteOffset: offset, as: UInt8.self)), 0x9E37_79B9_7F4A_7C15)
+            hash = mix(
+                hash ^ UInt64(datagram.unsafeLoad(fromByteOffset: offset, as: UInt8.self)), 0x9E37_79B9_7F4A_7C15)
         }
         return hash
     }

@@ -1,5 +1,5 @@
-// Combines datagrams into messages for UDP segmentation offload. A pass through the network stack costs several microseconds, and one
-// pass can carry many datagrams if they have the same size; only the last one may be shorter.
+// Combines datagrams into messages for UDP segmentation offload. A pass through the network stack costs several
+// microseconds, and one pass can carry many datagrams if they have the same size; only the last one may be shorter.
 
 internal import Bytes
 
@@ -18,7 +18,11 @@ struct SendPlan {
 
     init(_ datagrams: [DatagramList.Entry], canSegment: Bool) {
         let isSegmented = canSegment && datagrams.count >= SendPlan.segmentedBatchMin
-        if isSegmented, datagrams.count >= SendPlan.reorderedBatchMin { groupBySize(datagrams) } else { groupRuns(datagrams, isSegmented) }
+        if isSegmented, datagrams.count >= SendPlan.reorderedBatchMin {
+            groupBySize(datagrams)
+        } else {
+            groupRuns(datagrams, isSegmented)
+        }
     }
 
     private mutating func groupRuns(_ datagrams: [DatagramList.Entry], _ isSegmented: Bool) {
@@ -37,7 +41,8 @@ struct SendPlan {
         }
     }
 
-    /// A datagram joins the latest message of its size, unless that precedes the message with its agent's previous datagram.
+    /// A datagram joins the latest message of its size, unless that precedes the message with its agent's previous
+    /// datagram.
     private mutating func groupBySize(_ datagrams: [DatagramList.Entry]) {
         var latestOfSize = [Int](repeating: -1, count: SendPlan.segmentBytesMax + 1)
         // Agents that share a slot merely keep their mutual order too.
@@ -45,7 +50,8 @@ struct SendPlan {
         var messages: [Int] = []
         messages.reserveCapacity(datagrams.count)
         for datagram in datagrams {
-            let size = datagram.byteCount, agent = Int(truncatingIfNeeded: datagram.agent.stableHash) & (latestOfAgent.count - 1)
+            let size = datagram.byteCount
+            let agent = Int(truncatingIfNeeded: datagram.agent.stableHash) & (latestOfAgent.count - 1)
             let isSegment = size > 0 && size <= SendPlan.segmentBytesMax
             var message = isSegment ? latestOfSize[size] : -1
             if message < latestOfAgent[agent] || counts[message] == SendPlan.segmentsMax {

@@ -1,4 +1,5 @@
-// Decides which samples belong to a tenant: those of its ports, and those with one of its addresses that were taken at an edge port.
+// Decides which samples belong to a tenant: those of its ports, and those with one of its addresses that were taken at
+// an edge port.
 
 internal import Bytes
 internal import Definitions
@@ -15,7 +16,8 @@ struct TenantFilter: Sendable {
 
     init(_ definition: TenantDefinition, known: [TenantPort], corePorts: Set<Port>) {
         let names = Set(definition.ifNames)
-        let named = known.filter { port in port.name.map { names.contains(.init(agent: port.agent, key: $0)) } ?? false }
+        let named = known.filter { port in port.name.map { names.contains(.init(agent: port.agent, key: $0)) } ?? false
+        }
         ports = Set(definition.ifIndexes + named.map { Port(agent: $0.agent, key: $0.ifIndex) })
         self.corePorts = corePorts
         prefixes = PrefixSet(definition.prefixes)
@@ -26,11 +28,15 @@ struct TenantFilter: Sendable {
         func isAmong(_ ports: Set<Port>, _ ifIndex: UInt32?) -> Bool {
             ifIndex.map { ports.contains(Port(agent: agent, key: $0)) } ?? false
         }
-        if !ports.isEmpty, isAmong(ports, sample.port) || isAmong(ports, sample.input) || isAmong(ports, sample.output) { return true }
+        if !ports.isEmpty, isAmong(ports, sample.port) || isAmong(ports, sample.input) || isAmong(ports, sample.output)
+        {
+            return true
+        }
         let hasAddress =
             sample.addresses.map { prefixes.contains($0.source) || prefixes.contains($0.destination) } == true
             || !macAddresses.isEmpty
-                && sample.macAddresses.map { macAddresses.contains($0.source) || macAddresses.contains($0.destination) } == true
+                && sample.macAddresses.map { macAddresses.contains($0.source) || macAddresses.contains($0.destination) }
+                    == true
         // Every switch on the path samples a packet, but only the edge counts. A packet is dropped only once.
         return hasAddress && (sample.kind == .discard || !isAmong(corePorts, sample.port))
     }
@@ -51,7 +57,8 @@ struct SampleSummary {
     var macAddresses: (source: MACAddress, destination: MACAddress)?
 }
 
-/// Summarises the flow samples, counter samples and drop notifications of a datagram. Other samples belong to no tenant.
+/// Summarises the flow samples, counter samples and drop notifications of a datagram. Other samples belong to no
+/// tenant.
 struct SampleReader: DatagramVisitor {
     private(set) var samples: [SampleSummary] = []
     private var current: SampleSummary?
@@ -75,7 +82,8 @@ struct SampleReader: DatagramVisitor {
 
     mutating func beginFlowSample(_ sample: FlowSample) -> Bool {
         current = SampleSummary(
-            kind: .flow, source: sample.dataSource, port: sample.port, input: sample.input.ifIndex, output: sample.output.ifIndex,
+            kind: .flow, source: sample.dataSource, port: sample.port, input: sample.input.ifIndex,
+            output: sample.output.ifIndex,
             samplingRate: sample.samplingRate)
         return true
     }
@@ -89,13 +97,16 @@ struct SampleReader: DatagramVisitor {
 
     mutating func beginCounterSample(_ sample: CounterSample) -> Bool {
         current = SampleSummary(
-            kind: .counter, source: sample.dataSource, port: sample.dataSource.isInterface ? sample.dataSource.index : nil)
+            kind: .counter, source: sample.dataSource,
+            port: sample.dataSource.isInterface ? sample.dataSource.index : nil)
         return true
     }
 
     mutating func counterRecord(_ layout: CounterLayoutID, _ body: RawSpan) {
         // The record's own ifIndex takes precedence over the data source, as in the shards.
-        guard layout == .interfaceCounters, current?.source.classNumber == 0, let ifIndex = try? body.uint32(at: 0), ifIndex != 0 else {
+        guard layout == .interfaceCounters, current?.source.classNumber == 0, let ifIndex = try? body.uint32(at: 0),
+            ifIndex != 0
+        else {
             return
         }
         current?.port = ifIndex
@@ -109,15 +120,19 @@ struct SampleReader: DatagramVisitor {
             let packet = body.extracting(header.headerRange)
             layers.dissect(packet, headerProtocol: header.protocolNumber, frameLength: header.frameLength)
             if header.protocolNumber == 1 { current?.macAddresses = try? (packet.mac(at: 6), packet.mac(at: 0)) }
-            let ipv4 = layers.offset(of: .ipv4), ipv6 = layers.offset(of: .ipv6)
+            let ipv4 = layers.offset(of: .ipv4)
+            let ipv6 = layers.offset(of: .ipv6)
             if let ipv4, ipv4 < ipv6 ?? .max {
                 current?.addresses = try? (packet.ipv4(at: ipv4 + 12), packet.ipv4(at: ipv4 + 16))
             } else if let ipv6 {
                 current?.addresses = try? (packet.ipv6(at: ipv6 + 8), packet.ipv6(at: ipv6 + 24))
             }
-        case .sampledEthernet where current?.macAddresses == nil: current?.macAddresses = try? (body.mac(at: 4), body.mac(at: 12))
-        case .sampledIPv4 where current?.addresses == nil: current?.addresses = try? (body.ipv4(at: 8), body.ipv4(at: 12))
-        case .sampledIPv6 where current?.addresses == nil: current?.addresses = try? (body.ipv6(at: 8), body.ipv6(at: 24))
+        case .sampledEthernet where current?.macAddresses == nil:
+            current?.macAddresses = try? (body.mac(at: 4), body.mac(at: 12))
+        case .sampledIPv4 where current?.addresses == nil:
+            current?.addresses = try? (body.ipv4(at: 8), body.ipv4(at: 12))
+        case .sampledIPv6 where current?.addresses == nil:
+            current?.addresses = try? (body.ipv6(at: 8), body.ipv6(at: 24))
         default: break
         }
     }

@@ -1,5 +1,5 @@
-// Builds a tenant's datagrams from its samples. Sequence numbers and sample pools are counted anew, so that its collector sees a stream
-// without losses and learns nothing about other traffic.
+// Builds a tenant's datagrams from its samples. Sequence numbers and sample pools are counted anew, so that its
+// collector sees a stream without losses and learns nothing about other traffic.
 
 internal import Bytes
 internal import SFlow
@@ -45,7 +45,9 @@ final class TenantStream {
         bytes.removeAll(keepingCapacity: true)
         append(5)
         append(agent.isIPv6 ? 2 : 1)
-        if agent.isIPv6 { for word in [agent.high >> 32, agent.high, agent.low >> 32] { append(UInt32(truncatingIfNeeded: word)) } }
+        if agent.isIPv6 {
+            for word in [agent.high >> 32, agent.high, agent.low >> 32] { append(UInt32(truncatingIfNeeded: word)) }
+        }
         append(UInt32(truncatingIfNeeded: agent.low))
         append(subAgent)
         let sequence = next(Series(agent: agent, subAgent: subAgent)).sequence
@@ -58,7 +60,8 @@ final class TenantStream {
             original.extracting(sample.range).withUnsafeBytes { bytes.append(contentsOf: $0) }
             // All counter samples of a port are forwarded, and their numbers show when its counters were reset.
             guard sample.kind != .counter else { continue }
-            let count = next(Series(agent: agent, subAgent: subAgent, kind: sample.kind, source: sample.source), sample.samplingRate)
+            let count = next(
+                Series(agent: agent, subAgent: subAgent, kind: sample.kind, source: sample.source), sample.samplingRate)
             set(count.sequence, at: start + 8)
             guard sample.kind == .flow else {
                 set(0, at: start + 20)
@@ -74,7 +77,8 @@ final class TenantStream {
     }
 
     private func next(_ series: Series, _ samplingRate: UInt32 = 0) -> (sequence: UInt32, pool: UInt32) {
-        let last = counts[series] ?? (0, 0), next = (last.sequence &+ 1, last.pool &+ samplingRate)
+        let last = counts[series] ?? (0, 0)
+        let next = (last.sequence &+ 1, last.pool &+ samplingRate)
         counts[series] = next
         return next
     }

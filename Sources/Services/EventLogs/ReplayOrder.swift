@@ -1,5 +1,5 @@
-// Gives the events and flow records of a replayed capture the same order every time. Shards run in parallel, so their reports arrive in
-// any order; here they wait until all shards have reached the same moment of the capture.
+// Gives the events and flow records of a replayed capture the same order every time. Shards run in parallel, so their
+// reports arrive in any order; here they wait until all shards have reached the same moment of the capture.
 
 internal import Bytes
 package import ShardEngine
@@ -44,9 +44,12 @@ package final class ReplayOrder: EventSink {
                 )
             }
             let flows = all.flows.sorted {
-                ($0.end, $0.agent, $0.source, $0.name, $0.flowKey, $0.start) < ($1.end, $1.agent, $1.source, $1.name, $1.flowKey, $1.start)
+                ($0.end, $0.agent, $0.source, $0.name, $0.flowKey, $0.start) < (
+                    $1.end, $1.agent, $1.source, $1.name, $1.flowKey, $1.start
+                )
             }
-            log.accept(Outbox(events: events, flows: flows, eventsLost: all.eventsLost, flowsLost: all.flowsLost), of: 0)
+            log.accept(
+                Outbox(events: events, flows: flows, eventsLost: all.eventsLost, flowsLost: all.flowsLost), of: 0)
         }
     }
 }

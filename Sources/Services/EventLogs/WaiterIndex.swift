@@ -1,4 +1,5 @@
-// Waiting questions, indexed by subject: a record is only compared with the questions that it may answer. Pure: no lock, no waiting.
+// Waiting questions, indexed by subject: a record is only compared with the questions that it may answer. Pure: no
+// lock, no waiting.
 
 struct WaiterIndex<Question> {
     private var questions: [UInt64: (question: Question, subjects: Set<String>)] = [:]

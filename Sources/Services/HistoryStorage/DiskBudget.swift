@@ -1,5 +1,5 @@
-// How much of its file system the history may take. It leaves a reserve free, and never shrinks to make room for other programs:
-// one that keeps writing would displace all of it.
+// How much of its file system the history may take. It leaves a reserve free, and never shrinks to make room for other
+// programs: one that keeps writing would displace all of it.
 
 internal import DataFiles
 
@@ -24,7 +24,8 @@ struct DiskBudget {
         guard let space = directory.space else { return .max }
         let reserve = DiskBudget.reserve(of: space.total)
         // Earlier releases filled their disk completely. Each file takes up to one block more than its size.
-        return min(max(peakBytes, bytes + space.free - reserve), space.total - reserve - fileCount * DiskBudget.blockBytes)
+        return min(
+            max(peakBytes, bytes + space.free - reserve), space.total - reserve - fileCount * DiskBudget.blockBytes)
     }
 
     mutating func note(bytes: Int) { peakBytes = max(peakBytes, bytes) }
@@ -32,6 +33,7 @@ struct DiskBudget {
     /// Half of the reserve may be used, because new segments are written before old ones are deleted.
     func checkRoom(for bytes: Int) throws(StoreError) {
         guard let space = directory.space, space.free - bytes < DiskBudget.reserve(of: space.total) / 2 else { return }
-        throw StoreError(.diskFull, "cannot write to \(directory.path): the disk is nearly full (\(space.free >> 10)K free)")
+        throw StoreError(
+            .diskFull, "cannot write to \(directory.path): the disk is nearly full (\(space.free >> 10)K free)")
     }
 }

@@ -1,4 +1,5 @@
-// Runs the history of one process: the threads that compact, maintain and persist it, and those of scans. None of them is an executor.
+// Runs the history of one process: the threads that compact, maintain and persist it, and those of scans. None of them
+// is an executor.
 
 package import Clocks
 internal import Datagrams
@@ -62,9 +63,12 @@ package final class HistoryService: Sendable {
         if let path = configuration.directory {
             do {
                 writer = try SegmentWriter(
-                    path: path, bytesMax: configuration.diskMax, writesPayload: configuration.writesPayload, store: store, logger: logger)
+                    path: path, bytesMax: configuration.diskMax, writesPayload: configuration.writesPayload,
+                    store: store, logger: logger)
             } catch  where !configuration.requiresDirectory {
-                logger.error("Failed to open the history directory; the history is in memory only", metadata: ["error": "\(error)"])
+                logger.error(
+                    "Failed to open the history directory; the history is in memory only",
+                    metadata: ["error": "\(error)"])
                 store.note(directoryError: "\(error)")
             }
         }
@@ -95,12 +99,16 @@ package final class HistoryService: Sendable {
         maintenance.withLock { maintenance in
             maintenance.tasks.run(isLast: isLast)
             reportClockStep(&maintenance)
-            let expiry = expire(&maintenance).flatMap { maintenance.retention?.isDeletionDue(at: now) == true ? $0 : nil }
+            let expiry = expire(&maintenance).flatMap {
+                maintenance.retention?.isDeletionDue(at: now) == true ? $0 : nil
+            }
             guard let writer = maintenance.writer else { return expiry == nil ? () : store.compact() }
             guard store.seen != nil || expiry != nil else { return }
-            let unsaved = writer.unsaved, waited = monotonicNow - maintenance.lastFlush
+            let unsaved = writer.unsaved
+            let waited = monotonicNow - maintenance.lastFlush
             let isUrgent = unsaved.evictableBytes > store.bytesMax / 16 && !writer.hasFailed
-            let interval = unsaved.isEmpty && !writer.hasFailed ? HistoryService.idleFlushInterval : HistoryService.flushInterval
+            let interval =
+                unsaved.isEmpty && !writer.hasFailed ? HistoryService.idleFlushInterval : HistoryService.flushInterval
             guard isLast || isUrgent || expiry != nil || waited >= interval else { return }
             maintenance.lastFlush = monotonicNow
             writer.flush(isLast: isLast, expiry: expiry)
@@ -121,6 +129,7 @@ package final class HistoryService: Sendable {
         logger.notice(
             after < before
                 ? "The time of arriving datagrams stepped forward; the history has a gap for the skipped time"
-                : "The time of arriving datagrams stepped backward; the history replaces the times that it records again")
+                : "The time of arriving datagrams stepped backward; the history replaces the times that it records again"
+        )
     }
 }

@@ -1,5 +1,6 @@
-// Runs the scans of one process, each on a thread of its own at a low priority, so that they delay neither ingest nor live queries.
-// They also give way to live data in memory: few run at a time, and they are aborted before anything is evicted.
+// Runs the scans of one process, each on a thread of its own at a low priority, so that they delay neither ingest nor
+// live queries. They also give way to live data in memory: few run at a time, and they are aborted before anything is
+// evicted.
 
 internal import Clocks
 internal import Datagrams
@@ -44,10 +45,13 @@ package final class ScanThreads: Sendable {
     ///   - body: gets a function that says whether to stop.
     /// - Throws: `HistoryError.busy` if there are too many scans, or if this one was aborted.
     package func run<Response: Sendable>(
-        needsMemory: Bool, _ body: @escaping @Sendable (_ isCancelled: @escaping @Sendable () -> Bool) throws -> Response
+        needsMemory: Bool,
+        _ body: @escaping @Sendable (_ isCancelled: @escaping @Sendable () -> Bool) throws -> Response
     ) async throws -> Response {
         let admitted = try state.withLock { state in
-            guard state.count < ScanThreads.countMax, !(needsMemory && state.isSuspended) else { throw HistoryError.busy }
+            guard state.count < ScanThreads.countMax, !(needsMemory && state.isSuspended) else {
+                throw HistoryError.busy
+            }
             state.count += 1
             if needsMemory { state.largeCount += 1 }
             return generation.load(ordering: .relaxed)
@@ -60,7 +64,8 @@ package final class ScanThreads: Sendable {
         }
         let cancellation = Flag()
         let isCancelled: @Sendable () -> Bool = { [self] in
-            cancellation.isSet.load(ordering: .relaxed) || (needsMemory && generation.load(ordering: .relaxed) != admitted)
+            cancellation.isSet.load(ordering: .relaxed)
+                || (needsMemory && generation.load(ordering: .relaxed) != admitted)
         }
         let response: Response = try await withTaskCancellationHandler {
             try await withCheckedThrowingContinuation { continuation in
@@ -68,7 +73,9 @@ package final class ScanThreads: Sendable {
                     // On Linux this affects only the calling thread.
                     let thread = __priority_which_t(PRIO_PROCESS.rawValue)
                     setpriority(thread, 0, min(19, getpriority(thread, 0) + 5))
-                    guard !needsMemory || takeSlot(unless: isCancelled) else { return continuation.resume(throwing: HistoryError.busy) }
+                    guard !needsMemory || takeSlot(unless: isCancelled) else {
+                        return continuation.resume(throwing: HistoryError.busy)
+                    }
                     defer { if needsMemory { slots.signal() } }
                     continuation.resume(with: Result { try body(isCancelled) })
                 }
@@ -88,7 +95,8 @@ package final class ScanThreads: Sendable {
         return false
     }
 
-    /// Aborts the scans at the memory limit, and refuses new ones until ``resume()``: they could postpone eviction indefinitely.
+    /// Aborts the scans at the memory limit, and refuses new ones until ``resume()``: they could postpone eviction
+    /// indefinitely.
     /// - Returns: whether scans may still hold memory that they are about to release.
     package func suspend() -> Bool {
         state.withLock { state in

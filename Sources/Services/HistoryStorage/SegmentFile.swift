@@ -42,7 +42,8 @@ struct SegmentFile {
     /// The frame in the encoding of its batch.
     func contents(of frame: Frame, in batch: Batch) throws -> [UInt8] {
         let stored = try bytes(
-            frame.summary.encodedBytes, at: batch.offset + BatchHeader.byteCount + batch.header.tableBytes + frame.offset)
+            frame.summary.encodedBytes,
+            at: batch.offset + BatchHeader.byteCount + batch.header.tableBytes + frame.offset)
         guard let expected = frame.checksum else { return try decompressed(stored, count: frame.summary.bytes) }
         guard checksum(stored) == expected else { throw DamagedSegment() }
         return stored
@@ -67,7 +68,8 @@ extension Segment {
             try file.forEachBatch { batch in
                 guard let encoding = batch.header.encoding else { return true }
                 let continues = try body(file, batch, encoding)
-                // Batches are only roughly in order of time, so the last good one counts as well. Those of pins are in no order.
+                // Batches are only roughly in order of time, so the last good one counts as well. Those of pins are in
+                // no order.
                 if !Layer.isPinned(layer) { readUntil = batch.header.interval.lowerBound }
                 return continues
             }

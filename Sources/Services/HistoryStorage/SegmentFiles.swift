@@ -24,7 +24,8 @@ final class SegmentFiles: Sendable {
     /// The files of the next index. Must be called before the replaced ones are deleted.
     func replacing(_ names: [String]) -> SegmentFiles {
         guard !names.isEmpty else { return self }
-        let next = SegmentFiles(directory), replaced = names.reduce(into: [String: Descriptor]()) { $0[$1] = try? directory.open($1) }
+        let next = SegmentFiles(directory)
+        let replaced = names.reduce(into: [String: Descriptor]()) { $0[$1] = try? directory.open($1) }
         successor.withLock { $0 = (next, replaced) }
         return next
     }

@@ -1,13 +1,14 @@
-// The format of a segment file: a sequence of batches, each with the frames of one layer that were written together (`ChunkEncoder`).
+// The format of a segment file: a sequence of batches, each with the frames of one layer that were written together
+// (`ChunkEncoder`).
 //
-//     header   "WHS" and the digit of the `FrameEncoding`, number of frames, bytes of all frames, CRC-32 of the table (32 bits each),
-//              interval of the arrivals (2 × 64 bits), CRC-32 of the header so far
-//     table    for each frame: first and last agent hash (64 bits each), size of the frame and of its entries, number of agents,
-//              CRC-32 of the frame (32 bits each)
+//     header   "WHS" and the digit of the `FrameEncoding`, number of frames, bytes of all frames, CRC-32 of the table
+//              (32 bits each), interval of the arrivals (2 × 64 bits), CRC-32 of the header so far
+//     table    for each frame: first and last agent hash (64 bits each), size of the frame and of its entries, number
+//              of agents, CRC-32 of the frame (32 bits each)
 //     frames
 //
-// "WHS0" is a checkpoint, whose only frame is an index file. "WHS1" is what format 1 wrote: its frames are zlib streams (RFC 1950),
-// and its table lacks the last two numbers. All numbers are big-endian.
+// "WHS0" is a checkpoint, whose only frame is an index file. "WHS1" is what format 1 wrote: its frames are zlib streams
+// (RFC 1950), and its table lacks the last two numbers. All numbers are big-endian.
 
 internal import Bytes
 internal import CZlib
@@ -29,7 +30,9 @@ struct BatchHeader {
 
     var bytes: [UInt8] {
         var bytes: [UInt8] = []
-        for word in [BatchHeader.magic + UInt32(encoding?.rawValue ?? 0), UInt32(frameCount), UInt32(framesBytes), tableChecksum] {
+        for word in [
+            BatchHeader.magic + UInt32(encoding?.rawValue ?? 0), UInt32(frameCount), UInt32(framesBytes), tableChecksum,
+        ] {
             bytes.append(bigEndian: word)
         }
         for time in [interval.lowerBound, interval.upperBound] { bytes.append(bigEndian: time) }
@@ -43,8 +46,9 @@ struct BatchHeader {
         batch([(FrameSummary(hashes: 0...0, agentCount: 0, bytes: 0, encodedBytes: index.count), index)], nil, 0..<0)
     }
 
-    static func batch(_ frames: [(summary: FrameSummary, bytes: [UInt8])], _ encoding: FrameEncoding?, _ interval: Range<Int64>) -> [UInt8]
-    {
+    static func batch(
+        _ frames: [(summary: FrameSummary, bytes: [UInt8])], _ encoding: FrameEncoding?, _ interval: Range<Int64>
+    ) -> [UInt8] {
         var table: [UInt8] = []
         for (summary, bytes) in frames {
             for hash in [summary.hashes.lowerBound, summary.hashes.upperBound] { table.append(bigEndian: hash) }
@@ -61,9 +65,12 @@ struct BatchHeader {
 extension BatchHeader {
     init(_ bytes: [UInt8]) throws {
         let span = bytes.span.bytes
-        let from = Int64(bitPattern: try span.uint64(at: 16)), to = Int64(bitPattern: try span.uint64(at: 24))
-        let digit = try span.uint32(at: 0) &- BatchHeader.magic, encoding = FrameEncoding(rawValue: UInt8(clamping: digit))
-        guard digit == 0 || encoding != nil, try span.uint32(at: 32) == checksum(Array(bytes[..<32])), from >= 0, from <= to
+        let from = Int64(bitPattern: try span.uint64(at: 16))
+        let to = Int64(bitPattern: try span.uint64(at: 24))
+        let digit = try span.uint32(at: 0) &- BatchHeader.magic
+        let encoding = FrameEncoding(rawValue: UInt8(clamping: digit))
+        guard digit == 0 || encoding != nil, try span.uint32(at: 32) == checksum(Array(bytes[..<32])), from >= 0,
+            from <= to
         else { throw DamagedSegment() }
         self.init(
             encoding: encoding, frameCount: Int(try span.uint32(at: 4)), framesBytes: Int(try span.uint32(at: 8)),
@@ -83,15 +90,23 @@ struct Frame {
 
     static func all(in table: [UInt8], of header: BatchHeader) throws -> [Frame] {
         guard HistoryStorage.checksum(table) == header.tableChecksum else { throw DamagedSegment() }
-        var frames: [Frame] = [], offset = 0
-        let span = table.span.bytes, isZlib = header.encoding == .uncompressed
+        var frames: [Frame] = []
+        var offset = 0
+        let span = table.span.bytes
+        let isZlib = header.encoding == .uncompressed
         for row in stride(from: 0, to: table.count, by: header.rowBytes) {
-            let first = try span.uint64(at: row), last = try span.uint64(at: row + 8)
-            let encoded = Int(try span.uint32(at: row + 16)), bytes = Int(try span.uint32(at: row + 20))
-            guard first <= last, !isZlib || bytes <= zlibBytesMax, encoded <= header.framesBytes - offset else { throw DamagedSegment() }
+            let first = try span.uint64(at: row)
+            let last = try span.uint64(at: row + 8)
+            let encoded = Int(try span.uint32(at: row + 16))
+            let bytes = Int(try span.uint32(at: row + 20))
+            guard first <= last, !isZlib || bytes <= zlibBytesMax, encoded <= header.framesBytes - offset else {
+                throw DamagedSegment()
+            }
             let agentCount = isZlib ? 1 : Int(try span.uint32(at: row + 24))
-            let summary = FrameSummary(hashes: first...last, agentCount: agentCount, bytes: bytes, encodedBytes: encoded)
-            frames.append(Frame(summary: summary, offset: offset, checksum: isZlib ? nil : try span.uint32(at: row + 28)))
+            let summary = FrameSummary(
+                hashes: first...last, agentCount: agentCount, bytes: bytes, encodedBytes: encoded)
+            frames.append(
+                Frame(summary: summary, offset: offset, checksum: isZlib ? nil : try span.uint32(at: row + 28)))
             offset += encoded
         }
         return frames
@@ -103,11 +118,16 @@ struct DamagedSegment: Error {}
 func checksum(_ bytes: [UInt8]) -> UInt32 { UInt32(truncatingIfNeeded: crc32(0, bytes, uInt(bytes.count))) }
 
 func decompressed(_ bytes: [UInt8], count expected: Int) throws -> [UInt8] {
-    var count = uLong(expected), result = [UInt8](repeating: 0, count: expected)
-    guard uncompress(&result, &count, bytes, uLong(bytes.count)) == Z_OK, count == expected else { throw DamagedSegment() }
+    var count = uLong(expected)
+    var result = [UInt8](repeating: 0, count: expected)
+    guard uncompress(&result, &count, bytes, uLong(bytes.count)) == Z_OK, count == expected else {
+        throw DamagedSegment()
+    }
     return result
 }
 
 extension [UInt8] {
-    mutating func append(bigEndian word: some FixedWidthInteger) { Swift.withUnsafeBytes(of: word.bigEndian) { append(contentsOf: $0) } }
+    mutating func append(bigEndian word: some FixedWidthInteger) {
+        Swift.withUnsafeBytes(of: word.bigEndian) { append(contentsOf: $0) }
+    }
 }

@@ -1,4 +1,5 @@
-// Finds the state of a directory at the start: from its index files, or else from the newest checkpoint in its segments.
+// Finds the state of a directory at the start: from its index files, or else from the newest checkpoint in its
+// segments.
 
 internal import DataFiles
 internal import History
@@ -11,7 +12,8 @@ extension SegmentIndex {
         logger[metadataKey: "directory"] = "\(directory.path)"
         let numbers = DataFiles.fileNames(in: directory.path).compactMap(Segment.number)
         let found = try read(in: directory, logger: logger) ?? rebuild(from: numbers, in: directory, logger: logger)
-        var index = found ?? SegmentIndex(), asideCount = 0
+        var index = found ?? SegmentIndex()
+        var asideCount = 0
         for number in Set(numbers).subtracting(index.segments.joined().map(\.number)) {
             if number < index.nextNumber {
                 // A crash interrupted its deletion.
@@ -23,7 +25,9 @@ extension SegmentIndex {
             }
         }
         if asideCount > 0 {
-            let cause = found == nil ? "The history has no intact index and starts empty" : "The history's index lacks some segments"
+            let cause =
+                found == nil
+                ? "The history has no intact index and starts empty" : "The history's index lacks some segments"
             logger.log(
                 level: found == nil ? .error : .warning, "\(cause); renamed the segments to *.segment.damaged-N",
                 metadata: ["segments": "\(asideCount)"])
@@ -38,7 +42,9 @@ extension SegmentIndex {
             do {
                 guard let file = try VersionedFile(name, in: directory) else { continue }
                 let index = try SegmentIndex(file)
-                if name != fileNames[0] { logger.warning("The history's index is damaged or missing; using its backup") }
+                if name != fileNames[0] {
+                    logger.warning("The history's index is damaged or missing; using its backup")
+                }
                 return index
             } catch is DamagedSegment {
                 continue
@@ -58,7 +64,8 @@ extension SegmentIndex {
             }
             for batch in checkpoints.reversed() {
                 guard let frame = try? file.frames(of: batch).first,
-                    let index = try? SegmentIndex(VersionedFile(file.contents(of: frame, in: batch), path: directory.path))
+                    let index = try? SegmentIndex(
+                        VersionedFile(file.contents(of: frame, in: batch), path: directory.path))
                 else { continue }
                 if index.serial >= newest?.serial ?? 0 { newest = index }
                 break
@@ -77,7 +84,8 @@ extension SegmentIndex {
             let complete = 0..<metadata.end(of: layer, until: until)
             missing[layer] = missing[layer].clamped(to: complete)
             for position in segments[layer].indices {
-                segments[layer][position].extent.interval = segments[layer][position].extent.interval.clamped(to: complete)
+                segments[layer][position].extent.interval = segments[layer][position].extent.interval.clamped(
+                    to: complete)
             }
         }
     }

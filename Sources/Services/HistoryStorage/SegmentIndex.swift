@@ -1,5 +1,5 @@
-// The list of segments. It is replaced atomically after the segments have been written, so after a crash it describes a consistent
-// state, and whatever the segments have beyond it is ignored.
+// The list of segments. It is replaced atomically after the segments have been written, so after a crash it describes a
+// consistent state, and whatever the segments have beyond it is ignored.
 
 internal import Bytes
 internal import DataFiles
@@ -16,7 +16,9 @@ struct Segment: Sendable {
     static func name(_ number: Int) -> String { "\(number).segment" }
 
     /// nil for other files.
-    static func number(ofFile name: String) -> Int? { Int(name.prefix { $0 != "." }).flatMap { Segment.name($0) == name ? $0 : nil } }
+    static func number(ofFile name: String) -> Int? {
+        Int(name.prefix { $0 != "." }).flatMap { Segment.name($0) == name ? $0 : nil }
+    }
 
     /// - Parameter entries: nil for a checkpoint.
     mutating func add(batchBytes: Int, _ entries: Extent?) {
@@ -78,7 +80,9 @@ struct VersionedFile {
             throw DamagedSegment()
         }
         guard (1...VersionedFile.version).contains(bytes[0]) else {
-            throw StoreError(.unusable, "\(path) has history format \(bytes[0]), which this version cannot read; use another directory")
+            throw StoreError(
+                .unusable,
+                "\(path) has history format \(bytes[0]), which this version cannot read; use another directory")
         }
         (format, contents) = (Int(bytes[0]), Array(bytes.dropFirst().dropLast(4)))
     }
@@ -87,7 +91,9 @@ struct VersionedFile {
 extension Segment: WireCodable {
     func encode(into writer: inout WireWriter) {
         writer.write(interval: extent.interval)
-        for number in [extent.bytes, extent.rarity, number, fileBytes, batchCount] { writer.write(unsigned: UInt64(number)) }
+        for number in [extent.bytes, extent.rarity, number, fileBytes, batchCount] {
+            writer.write(unsigned: UInt64(number))
+        }
     }
 
     init(from reader: inout WireReader) throws(WireError) {
@@ -124,7 +130,8 @@ extension SegmentIndex {
         nextNumber = segments.joined().reduce(nextNumber) { max($0, $1.number + 1) }
         // Format 1 has no compact layers.
         let count = file.format > 1 ? Layer.count : Layer.ports.upperBound
-        guard segments.count == count, missing.count == count, (0..<historyTimeMax).contains(until), max(nextNumber, serial) < 1 << 39
+        guard segments.count == count, missing.count == count, (0..<historyTimeMax).contains(until),
+            max(nextNumber, serial) < 1 << 39
         else {
             throw DamagedSegment()
         }

@@ -1,4 +1,5 @@
-// Reads the segments of one moment for scans. Damage costs the frame or the rest of the segment that has it, and is reported as a gap.
+// Reads the segments of one moment for scans. Damage costs the frame or the rest of the segment that has it, and is
+// reported as a gap.
 
 internal import History
 
@@ -8,7 +9,8 @@ struct SegmentReader: DiskSnapshot {
     let bytesMax: Int
     let error: String?
 
-    /// Decompressing makes a byte of originals this many times as expensive as one in memory, and finding a batch costs as much as these bytes.
+    /// Decompressing makes a byte of originals this many times as expensive as one in memory, and finding a batch costs
+    /// as much as these bytes.
     private static let byteCost = 4.0, batchCost = 8_192.0
 
     var bytes: Int { index.fileBytes }
@@ -29,13 +31,16 @@ struct SegmentReader: DiskSnapshot {
         if agentHashes != nil {
             _ = segments[(segments.count - 1) / 2].forEachBatch(of: layer, in: files) { file, batch, encoding in
                 // Agents that happen to be missing in this batch may be in all others.
-                share = max(FrameSummary.share(of: agentHashes, in: try file.frames(of: batch).map(\.summary), encoding), 1.0 / 256)
+                share = max(
+                    FrameSummary.share(of: agentHashes, in: try file.frames(of: batch).map(\.summary), encoding),
+                    1.0 / 256)
                 return false
             }
         }
         let byteCost = Layer.isOriginal(layer) ? SegmentReader.byteCost : 1
         return segments.reduce(0) { sum, segment in
-            let all = Double(segment.extent.bytes) * share * byteCost + Double(segment.batchCount) * SegmentReader.batchCost
+            let all =
+                Double(segment.extent.bytes) * share * byteCost + Double(segment.batchCount) * SegmentReader.batchCost
             return sum + Int(all * segment.extent.share(in: interval))
         }
     }

@@ -1,5 +1,5 @@
-// The segments of a directory while they are written: appends to them, and removes them within the size limit and the retention
-// period. Nothing is final until `commit` has written the index.
+// The segments of a directory while they are written: appends to them, and removes them within the size limit and the
+// retention period. Nothing is final until `commit` has written the index.
 
 internal import DataFiles
 internal import History
@@ -24,7 +24,8 @@ struct SegmentSet {
     private var evicted: [Int] = [], replaced: [Int] = []
     private var hasReportedLowSpace = false
 
-    /// Limits for the number of segments, which the index lists, and for the batches of one, which a scan walks through.
+    /// Limits for the number of segments, which the index lists, and for the batches of one, which a scan walks
+    /// through.
     private static let segmentsMax = 16_384, batchesMax = 4_096
 
     /// Throws if the directory cannot be used at all.
@@ -40,7 +41,9 @@ struct SegmentSet {
     /// The size to which the disk lets the history grow now.
     var diskLimit: Int { budget.limit(at: index.fileBytes, fileCount: index.segments.joined().count) }
 
-    func reader(error: String?) -> SegmentReader { SegmentReader(files: files, index: index, bytesMax: bytesMax, error: error) }
+    func reader(error: String?) -> SegmentReader {
+        SegmentReader(files: files, index: index, bytesMax: bytesMax, error: error)
+    }
 
     // MARK: Writing
 
@@ -56,23 +59,29 @@ struct SegmentSet {
         var checkpoint = index
         if stream == nil { checkpoint.nextNumber += 1 }
         _ = try append(
-            BatchHeader.checkpoint(VersionedFile.bytes(checkpoint.wireBytes)), nil, to: stream ?? Stream(layer: Layer.ports.lowerBound))
+            BatchHeader.checkpoint(VersionedFile.bytes(checkpoint.wireBytes)), nil,
+            to: stream ?? Stream(layer: Layer.ports.lowerBound))
     }
 
     private mutating func append(_ bytes: [UInt8], _ extent: Extent?, to stream: Stream) throws(StoreError) -> Int {
         try budget.checkRoom(for: bytes.count)
         // After an error the file may end with a part of a batch, so it is not continued.
-        let current = open.removeValue(forKey: stream), number = current?.number ?? takeNumber()
-        let file = try write(bytes, to: number, file: current?.file), layer = stream.layer
+        let current = open.removeValue(forKey: stream)
+        let number = current?.number ?? takeNumber()
+        let file = try write(bytes, to: number, file: current?.file)
+        let layer = stream.layer
         if current == nil {
-            index.segments[layer].append(Segment(number: number, extent: Extent(interval: index.until..<index.until, bytes: 0, rarity: 0)))
+            index.segments[layer].append(
+                Segment(number: number, extent: Extent(interval: index.until..<index.until, bytes: 0, rarity: 0)))
         }
         guard let position = index.segments[layer].lastIndex(where: { $0.number == number }) else {
             fatalError("BUG: an unlisted segment is open")
         }
         index.segments[layer][position].add(batchBytes: bytes.count, extent)
         let segment = index.segments[layer][position]
-        if segment.fileBytes < segmentBytes, segment.batchCount < SegmentSet.batchesMax { open[stream] = (number, file) }
+        if segment.fileBytes < segmentBytes, segment.batchCount < SegmentSet.batchesMax {
+            open[stream] = (number, file)
+        }
         return number
     }
 
@@ -116,7 +125,9 @@ struct SegmentSet {
     // MARK: Removing
 
     /// Removes segments whose entries are in others now.
-    mutating func removeReplaced(_ numbers: Set<Int>, of layer: Int) { replaced += remove(of: layer) { numbers.contains($0.number) } }
+    mutating func removeReplaced(_ numbers: Set<Int>, of layer: Int) {
+        replaced += remove(of: layer) { numbers.contains($0.number) }
+    }
 
     private mutating func remove(of layer: Int, where isRemoved: (Segment) -> Bool) -> [Int] {
         let numbers = index.segments[layer].filter(isRemoved).map(\.number)
@@ -125,7 +136,8 @@ struct SegmentSet {
         return numbers
     }
 
-    /// Removes the oldest segments until the history is within its own limit, with room for a checkpoint, and that of the disk.
+    /// Removes the oldest segments until the history is within its own limit, with room for a checkpoint, and that of
+    /// the disk.
     mutating func shrink(diskLimit: Int) {
         let limit = bytesMax - min(BatchHeader.checkpoint(index.wireBytes).count + 64, bytesMax / 2)
         while layerBytes.reduce(0, +) > limit, evictOldest(by: layerBytes, size: chargedBytes) {}
@@ -172,9 +184,12 @@ struct SegmentSet {
     /// Replaces the segments that begin before a stored time by copies without their expired batches.
     mutating func expireBatches(before time: Int64, sparing spared: Set<Int>) throws(StoreError) {
         for layer in 0..<Layer.count {
-            for segment in index.segments[layer] where segment.extent.interval.lowerBound < time && !spared.contains(segment.number) {
+            for segment in index.segments[layer]
+            where segment.extent.interval.lowerBound < time && !spared.contains(segment.number) {
                 let copy = try copy(segment, of: layer, from: time)
-                if copy.fileBytes > 0, let position = index.segments[layer].firstIndex(where: { $0.number == segment.number }) {
+                if copy.fileBytes > 0,
+                    let position = index.segments[layer].firstIndex(where: { $0.number == segment.number })
+                {
                     index.segments[layer].insert(copy, at: position)
                 }
                 removeReplaced([segment.number], of: layer)
@@ -192,11 +207,14 @@ struct SegmentSet {
             return true
         }
         // Only damage is a reason to lose batches.
-        if let error = failure.map({ StoreError(cannot: "read \(directory.path)/\(segment.name)", $0) }), error.reason != .notFound {
+        if let error = failure.map({ StoreError(cannot: "read \(directory.path)/\(segment.name)", $0) }),
+            error.reason != .notFound
+        {
             throw error
         }
         var copy = Segment(number: takeNumber(), extent: Extent(interval: time..<time, bytes: 0, rarity: 0))
-        var target: Descriptor?, bytes: [UInt8] = []
+        var target: Descriptor?
+        var bytes: [UInt8] = []
         do throws(StoreError) {
             for (position, (file, batch)) in retained.enumerated() {
                 guard let stored = try? file.bytes(of: batch) else {
@@ -222,10 +240,13 @@ struct SegmentSet {
     func expireRenamed(before time: Int64) {
         for name in fileNames(in: directory.path)
         where name.split(separator: ".").dropFirst().joined(separator: ".").hasPrefix("segment.damaged-") {
-            guard let file = FileIdentity(path: "\(directory.path)/\(name)"), file.modifiedSeconds < time / 1_000_000_000,
+            guard let file = FileIdentity(path: "\(directory.path)/\(name)"),
+                file.modifiedSeconds < time / 1_000_000_000,
                 (try? directory.remove(name)) != nil
             else { continue }
-            logger.notice("Deleted a renamed segment that is older than history.retention", metadata: ["file": "\(directory.path)/\(name)"])
+            logger.notice(
+                "Deleted a renamed segment that is older than history.retention",
+                metadata: ["file": "\(directory.path)/\(name)"])
         }
     }
 }

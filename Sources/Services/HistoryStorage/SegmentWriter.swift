@@ -1,8 +1,8 @@
-// Writes the history to its directory. It only copies what is in memory anyway, so a slow or full disk never delays ingest: what is
-// evicted before it could be written is recorded as missing.
+// Writes the history to its directory. It only copies what is in memory anyway, so a slow or full disk never delays
+// ingest: what is evicted before it could be written is recorded as missing.
 //
-// A chunk compresses well only if it is large, which may take minutes. Meanwhile its entries go to a journal, which the chunk
-// replaces. After a crash, the journal stays as an ordinary segment.
+// A chunk compresses well only if it is large, which may take minutes. Meanwhile its entries go to a journal, which the
+// chunk replaces. After a crash, the journal stays as an ordinary segment.
 
 internal import DataFiles
 internal import History
@@ -38,7 +38,8 @@ final class SegmentWriter {
         self.writesPayload = writesPayload
         self.logger = logger
         segments = try SegmentSet(path: path, bytesMax: bytesMax, logger: logger)
-        let index = segments.index, names = try? VersionedFile(SegmentWriter.profilesName, in: segments.directory)
+        let index = segments.index
+        let names = try? VersionedFile(SegmentWriter.profilesName, in: segments.directory)
         store.restore(
             segments.reader(error: nil), until: index.until, index.metadata,
             names.flatMap { try? AgentProfiles(wireBytes: $0.contents) } ?? AgentProfiles())
@@ -52,7 +53,8 @@ final class SegmentWriter {
         // Enough entries for a good chunk are not encoded twice.
         let enough = min(store.stagingBytes / 2, 2 << 20)
         store.compact { isLast || expiry != nil || $0.reduce(0) { $0 + $1.unjournaled.range.count } >= enough }
-        let unsaved = unsaved, diskLimit = segments.diskLimit
+        let unsaved = unsaved
+        let diskLimit = segments.diskLimit
         var failure: StoreError?
         func attempt(_ body: () throws(StoreError) -> Void) { do { try body() } catch { failure = failure ?? error } }
         segments.index.serial += 1
@@ -61,7 +63,9 @@ final class SegmentWriter {
             let time = unsaved.metadata.expiredUntil
             segments.expireSegments(before: time)
             segments.expireRenamed(before: expiry)
-            attempt { () throws(StoreError) in try segments.expireBatches(before: time, sparing: Set(journals.flatMap(\.numbers))) }
+            attempt { () throws(StoreError) in
+                try segments.expireBatches(before: time, sparing: Set(journals.flatMap(\.numbers)))
+            }
         }
         segments.shrink(diskLimit: diskLimit)
         attempt { () throws(StoreError) in try writeCheckpoint(isDue: isLast) }
@@ -98,7 +102,8 @@ final class SegmentWriter {
     }
 
     private func write(blocks: [Unsaved<Block>], to layer: Int) throws(StoreError) {
-        var slices: [BlockSlice] = [], bytes = 0
+        var slices: [BlockSlice] = []
+        var bytes = 0
         let batchBytes = min(2 * segments.segmentBytes, max(1 << 20, store.workingBytes / 8), 16 << 20)
         for (number, unsaved) in blocks.enumerated() {
             if let block = unsaved.content {
@@ -108,7 +113,9 @@ final class SegmentWriter {
                 segments.index.missing[layer].insert(unsaved.interval)
             }
             guard bytes >= batchBytes || number == blocks.count - 1 else { continue }
-            if let chunk = encoder.encode(slices, as: .entries) { try segments.append(chunk, to: SegmentSet.Stream(layer: layer)) }
+            if let chunk = encoder.encode(slices, as: .entries) {
+                try segments.append(chunk, to: SegmentSet.Stream(layer: layer))
+            }
             for slice in slices { slice.block.persistedBytes.store(slice.range.upperBound, ordering: .relaxed) }
             (slices, bytes) = ([], 0)
         }
@@ -122,7 +129,9 @@ final class SegmentWriter {
             }
             try segments.append(chunk.encoded, to: SegmentSet.Stream(layer: layer))
             chunk.isPersisted.store(true, ordering: .relaxed)
-            if chunk.generation == journals[layer].generation { segments.removeReplaced(journals[layer].numbers, of: layer) }
+            if chunk.generation == journals[layer].generation {
+                segments.removeReplaced(journals[layer].numbers, of: layer)
+            }
         }
     }
 
@@ -151,7 +160,8 @@ final class SegmentWriter {
     private func writeProfiles() throws(StoreError) {
         let profiles = store.profiles
         guard profiles.version != profilesVersion else { return }
-        try segments.directory.replace(SegmentWriter.profilesName, with: VersionedFile.bytes(profiles.wireBytes), isPrivate: true)
+        try segments.directory.replace(
+            SegmentWriter.profilesName, with: VersionedFile.bytes(profiles.wireBytes), isPrivate: true)
         profilesVersion = profiles.version
     }
 }

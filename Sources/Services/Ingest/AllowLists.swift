@@ -1,5 +1,6 @@
-// Which datagrams are accepted. sFlow has no authentication, so all that can be checked is the UDP source address and the agent
-// address inside the datagram. The second list matters where NAT, such as a Kubernetes NodePort, rewrites the source.
+// Which datagrams are accepted. sFlow has no authentication, so all that can be checked is the UDP source address and
+// the agent address inside the datagram. The second list matters where NAT, such as a Kubernetes NodePort, rewrites the
+// source.
 
 package import Bytes
 package import Membership
@@ -23,7 +24,9 @@ package final class AllowLists: Sendable {
     /// An empty list allows everything; with both, a datagram must match both.
     /// - Parameter isListening: whether datagrams come from the network, not from a capture or the simulator.
     package init(sources: [AddressPrefix] = [], agents: [AddressPrefix] = [], isListening: Bool = true) {
-        (self.sources, self.agents) = (sources.isEmpty ? nil : PrefixSet(sources), agents.isEmpty ? nil : PrefixSet(agents))
+        (self.sources, self.agents) = (
+            sources.isEmpty ? nil : PrefixSet(sources), agents.isEmpty ? nil : PrefixSet(agents)
+        )
         self.isListening = isListening
     }
 
@@ -46,7 +49,10 @@ package final class AllowLists: Sendable {
             case .agent: all.byAgent += 1
             case .loop: all.asLoop += 1
             }
-            if let index = all.devices.firstIndex(where: { $0.device == device }) { return all.devices[index].datagrams += 1 }
+            if let index = all.devices.firstIndex(where: { $0.device == device }) {
+                all.devices[index].datagrams += 1
+                return
+            }
             // Forged addresses appear once and replace one another; a real device that keeps sending stays.
             if all.devices.count >= Admission.rejectionsMax,
                 let rarest = all.devices.indices.min(by: { all.devices[$0].datagrams < all.devices[$1].datagrams })
@@ -64,7 +70,8 @@ package final class AllowLists: Sendable {
         (admission.rejectedAsLoop, admission.isReplay) = (all.asLoop, !isListening)
         admission.rejections = all.devices.map {
             Admission.Rejection(
-                source: $0.device.source.description, agent: $0.device.agent?.description ?? "", reason: $0.reason, datagrams: $0.datagrams)
+                source: $0.device.source.description, agent: $0.device.agent?.description ?? "", reason: $0.reason,
+                datagrams: $0.datagrams)
         }
         return admission
     }

@@ -1,6 +1,7 @@
-// Converts the kernel's receive timestamps of one socket to arrival times, so that the time which a datagram spends in the socket's
-// buffer cannot change a rate. The kernel uses the wall clock, which may be stepped while datagrams wait; arrival times follow
-// `SteadyClock`. A timestamp therefore only gives a datagram's age, within the bounds that the reads of the socket prove.
+// Converts the kernel's receive timestamps of one socket to arrival times, so that the time which a datagram spends in
+// the socket's buffer cannot change a rate. The kernel uses the wall clock, which may be stepped while datagrams wait;
+// arrival times follow `SteadyClock`. A timestamp therefore only gives a datagram's age, within the bounds that the
+// reads of the socket prove.
 
 internal import CSocket
 internal import Clocks
@@ -46,8 +47,8 @@ struct ArrivalTimes {
     /// The arrival time of the next datagram, which is never before that of the previous one.
     /// - Parameter timestamp: the kernel's; 0 for a datagram that arrived before the kernel had enabled timestamps.
     mutating func next(timestamp: Int64) -> Int64 {
-        // The datagram was stamped before or after a step of the wall clock. Prefer the earlier time, which does not constrain
-        // the following datagrams, unless the other one is closer to what is possible.
+        // The datagram was stamped before or after a step of the wall clock. Prefer the earlier time, which does not
+        // constrain the following datagrams, unless the other one is closer to what is possible.
         let early = timestamp - max(formerOffset, now.wallOffset)
         let late = timestamp - min(formerOffset, now.wallOffset)
         let time = excess(of: early) <= excess(of: late) ? early : late

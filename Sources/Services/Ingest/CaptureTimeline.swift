@@ -1,15 +1,15 @@
-// Times for replaying a capture. The clock of the capturing machine may have been set during the capture: then time stamps jump
-// back or forward within the file, and single ones may be wrong. The time of the state only increases, so after a jump back it
-// would stay in the future, where all new data counts as expired.
+// Times for replaying a capture. The clock of the capturing machine may have been set during the capture: then time
+// stamps jump back or forward within the file, and single ones may be wrong. The time of the state only increases, so
+// after a jump back it would stay in the future, where all new data counts as expired.
 //
-// Agents have clocks of their own that nobody sets, the uptimes in their datagrams. They distinguish a clock that was set
-// forward from a pause in the traffic.
+// Agents have clocks of their own that nobody sets, the uptimes in their datagrams. They distinguish a clock that was
+// set forward from a pause in the traffic.
 
 internal import Bytes
 internal import SFlow
 
-/// Converts time stamps to continuous times, even if the capturing machine's clock was set. Otherwise the times equal the
-/// stamps.
+/// Converts time stamps to continuous times, even if the capturing machine's clock was set. Otherwise the times equal
+/// the stamps.
 struct CaptureTimeline {
     /// A detected change of the capturing machine's clock.
     struct Step: Equatable {
@@ -26,8 +26,8 @@ struct CaptureTimeline {
 
     /// Added to the time stamps.
     private var shift: Int64 = 0
-    /// The shift before the last change of the clock. Used again when the following stamps fit it: after a single wrong stamp,
-    /// or when the file mixes two clocks.
+    /// The shift before the last change of the clock. Used again when the following stamps fit it: after a single wrong
+    /// stamp, or when the file mixes two clocks.
     private var formerShift: Int64?
     /// The latest time returned so far.
     private(set) var latest: Int64?
@@ -48,11 +48,14 @@ struct CaptureTimeline {
     mutating func place(_ stamp: Int64, _ header: DatagramHeader?) -> (time: Int64, step: Step?) {
         // Times before 1970 are not valid between nodes.
         let stamp = max(0, stamp)
-        if beginsRound, let latest { shift = latest.saturatingAdding(CaptureTimeline.gapNanoseconds).saturatingSubtracting(stamp) }
+        if beginsRound, let latest {
+            shift = latest.saturatingAdding(CaptureTimeline.gapNanoseconds).saturatingSubtracting(stamp)
+        }
         var time = stamp.saturatingAdding(shift)
         var step: Step?
         if !beginsRound, let latest, !isExpected(time, after: latest) {
-            if let formerShift, case let undone = stamp.saturatingAdding(formerShift), isExpected(undone, after: latest) {
+            if let formerShift, case let undone = stamp.saturatingAdding(formerShift), isExpected(undone, after: latest)
+            {
                 (shift, self.formerShift) = (formerShift, shift)
                 time = undone
             } else if let corrected = corrected(time, after: latest, header) {
@@ -73,21 +76,23 @@ struct CaptureTimeline {
         return ahead >= -CaptureTimeline.disorderNanoseconds && ahead <= CaptureTimeline.pauseNanoseconds
     }
 
-    /// The corrected time of a frame whose stamp is far from the latest time; nil if the stamp is right and the traffic just
-    /// paused.
+    /// The corrected time of a frame whose stamp is far from the latest time; nil if the stamp is right and the traffic
+    /// just paused.
     private func corrected(_ time: Int64, after latest: Int64, _ header: DatagramHeader?) -> Int64? {
         let byUptime = header.flatMap(uptimes.time(of:)).map { max(latest, $0) }
         guard time > latest else {
             // Only the agent's uptime reveals how long the capture paused; without it, assume no pause.
             return byUptime.flatMap { isExpected($0, after: latest) ? $0 : nil } ?? latest
         }
-        guard let byUptime, byUptime.saturatingSubtracting(latest) < time.saturatingSubtracting(latest) / 2 else { return nil }
+        guard let byUptime, byUptime.saturatingSubtracting(latest) < time.saturatingSubtracting(latest) / 2 else {
+            return nil
+        }
         return byUptime
     }
 }
 
-/// The uptimes of recently heard agents, in a table of fixed size. When an agent displaces another one, only that evidence is
-/// lost.
+/// The uptimes of recently heard agents, in a table of fixed size. When an agent displaces another one, only that
+/// evidence is lost.
 private struct AgentUptimes {
     private struct Agent {
         let key: UInt64
@@ -95,8 +100,8 @@ private struct AgentUptimes {
         var first: (uptime: UInt32, time: Int64)
         var last: (uptime: UInt32, time: Int64)
 
-        /// Whether the uptime advances like a clock, which is known after some seconds, even if it counts whole seconds. Some
-        /// agents put other values into the field, or nothing.
+        /// Whether the uptime advances like a clock, which is known after some seconds, even if it counts whole
+        /// seconds. Some agents put other values into the field, or nothing.
         var keepsTime: Bool {
             let passed = last.time.saturatingSubtracting(first.time)
             let counted = Int64(last.uptime - first.uptime) * 1_000_000

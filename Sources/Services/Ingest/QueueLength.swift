@@ -1,5 +1,5 @@
-// How many batches may wait for the executors. A long queue absorbs bursts, such as the seconds in which the tables of new definitions
-// are allocated. It does not help against lasting overload, and would only delay queries and events.
+// How many batches may wait for the executors. A long queue absorbs bursts, such as the seconds in which the tables of
+// new definitions are allocated. It does not help against lasting overload, and would only delay queries and events.
 
 struct QueueLength {
     /// Unit: batches.
@@ -12,12 +12,14 @@ struct QueueLength {
     private var isOversized = false, wasFull = false
     /// Number of consecutive periods in which the queue was full.
     private var fullPeriods = 0
-    /// Jumbo frames take eight times the memory. They shorten the queue until a complete period has passed without any, after which
-    /// the unused batches have returned their memory.
+    /// Jumbo frames take eight times the memory. They shorten the queue until a complete period has passed without any,
+    /// after which the unused batches have returned their memory.
     private var periodsSinceJumbo = 2
 
     var batches: Int {
-        isOversized ? QueueLength.afterOversized : fullPeriods >= 2 || periodsSinceJumbo < 2 ? QueueLength.short : QueueLength.long
+        isOversized
+            ? QueueLength.afterOversized
+            : fullPeriods >= 2 || periodsSinceJumbo < 2 ? QueueLength.short : QueueLength.long
     }
 
     mutating func noteFull() { wasFull = true }

@@ -11,17 +11,17 @@ struct ReceiveLoop {
     static let slots = 128
     /// Memory per datagram: the largest UDP payload. Pages that were never written take no memory.
     private static let slotBytes = 65_536
-    /// Distance between datagrams that fit into an ordinary Ethernet frame, as most do: they take a third of the memory. The
-    /// odd number of cache lines prevents their first bytes, which are read most, from competing for the same places in the
-    /// cache.
+    /// Distance between datagrams that fit into an ordinary Ethernet frame, as most do: they take a third of the
+    /// memory. The odd number of cache lines prevents their first bytes, which are read most, from competing for the
+    /// same places in the cache.
     static let headBytes = 25 * 64
     /// Largest number of batches that are passed on together, so that their readers are woken once.
     private static let batchesTogetherMax = 8
-    /// Pause between system calls under load, so that each receives many datagrams instead of waking the thread for every few:
-    /// this saves two thirds of the cost at 10,000 datagrams per second. Unit: microseconds.
+    /// Pause between system calls under load, so that each receives many datagrams instead of waking the thread for
+    /// every few: this saves two thirds of the cost at 10,000 datagrams per second. Unit: microseconds.
     private static let restMax = 4_000
-    /// Rate at which 200,000 datagrams per second fill a receive buffer, if the kernel counts some 2,300 bytes for each. The
-    /// pause is short enough to leave half of the buffer free. Unit: bytes per microsecond.
+    /// Rate at which 200,000 datagrams per second fill a receive buffer, if the kernel counts some 2,300 bytes for
+    /// each. The pause is short enough to leave half of the buffer free. Unit: bytes per microsecond.
     private static let fillRate = 460
 
     var forwarder: DatagramForwarder?
@@ -56,7 +56,8 @@ struct ReceiveLoop {
         self.pool = pool
         self.counters = counters
         arrivals = ArrivalTimes(opened: socket.opened)
-        guard let slots = csocket_batch_new(ReceiveLoop.headBytes, ReceiveLoop.slotBytes, UInt32(ReceiveLoop.slots)) else {
+        guard let slots = csocket_batch_new(ReceiveLoop.headBytes, ReceiveLoop.slotBytes, UInt32(ReceiveLoop.slots))
+        else {
             fatalError("BUG: no memory for \(ReceiveLoop.slots) receive slots")
         }
         self.slots = slots
@@ -93,7 +94,8 @@ struct ReceiveLoop {
     private mutating func receiveSome(waits: Bool) -> (count: Int, isEmpty: Bool) {
         let free = pool.takeIfFree(inUseMax: queueLength.batches)
         if free == nil { queueLength.noteFull() }
-        var last = receive(into: free ?? pool.take(inUseMax: queueLength.batches), waits: waits), count = last
+        var last = receive(into: free ?? pool.take(inUseMax: queueLength.batches), waits: waits)
+        var count = last
         while last == ReceiveLoop.slots, count < ReceiveLoop.batchesTogetherMax * ReceiveLoop.slots,
             let batch = pool.takeIfFree(inUseMax: queueLength.batches)
         {
@@ -109,7 +111,8 @@ struct ReceiveLoop {
 
     /// Makes one system call.
     private mutating func receive(into batch: DatagramBatch, waits: Bool) -> Int {
-        guard let memory = batch.writableBytes.bindMemory(to: UInt8.self).baseAddress, batch.capacityBytes >= csocket_batch_bytes(slots)
+        guard let memory = batch.writableBytes.bindMemory(to: UInt8.self).baseAddress,
+            batch.capacityBytes >= csocket_batch_bytes(slots)
         else { fatalError("BUG: a batch too small for \(ReceiveLoop.slots) datagrams") }
         let count = Int(csocket_batch_receive(slots, memory, socket.descriptor, waits ? 1 : 0))
         arrivals.beginRead(at: .read())
@@ -140,7 +143,8 @@ struct ReceiveLoop {
         let (counters, allowLists, forwarder, slots) = (counters, counters.allowLists, forwarder, slots)
         var bytesReceived = 0
         for index in 0..<count {
-            let offset = csocket_batch_offset(slots, UInt32(index)), byteCount = csocket_batch_length(slots, UInt32(index))
+            let offset = csocket_batch_offset(slots, UInt32(index))
+            let byteCount = csocket_batch_length(slots, UInt32(index))
             let datagram = UnsafeRawBufferPointer(rebasing: memory[offset..<offset + byteCount])
             let arrival = arrivals.next(timestamp: readTime ?? csocket_batch_timestamp(slots, UInt32(index)))
             let udpSource = ReceiveLoop.source(index, in: slots)
@@ -152,7 +156,8 @@ struct ReceiveLoop {
             }
             let shard = shard(of: datagram.bytes, udpSource: udpSource, count: shardCount)
             bytesReceived += byteCount
-            batch.envelopes.append(Envelope(offset: offset, byteCount: byteCount, udpSource: udpSource, arrival: arrival, shard: shard))
+            batch.envelopes.append(
+                Envelope(offset: offset, byteCount: byteCount, udpSource: udpSource, arrival: arrival, shard: shard))
         }
         counters.note(datagrams: batch.envelopes.count, bytes: bytesReceived)
     }

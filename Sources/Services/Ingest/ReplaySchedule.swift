@@ -1,5 +1,6 @@
-// When the moments of a capture come: at once, or as far apart as they were recorded. What counts is the time at which a datagram is due,
-// not the time at which a busy machine comes to it. Otherwise samples would come in bursts that nobody has sent.
+// When the moments of a capture come: at once, or as far apart as they were recorded. What counts is the time at which
+// a datagram is due, not the time at which a busy machine comes to it. Otherwise samples would come in bursts that
+// nobody has sent.
 
 internal import Clocks
 
@@ -27,7 +28,9 @@ struct ReplaySchedule {
     }
 
     /// The state's time at a time of the capture.
-    func moment(of time: Int64) -> Int64 { pace == nil ? time : origin.saturatingAdding(time.saturatingSubtracting(start)) }
+    func moment(of time: Int64) -> Int64 {
+        pace == nil ? time : origin.saturatingAdding(time.saturatingSubtracting(start))
+    }
 
     /// Time to wait; negative if that time has passed.
     func left(until time: Int64) -> Int64 { pace?.left(until: time.saturatingSubtracting(start)) ?? 0 }

@@ -18,16 +18,20 @@ package actor EventPins {
 
     package init(events: EventLog, queries: QueryCoordinator) { (self.events, history) = (events, queries.history) }
 
-    package nonisolated var job: Job { Job("history-pins", every: .milliseconds(500), .followsData) { _ in await self.poll() } }
+    package nonisolated var job: Job {
+        Job("history-pins", every: .milliseconds(500), .followsData) { _ in await self.poll() }
+    }
 
     /// Pins the events since the last call. Every coordinator that has the events does so; pinning twice has no effect.
     private func poll() async {
         guard events.events.nextID != lastID + 1 else { return }
         // The log starts again from lower IDs when a coordinator follows another leader.
-        let all = events.events.kept, after = all.contains { $0.id >= lastID } ? lastID : -1
+        let all = events.events.kept
+        let after = all.contains { $0.id >= lastID } ? lastID : -1
         lastID = all.map(\.id).max() ?? events.events.nextID - 1
         var pins: [IPAddress: Intervals] = [:]
-        for event in all where event.id > after && event.record.agent != Place.fabric.agent && event.record.time < historyTimeMax {
+        for event in all
+        where event.id > after && event.record.agent != Place.fabric.agent && event.record.time < historyTimeMax {
             let time = event.record.time
             pins[event.record.agent, default: Intervals()].formUnion(
                 Intervals(from: max(0, time - EventPins.margin), to: time + EventPins.margin))

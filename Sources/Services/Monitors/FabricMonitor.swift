@@ -1,7 +1,8 @@
-// Polls the shards for fabric health, on a single server or the leading coordinator, and stores the inventory for its successor.
+// Polls the shards for fabric health, on a single server or the leading coordinator, and stores the inventory for its
+// successor.
 //
-// Faulty ports are cheap to poll. A survey of all ports is not, so it is repeated less often in a larger fabric, which bounds its
-// share of the CPU.
+// Faulty ports are cheap to poll. A survey of all ports is not, so it is repeated less often in a larger fabric, which
+// bounds its share of the CPU.
 
 package import Bytes
 internal import Clocks
@@ -59,7 +60,8 @@ package actor FabricMonitor: PersistentService {
 
     /// - Parameters:
     ///   - collector: the ingest nodes and their counters.
-    ///   - reportedNeighbors: LLDP neighbors from outside sFlow. It is called for each survey, and must not wait for the network.
+    ///   - reportedNeighbors: LLDP neighbors from outside sFlow. It is called for each survey, and must not wait for
+    ///     the network.
     package init(
         queries: QueryCoordinator, records: RecordBackend, leader: LeaderStatus,
         collector: @escaping @Sendable () -> CollectorStatus, logger: Logger,
@@ -124,13 +126,15 @@ package actor FabricMonitor: PersistentService {
             }
         }
         let instant = queries.now
-        let surveys = needsSurvey || report.survey.portCount <= FabricMonitor.smallFabric || isSurveyOutdated(at: instant)
+        let surveys =
+            needsSurvey || report.survey.portCount <= FabricMonitor.smallFabric || isSurveyOutdated(at: instant)
         // A storm of problems takes longer to evaluate than a request should wait.
         let isRecent = report.isComplete && abs(instant.nanoseconds - report.time) < 3 * FabricMonitor.second
         // After a failure the report says that it is partial.
         if surveys || !isRecent || report.problems.count < 1_000 { try? await evaluate(Evaluation(surveys: surveys)) }
         if let share {
-            Completeness.current?.note(answered: share.answered, of: share.all, warming: share.warming, wrongClocks: share.wrongClocks)
+            Completeness.current?.note(
+                answered: share.answered, of: share.all, warming: share.warming, wrongClocks: share.wrongClocks)
         }
         return report
     }
@@ -138,7 +142,8 @@ package actor FabricMonitor: PersistentService {
     private func isSurveyOutdated(at instant: Instant) -> Bool {
         let survey = report.survey
         return abs(instant.nanoseconds - survey.time) > Int64(surveySeconds + 10) * FabricMonitor.second
-            || survey.topology.version != queries.definitions().topology.version || !survey.isComplete && share?.isComplete == true
+            || survey.topology.version != queries.definitions().topology.version
+            || !survey.isComplete && share?.isComplete == true
     }
 
     private func evaluate(_ evaluation: Evaluation) async throws {
@@ -148,11 +153,16 @@ package actor FabricMonitor: PersistentService {
     }
 
     private func poll(at instant: Instant, surveys: Bool) async throws {
-        let begin = clock?.elapsed(), now = clock?.now()
-        let completeness = Completeness(), topology = queries.definitions().topology
-        var found: FabricQuery.Answer?, failure: (any Error)?
+        let begin = clock?.elapsed()
+        let now = clock?.now()
+        let completeness = Completeness()
+        let topology = queries.definitions().topology
+        var found: FabricQuery.Answer?
+        var failure: (any Error)?
         do {
-            found = try await Completeness.$current.withValue(completeness) { try await gather(at: instant, allPorts: surveys) }
+            found = try await Completeness.$current.withValue(completeness) {
+                try await gather(at: instant, allPorts: surveys)
+            }
         } catch {
             failure = error
         }
@@ -165,13 +175,16 @@ package actor FabricMonitor: PersistentService {
         let isComplete = share.map { $0.isComplete && $0.all > 0 } ?? false
         if surveys {
             let reported = await reportedNeighbors()
-            tracker.survey(devices, isComplete: isComplete, topology: topology, reported: reported, at: instant.nanoseconds)
+            tracker.survey(
+                devices, isComplete: isComplete, topology: topology, reported: reported, at: instant.nanoseconds)
         }
         var status = collector()
         status.isComplete = isComplete
         status.isWarming = share?.warming ?? 0 > 0
         status.hasInventory = persistence.isLoaded
-        if let clock, !clock.isStepped, let begin, let now { noteInterruptions(in: &status, now: now, begin: begin, end: clock.elapsed()) }
+        if let clock, !clock.isStepped, let begin, let now {
+            noteInterruptions(in: &status, now: now, begin: begin, end: clock.elapsed())
+        }
         tracker.update(devices, status, at: instant.nanoseconds)
         if let failure { throw failure }
     }
@@ -183,7 +196,8 @@ package actor FabricMonitor: PersistentService {
         let isQuick = status.isComplete && report.survey.portCount <= FabricMonitor.smallFabric
         let gap = (isQuick ? end : begin) - last.end
         if gap > .seconds(FabricMonitor.intervalSeconds) + FabricMonitor.delayMax { status.pause = gap.nanoseconds }
-        status.hasClockJumped = abs(now - last.now - (begin - last.elapsed).nanoseconds) > FabricMonitor.delayMax.nanoseconds
+        status.hasClockJumped =
+            abs(now - last.now - (begin - last.elapsed).nanoseconds) > FabricMonitor.delayMax.nanoseconds
     }
 
     private func gather(at instant: Instant, allPorts: Bool) async throws -> FabricQuery.Answer {
@@ -193,7 +207,8 @@ package actor FabricMonitor: PersistentService {
         var pages: [FabricQuery.Answer] = []
         for page in 0..<pageCount {
             try Task.checkCancellation()
-            let response = try await queries.gather(FabricQuery(allPorts: true, page: page, pageCount: pageCount), at: instant)
+            let response = try await queries.gather(
+                FabricQuery(allPorts: true, page: page, pageCount: pageCount), at: instant)
             tracker.replacePorts(of: response.devices, at: instant.nanoseconds)
             pages.append(response)
         }
@@ -209,7 +224,9 @@ package actor FabricMonitor: PersistentService {
 
     /// Takes the agents in turn, so that its cost does not grow with the fabric.
     package nonisolated var samplingJob: Job {
-        var job = Job("sampling-check", every: .zero, [.leaderOnly, .followsData]) { try await self.compareSamples(at: $0.dataTime()) }
+        var job = Job("sampling-check", every: .zero, [.leaderOnly, .followsData]) {
+            try await self.compareSamples(at: $0.dataTime())
+        }
         // A new installation is the most likely to be misconfigured, so the first results come sooner.
         job.pause = { .seconds($0.runs < 4 ? 20 : 60) }
         return job

@@ -1,5 +1,6 @@
-// Thresholds on fabric-wide flows. No shard knows their value, so coordinators poll it. Followers do so too, without generating events:
-// they serve `/triggered`, and after a failover they know which events the former leader has generated.
+// Thresholds on fabric-wide flows. No shard knows their value, so coordinators poll it. Followers do so too, without
+// generating events: they serve `/triggered`, and after a failover they know which events the former leader has
+// generated.
 
 internal import Bytes
 internal import Clocks
@@ -43,7 +44,8 @@ package actor FabricThresholds {
     private static let leaderAdvanceMax: Int64 = 2_000_000_000
 
     package init(
-        queries: QueryCoordinator, events: EventLog, leader: LeaderStatus, logEvents: @escaping @Sendable ([ThresholdEvent]) async -> Void
+        queries: QueryCoordinator, events: EventLog, leader: LeaderStatus,
+        logEvents: @escaping @Sendable ([ThresholdEvent]) async -> Void
     ) {
         self.queries = queries
         self.events = events
@@ -52,7 +54,9 @@ package actor FabricThresholds {
     }
 
     package nonisolated var job: Job {
-        Job("fabric-thresholds", every: .milliseconds(200), .followsData) { await self.evaluate(at: Instant(nanoseconds: $0.dataTime())) }
+        Job("fabric-thresholds", every: .milliseconds(200), .followsData) {
+            await self.evaluate(at: Instant(nanoseconds: $0.dataTime()))
+        }
     }
 
     private func evaluate(at instant: Instant) async {
@@ -60,12 +64,17 @@ package actor FabricThresholds {
         guard !watches.isEmpty else { return }
         for (flow, watching) in Dictionary(grouping: watches.mapValues(\.threshold), by: \.value.metric) {
             let query = ActiveFlowsQuery(
-                agents: .all, flow: flow, maxFlows: watching.contains { $0.value.byFlow } ? ActiveFlowsQuery.maxFlowsMax : 1,
+                agents: .all, flow: flow,
+                maxFlows: watching.contains { $0.value.byFlow } ? ActiveFlowsQuery.maxFlowsMax : 1,
                 minValue: watching.map(\.value.value).min() ?? 0)
             let completeness = Completeness()
-            let found = try? await Completeness.$current.withValue(completeness) { try await queries.activeFlows(query, at: instant) }
+            let found = try? await Completeness.$current.withValue(completeness) {
+                try await queries.activeFlows(query, at: instant)
+            }
             guard let found else { continue }
-            for (name, _) in watching { update(name, found, isComplete: completeness.share?.isComplete ?? true, at: instant.nanoseconds) }
+            for (name, _) in watching {
+                update(name, found, isComplete: completeness.share?.isComplete ?? true, at: instant.nanoseconds)
+            }
         }
         await report()
     }
@@ -79,7 +88,9 @@ package actor FabricThresholds {
             .filter { set.thresholds[$0.key] == $0.value.threshold }
             .flatMap { name, watch in
                 watch.states.filter { !onlyExceeded || $0.value.belowSince == nil }.keys
-                    .map { TriggeredSource(threshold: name, metric: watch.threshold.metric, place: .fabric, flowKey: $0) }
+                    .map {
+                        TriggeredSource(threshold: name, metric: watch.threshold.metric, place: .fabric, flowKey: $0)
+                    }
             }
     }
 
@@ -99,13 +110,16 @@ package actor FabricThresholds {
     private func update(_ name: String, _ found: ActiveFlows, isComplete: Bool, at now: Int64) {
         guard var watch = watches.removeValue(forKey: name) else { return }
         defer { watches[name] = watch }
-        let threshold = watch.threshold, timeout = Int64((threshold.timeout ?? 0) * 1e9)
+        let threshold = watch.threshold
+        let timeout = Int64((threshold.timeout ?? 0) * 1e9)
         var above: Set<String?> = []
         for flow in found.flows.prefix(threshold.byFlow ? .max : 1) where flow.value > threshold.value {
-            let text = found.keyText(flow), key = threshold.byFlow ? text : nil
+            let text = found.keyText(flow)
+            let key = threshold.byFlow ? text : nil
             above.insert(key)
             let event = ThresholdEvent(
-                time: now, threshold: name, metric: threshold.metric, level: threshold.value, value: flow.value, agent: Place.fabric.agent,
+                time: now, threshold: name, metric: threshold.metric, level: threshold.value, value: flow.value,
+                agent: Place.fabric.agent,
                 source: Place.fabric.source, flowKey: text, values: flow.tally.best?.values ?? [])
             watch.states[key, default: State(pending: event)].belowSince = nil
         }
@@ -113,7 +127,8 @@ package actor FabricThresholds {
         guard isComplete || isFull else { return }
         for (key, state) in watch.states where !above.contains(key) {
             let since = state.belowSince ?? now
-            watch.states[key] = isFull || now - since >= timeout ? nil : State(pending: state.pending, belowSince: since)
+            watch.states[key] =
+                isFull || now - since >= timeout ? nil : State(pending: state.pending, belowSince: since)
         }
     }
 
@@ -122,7 +137,8 @@ package actor FabricThresholds {
         guard watches.values.contains(where: { $0.states.values.contains { $0.pending != nil } }) else { return }
         let isLeader = await leader.isLeader
         defer { wasLeading = isLeader }
-        let logged = wasLeading && isLeader ? [:] : Dictionary(grouping: events.events.kept.map(\.record), by: \.threshold)
+        let logged =
+            wasLeading && isLeader ? [:] : Dictionary(grouping: events.events.kept.map(\.record), by: \.threshold)
         var due: [ThresholdEvent] = []
         for (name, watch) in watches {
             let times = (logged[name] ?? []).filter { $0.level == watch.threshold.value }

@@ -1,5 +1,5 @@
-// Follows the GPU jobs on a single server or the leading coordinator, and passes their problems to the fabric monitor. It reads
-// nothing until a port has sampled RDMA.
+// Follows the GPU jobs on a single server or the leading coordinator, and passes their problems to the fabric monitor.
+// It reads nothing until a port has sampled RDMA.
 
 internal import Bytes
 internal import Clocks
@@ -68,7 +68,8 @@ package actor GPUJobMonitor {
     private func isRecent(slack: Int) -> Bool {
         guard let report else { return false }
         let seconds = min(25, report.cost / GPUJobMonitor.samplesPerSecond)
-        return seconds > 0 && abs(queries.now.nanoseconds - report.interval.upperBound) < Int64(seconds + slack) * GPUJobMonitor.second
+        return seconds > 0
+            && abs(queries.now.nanoseconds - report.interval.upperBound) < Int64(seconds + slack) * GPUJobMonitor.second
     }
 
     /// The last five minutes.
@@ -77,8 +78,10 @@ package actor GPUJobMonitor {
         if !isRecent(slack: 10) {
             let fabricReport = await fabric.current()
             guard fabricReport.survey.hasRDMA || window != nil else {
-                let end = queries.now.nanoseconds + 1, start = max(0, end - JobTracker.reportLength)
-                return tracker.report(SampleWindow(from: start), interval: start..<end, environment(fabricReport), isCurrent: true)
+                let end = queries.now.nanoseconds + 1
+                let start = max(0, end - JobTracker.reportLength)
+                return tracker.report(
+                    SampleWindow(from: start), interval: start..<end, environment(fabricReport), isCurrent: true)
             }
             try await refreshes.run(nil) { try await self.refresh(at: nil) }
         }
@@ -95,12 +98,15 @@ package actor GPUJobMonitor {
         requestCount += 1
         defer { requestCount -= 1 }
         if isCurrent { _ = try await current() }
-        let environment = environment(await fabric.report), start = max(0, interval.lowerBound - JobTracker.lookback)
-        var interval = interval, samples = SampleWindow(from: start)
+        let environment = environment(await fabric.report)
+        let start = max(0, interval.lowerBound - JobTracker.lookback)
+        var interval = interval
+        var samples = SampleWindow(from: start)
         if isCurrent, let window, window.interval.contains(interval.lowerBound) {
             (samples, interval) = (window, interval.clamped(to: window.interval))
         } else {
-            samples.append(try await queries.history.rdmaSamples(in: start..<interval.upperBound), until: interval.upperBound)
+            samples.append(
+                try await queries.history.rdmaSamples(in: start..<interval.upperBound), until: interval.upperBound)
         }
         return await requests.run { [tracker, samples, interval] in
             tracker.report(samples, interval: interval, environment, isCurrent: isCurrent)
@@ -123,13 +129,17 @@ package actor GPUJobMonitor {
     }
 
     private func refresh(at time: Int64?) async throws {
-        let now = time ?? queries.now.nanoseconds, end = now + 1, completeness = Completeness()
+        let now = time ?? queries.now.nanoseconds
+        let end = now + 1
+        let completeness = Completeness()
         let start = max(0, end - JobTracker.reportLength - JobTracker.lookback)
         // The clock has been stepped, or the history could not be read for long.
         if let window, !(start..<end).contains(window.finalUntil) { self.window = nil }
-        let unread = (window?.finalUntil ?? start)..<end, bytesMax = max(10, unread.count / 1_000_000_000) * GPUJobMonitor.bytesPerSecond
+        let unread = (window?.finalUntil ?? start)..<end
+        let bytesMax = max(10, unread.count / 1_000_000_000) * GPUJobMonitor.bytesPerSecond
         // The query also waits for the datagrams that are queued.
-        let readings = try await gpuReadings(at: Instant(nanoseconds: now)), fabricReport = await fabric.report
+        let readings = try await gpuReadings(at: Instant(nanoseconds: now))
+        let fabricReport = await fabric.report
         let samples = try await Completeness.$current.withValue(completeness) {
             try await queries.history.rdmaSamples(in: unread, bytesMax: bytesMax)
         }
@@ -146,7 +156,8 @@ package actor GPUJobMonitor {
     }
 
     private func gpuReadings(at instant: Instant) async throws -> [IPAddress: GPUReading] {
-        try await read(["nvml_gpu_utilization", "nvml_energy", "nvml_processes"], at: instant).reduce(into: [:]) { found, row in
+        try await read(["nvml_gpu_utilization", "nvml_energy", "nvml_processes"], at: instant).reduce(into: [:]) {
+            found, row in
             guard let load = row.readings[0] else { return }
             // The energy is in millijoules.
             found[row.place.agent] = GPUReading(
@@ -158,11 +169,15 @@ package actor GPUJobMonitor {
     private func read(_ metrics: [String], at instant: Instant) async throws -> [(
         place: Place, readings: [(value: Double, arrival: Int64)?]
     )] {
-        let query = RowQuery(agents: .all, columns: .anyOf(try metrics.map { try MetricReference($0, in: .standard) }), filter: .none)
-        var rows = try await queries.rows(query, at: instant), found: [(place: Place, readings: [(value: Double, arrival: Int64)?])] = []
+        let query = RowQuery(
+            agents: .all, columns: .anyOf(try metrics.map { try MetricReference($0, in: .standard) }), filter: .none)
+        var rows = try await queries.rows(query, at: instant)
+        var found: [(place: Place, readings: [(value: Double, arrival: Int64)?])] = []
         while let row = try await rows.next() {
             let readings = metrics.map { name -> (value: Double, arrival: Int64)? in
-                guard let reading = row.cells.first(where: { $0?.name == name })??.reading, case .number(let value) = reading.value else {
+                guard let reading = row.cells.first(where: { $0?.name == name })??.reading,
+                    case .number(let value) = reading.value
+                else {
                     return nil
                 }
                 return (value, reading.arrival)

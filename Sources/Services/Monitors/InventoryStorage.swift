@@ -1,4 +1,5 @@
-// Where the inventory outlives a process: one record for each switch, and a small one that says until when Weir was listening.
+// Where the inventory outlives a process: one record for each switch, and a small one that says until when Weir was
+// listening.
 
 internal import Bytes
 internal import FabricHealth
@@ -34,7 +35,10 @@ actor InventoryStorage {
     }
 
     /// - Parameter elapsed: the monotonic time; nil to write the collector's record in any case.
-    func write(_ changes: [(agent: IPAddress, record: StoredInventory.Switch?)], collector record: JSONValue?, at elapsed: Duration?)
+    func write(
+        _ changes: [(agent: IPAddress, record: StoredInventory.Switch?)], collector record: JSONValue?,
+        at elapsed: Duration?
+    )
         async throws
     {
         await switches.apply(changes.map { ($0.agent.description, $0.record?.record) })

@@ -1,4 +1,5 @@
-// Finds the ports that have the names in tenants' filters, and those that are ends of links, for the nodes that forward to tenants.
+// Finds the ports that have the names in tenants' filters, and those that are ends of links, for the nodes that forward
+// to tenants.
 
 internal import Bytes
 internal import Clocks
@@ -20,10 +21,13 @@ package actor TenantPortResolver {
         self.publish = publish
     }
 
-    package nonisolated var job: Job { Job("tenant-ports", every: .seconds(1), .leaderOnly) { await self.resolve(on: $0) } }
+    package nonisolated var job: Job {
+        Job("tenant-ports", every: .seconds(1), .leaderOnly) { await self.resolve(on: $0) }
+    }
 
     private func resolve(on clock: JobClock) async {
-        let definitions = queries.definitions(), tenants = definitions.tenants.values
+        let definitions = queries.definitions()
+        let tenants = definitions.tenants.values
         guard !tenants.isEmpty else { return }
         let query = TenantPortQuery(
             namedAgents: Set(tenants.flatMap(\.ifNames).map(\.agent)).ordered(),

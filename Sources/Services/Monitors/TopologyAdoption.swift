@@ -21,15 +21,21 @@ package actor TopologyAdoption {
     }
 
     package nonisolated var job: Job {
-        Job("topology-adoption", every: .seconds(FabricMonitor.intervalSeconds), [.leaderOnly, .followsData]) { _ in try await self.adopt()
+        Job("topology-adoption", every: .seconds(FabricMonitor.intervalSeconds), [.leaderOnly, .followsData]) { _ in
+            try await self.adopt()
         }
     }
 
     private func adopt() async throws {
         let survey = await monitor.report.survey
         // A missing shard may hide the evidence that makes a link ambiguous.
-        guard survey.isComplete, survey.time != lastSurvey, definitions.active.topology.version == survey.topology.version else { return }
-        guard let document = survey.adoptedTopology else { return lastSurvey = survey.time }
+        guard survey.isComplete, survey.time != lastSurvey,
+            definitions.active.topology.version == survey.topology.version
+        else { return }
+        guard let document = survey.adoptedTopology else {
+            lastSurvey = survey.time
+            return
+        }
         try await definitions.apply(.put(name: "", Definition(.topology, json: document)))
         logger.notice("Adopted discovered links", metadata: ["links": "\(definitions.active.topology.links.count)"])
     }

@@ -29,14 +29,17 @@ extension DeliveryError {
             : DeliveryError.excerpt(of: Redaction(url: url, token: token).applied(to: response.body))
         self.init(
             description: "HTTP status \(response.status)" + (reason.isEmpty ? "" : ": \(reason)"),
-            retryAfterSeconds: Int(min(max(0, DeliveryError.delay(in: response, now: now)), DeliveryError.retryAfterSecondsMax)),
+            retryAfterSeconds: Int(
+                min(max(0, DeliveryError.delay(in: response, now: now)), DeliveryError.retryAfterSecondsMax)),
             isRejection: [400, 413, 422].contains(response.status))
     }
 
     /// RFC 9110, section 10.2.3. A date is compared with the receiver's own clock if possible.
     private static func delay(in response: OutboundResponse, now: Int64) -> Int64 {
         func field(_ name: String) -> String { response.headers.first { $0.name.lowercased() == name }?.value ?? "" }
-        guard let date = Timestamp.milliseconds(httpDate: field("retry-after")) else { return Int64(field("retry-after")) ?? 0 }
+        guard let date = Timestamp.milliseconds(httpDate: field("retry-after")) else {
+            return Int64(field("retry-after")) ?? 0
+        }
         return (date - (Timestamp.milliseconds(httpDate: field("date")) ?? now / 1_000_000) + 999) / 1000
     }
 

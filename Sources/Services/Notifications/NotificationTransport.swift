@@ -48,14 +48,19 @@ package final class NotificationTransport: Sendable {
             do {
                 return try await post(message, to: url)
             } catch {
-                let origin = OutboundRequest.origin(of: url), authority = origin.drop { $0 != "/" }.dropFirst(2)
-                let host = authority.hasPrefix("[") ? authority.dropFirst().prefix { $0 != "]" } : authority.prefix { $0 != ":" }
+                let origin = OutboundRequest.origin(of: url)
+                let authority = origin.drop { $0 != "/" }.dropFirst(2)
+                let host =
+                    authority.hasPrefix("[")
+                    ? authority.dropFirst().prefix { $0 != "]" } : authority.prefix { $0 != ":" }
                 return redacted("\(error)".replacing("request to \(origin) failed: ", with: ""), host: host)
             }
         case .syslog(let scheme, let host, let port):
             // RFC 5424 section 6, with the facility local0.
-            let time = Timestamp.text(StateClock(.machine).now), way = MessageSender.Scheme(rawValue: scheme) ?? .udp
-            let text = "<\(16 * 8 + message.severity)>1 \(time) \(hostName) weir - \(message.identifier) - \(message.text)"
+            let time = Timestamp.text(StateClock(.machine).now)
+            let way = MessageSender.Scheme(rawValue: scheme) ?? .udp
+            let text =
+                "<\(16 * 8 + message.severity)>1 \(time) \(hostName) weir - \(message.identifier) - \(message.text)"
             // Over TCP each message begins with its length (RFC 6587 section 3.4.1, RFC 5425 section 4.3).
             let frame = ByteBuffer(string: way == .udp ? text : "\(text.utf8.count) \(text)")
             do {
@@ -87,7 +92,9 @@ package final class NotificationTransport: Sendable {
     }
 
     private func redacted(_ text: String, host: Substring) -> DeliveryError {
-        DeliveryError(description: host.isEmpty ? text : text.replacing(host, with: "HOST").replacing(host.lowercased(), with: "HOST"))
+        DeliveryError(
+            description: host.isEmpty
+                ? text : text.replacing(host, with: "HOST").replacing(host.lowercased(), with: "HOST"))
     }
 
     private func httpClient() throws -> OutboundHTTPClient {
@@ -103,7 +110,9 @@ package final class NotificationTransport: Sendable {
     }
 
     private func sender(for address: NotificationAddress) throws -> MessageSender {
-        let files = [authoritiesFile, certificate?.certificatePath, certificate?.keyPath].map { $0.flatMap(FileIdentity.init(path:)) }
+        let files = [authoritiesFile, certificate?.certificatePath, certificate?.keyPath].map {
+            $0.flatMap(FileIdentity.init(path:))
+        }
         let known = senders.withLock { $0[address] }
         if let known, known.files == files { return known.sender }
         let sender: MessageSender

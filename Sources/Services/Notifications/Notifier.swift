@@ -1,5 +1,6 @@
-// The one path of all notifications, and their statistics. Events of attacks are queued and retried a bounded number of times; each
-// destination has its own queue, so that an unresponsive one delays no other. Alerts are states, so `AlertService` repeats their attempts.
+// The one path of all notifications, and their statistics. Events of attacks are queued and retried a bounded number of
+// times; each destination has its own queue, so that an unresponsive one delays no other. Alerts are states, so
+// `AlertService` repeats their attempts.
 
 package import Alerts
 package import Clocks
@@ -89,7 +90,8 @@ package final class Notifier: Sendable {
 
     /// - Parameter completion: called with whether the message was delivered.
     package func enqueue(
-        _ message: AlertMessage, to destination: Destination, completion: @escaping @Sendable (Bool) async -> Void = { _ in }
+        _ message: AlertMessage, to destination: Destination,
+        completion: @escaping @Sendable (Bool) async -> Void = { _ in }
     ) {
         let name = destination.name
         let dropped = queues.withLock { queues -> Delivery? in
@@ -109,8 +111,11 @@ package final class Notifier: Sendable {
 
     /// One attempt that does not wait behind the queue.
     /// - Parameter isFinal: whether a failure counts as such, or as a retry.
-    package func attempt(_ message: AlertMessage, to destination: Destination, isFinal: Bool = true) async -> DeliveryError? {
-        let error = await transport(message, destination.address), now = clock.now()
+    package func attempt(_ message: AlertMessage, to destination: Destination, isFinal: Bool = true) async
+        -> DeliveryError?
+    {
+        let error = await transport(message, destination.address)
+        let now = clock.now()
         change(destination.name) { queue in
             queue.statistics.lastError = error.map { ($0.description, now) }
             switch (error, isFinal) {
@@ -152,12 +157,16 @@ package final class Notifier: Sendable {
     private func deliver(_ delivery: Delivery) async -> Bool? {
         for number in 1...Notifier.attemptsMax {
             guard !Task.isCancelled else { return nil }
-            let isFinal = number == Notifier.attemptsMax, failure = delivery.destination.failure
-            guard let error = await attempt(delivery.message, to: delivery.destination, isFinal: isFinal) else { return true }
+            let isFinal = number == Notifier.attemptsMax
+            let failure = delivery.destination.failure
+            guard let error = await attempt(delivery.message, to: delivery.destination, isFinal: isFinal) else {
+                return true
+            }
             if isFinal {
                 logger.warning("\(failure.message)", metadata: failure.metadata.merging(["error": "\(error)"]) { $1 })
             } else {
-                await clock.sleep(.seconds(max(1 << (number - 1), min(error.retryAfterSeconds, Notifier.retryAfterSecondsMax))))
+                await clock.sleep(
+                    .seconds(max(1 << (number - 1), min(error.retryAfterSeconds, Notifier.retryAfterSecondsMax))))
             }
         }
         return false

@@ -8,11 +8,14 @@ struct Redaction {
     private static let distinctiveLength = 8
 
     init(url: String, token: String?) {
-        let address = Array(url.utf8.drop { $0 != UInt8(ascii: ":") }), key = Array((token ?? "").utf8)
+        let address = Array(url.utf8.drop { $0 != UInt8(ascii: ":") })
+        let key = Array((token ?? "").utf8)
         let texts = [address, Redaction.percentDecoded(address), key].map { $0.map(Redaction.lowercased) }
         let parts = texts.flatMap { $0.split(whereSeparator: "/:@?&=#[]".utf8.contains) }
         // These remain recognizable however the receiver escapes the punctuation between them.
-        let words = texts.flatMap { $0.split { !Redaction.isAlphanumeric($0) } }.filter { $0.count >= Redaction.distinctiveLength }
+        let words = texts.flatMap { $0.split { !Redaction.isAlphanumeric($0) } }.filter {
+            $0.count >= Redaction.distinctiveLength
+        }
         secrets = Set((parts + words).map(Array.init))
     }
 
@@ -22,7 +25,9 @@ struct Redaction {
         func isInWord(_ index: Int) -> Bool { text.indices.contains(index) && Redaction.isAlphanumeric(text[index]) }
         for secret in secrets {
             for range in text.ranges(of: secret)
-            where secret.count >= Redaction.distinctiveLength || !(isInWord(range.lowerBound - 1) || isInWord(range.upperBound)) {
+            where secret.count >= Redaction.distinctiveLength
+                || !(isInWord(range.lowerBound - 1) || isInWord(range.upperBound))
+            {
                 for index in range { isSecret[index] = true }
             }
         }
@@ -46,5 +51,7 @@ struct Redaction {
 
     private static func lowercased(_ byte: UInt8) -> UInt8 { (0x41...0x5A).contains(byte) ? byte | 0x20 : byte }
 
-    private static func isAlphanumeric(_ byte: UInt8) -> Bool { (0x30...0x39).contains(byte) || (0x61...0x7A).contains(byte | 0x20) }
+    private static func isAlphanumeric(_ byte: UInt8) -> Bool {
+        (0x30...0x39).contains(byte) || (0x61...0x7A).contains(byte | 0x20)
+    }
 }

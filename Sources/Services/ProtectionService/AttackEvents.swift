@@ -32,7 +32,8 @@ extension ThresholdEvent {
 
     /// - Parameter entry: where most of the attack arrives; nil if that is no longer known.
     init(_ event: Detector.Event, at time: Int64, entry: Place?) {
-        let attack = event.attack, load = event.load
+        let attack = event.attack
+        let load = event.load
         var flowKey = "\(attack.key.target),\(attack.key.kind.name),\(attack.group)"
         if case .actionChanged = event { flowKey += ",\(attack.action?.rawValue ?? "none")" }
         if attack.key.scope == .group { flowKey += ",\(AttackKey.Scope.group.rawValue)" }
@@ -56,7 +57,8 @@ extension ThresholdEvent {
     }
 
     private var attackKey: AttackKey? {
-        let fields = flowKey?.split(separator: ",") ?? [], name = threshold.dropFirst(ThresholdEvent.attackPrefix.count)
+        let fields = flowKey?.split(separator: ",") ?? []
+        let name = threshold.dropFirst(ThresholdEvent.attackPrefix.count)
         guard threshold.hasPrefix(ThresholdEvent.attackPrefix),
             ["begin", "growth", "action", "end"].contains(name.trimmingPrefix("outgoing_")),
             let target = fields.first.flatMap({ AddressPrefix(String($0)) }), let kind = FloodKind(name: metric)

@@ -20,12 +20,19 @@ struct AttackMessage: Sendable {
     let hookRequest: String?
 
     init(_ event: Detector.Event) {
-        let attack = event.attack, load = event.load
+        let attack = event.attack
+        let load = event.load
         if case .ended = event { isEnd = true } else { isEnd = false }
-        if case .grew = event { hookRequest = nil } else { hookRequest = attack.action == .hook ? attack.key.name : nil }
+        if case .grew = event {
+            hookRequest = nil
+        } else {
+            hookRequest = attack.action == .hook ? attack.key.name : nil
+        }
         values = [
-            ("event", event.name), ("name", attack.key.name), ("target", "\(attack.key.target)"), ("kind", attack.key.kind.name),
-            ("group", attack.group), ("packets", AttackMessage.integer(load.packets)), ("bits", AttackMessage.integer(load.bits)),
+            ("event", event.name), ("name", attack.key.name), ("target", "\(attack.key.target)"),
+            ("kind", attack.key.kind.name),
+            ("group", attack.group), ("packets", AttackMessage.integer(load.packets)),
+            ("bits", AttackMessage.integer(load.bits)),
             ("sources", AttackMessage.integer(load.sources)), ("began", AttackMessage.integer(attack.began * 1000)),
             ("action", attack.action?.rawValue ?? "none"),
         ]
@@ -41,7 +48,9 @@ struct AttackMessage: Sendable {
         while let start = rest.firstRange(of: "${".unicodeScalars) {
             text.unicodeScalars += rest[..<start.lowerBound]
             rest = rest[start.upperBound...]
-            guard let end = rest.firstIndex(of: "}"), let value = values.first(where: { $0.name == String(rest[..<end]) }) else {
+            guard let end = rest.firstIndex(of: "}"),
+                let value = values.first(where: { $0.name == String(rest[..<end]) })
+            else {
                 text += "${"
                 continue
             }

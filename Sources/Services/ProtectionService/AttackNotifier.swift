@@ -1,5 +1,5 @@
-// Passes attacks on to the alert service, and sends every event of an attack to the receivers that follow its course: those of
-// `--notify`, and destinations with the format `ddos-protect`.
+// Passes attacks on to the alert service, and sends every event of an attack to the receivers that follow its course:
+// those of `--notify`, and destinations with the format `ddos-protect`.
 
 package import Alerts
 internal import Bytes
@@ -39,12 +39,17 @@ package final class AttackNotifier: Sendable {
             outcomes.withLock { $0[event.attack.key.name] = message.hookRequest == nil ? nil : .pending }
         }
         for receiver in receivers {
-            let isHook = receiver.address.isHTTP, body = isHook ? AlertMessage(text: message.filled(template)) : message.syslog
+            let isHook = receiver.address.isHTTP
+            let body = isHook ? AlertMessage(text: message.filled(template)) : message.syslog
             notifier.enqueue(
                 body, to: receiver,
                 completion: { [self] isDelivered in
                     guard isHook, let attack = message.hookRequest else { return }
-                    outcomes.withLock { if $0[attack] != nil, $0[attack] != .delivered { $0[attack] = isDelivered ? .delivered : .failed } }
+                    outcomes.withLock {
+                        if $0[attack] != nil, $0[attack] != .delivered {
+                            $0[attack] = isDelivered ? .delivered : .failed
+                        }
+                    }
                 })
         }
         for (name, destination) in destinations where destination.format == .ddosProtect && destination.attacks {
@@ -56,14 +61,16 @@ package final class AttackNotifier: Sendable {
     /// - Parameter entry: returns where most of an attack arrives.
     func report(_ attacks: [Attack], isComplete: Bool, entry: (AttackKey) -> Place?) {
         let conditions = attacks.filter(\.isReported).map { attack in
-            let key = attack.key, place = entry(key)
+            let key = attack.key
+            let place = entry(key)
             var labels = ["target": "\(key.target)", "kind": key.kind.name, "group": attack.group]
             (labels["agent"], labels["dataSource"]) = (place.map { "\($0.agent)" }, place.map { "\($0.source)" })
             var condition = AlertCondition(id: key.name, scope: "\(key.target)", severity: .critical, labels: labels)
-            let rates = "\(AlertMessage.scaled(attack.peak.packets)) packets/s, \(AlertMessage.scaled(attack.peak.bits))b/s"
+            let rates =
+                "\(AlertMessage.scaled(attack.peak.packets)) packets/s, \(AlertMessage.scaled(attack.peak.bits))b/s"
             condition.summary =
-                "\(key.scope == .outgoing ? "Outgoing \(key.kind.name) flood from" : "\(key.kind.name) flood to") \(key.target): \(rates); "
-                + "mitigation: \(attack.action?.rawValue ?? "none")"
+                "\(key.scope == .outgoing ? "Outgoing \(key.kind.name) flood from" : "\(key.kind.name) flood to") "
+                + "\(key.target): \(rates); mitigation: \(attack.action?.rawValue ?? "none")"
             (condition.since, condition.value) = (Int64(attack.began * 1e9), attack.peak.packets)
             return condition
         }

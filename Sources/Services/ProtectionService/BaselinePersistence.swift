@@ -1,4 +1,5 @@
-// Stores the learned baseline among the definitions, so that it survives restarts and failovers. An operator's changes there take precedence.
+// Stores the learned baseline among the definitions, so that it survives restarts and failovers. An operator's changes
+// there take precedence.
 
 internal import Definitions
 internal import Protection

@@ -1,4 +1,5 @@
-// Attacks in the syslog fields of sFlow-RT's ddos-protect application, for parsers and dashboards that were made for it.
+// Attacks in the syslog fields of sFlow-RT's ddos-protect application, for parsers and dashboards that were made for
+// it.
 
 internal import Alerts
 internal import Bytes
@@ -10,7 +11,8 @@ extension AlertMessage {
     /// nil for what ddos-protect does not report: growth, and outgoing attacks, whose `ip` would be taken for a victim.
     /// - Parameter port: the destination port that most of the attack has.
     init?(ddosProtect event: Detector.Event, port: UInt16?) {
-        let attack = event.attack, action: String
+        let attack = event.attack
+        let action: String
         guard attack.key.scope != .outgoing else { return nil }
         switch (event, attack.action) {
         case (.grew, _): return nil
@@ -34,7 +36,8 @@ extension AlertMessage {
             case .total: ("ip_flood", nil)
             }
         let fields = JSONObject([
-            "app": .string("ddos-protect"), "action": .string(action), "attack": .string(name), "ip": .string("\(attack.key.target)"),
+            "app": .string("ddos-protect"), "action": .string(action), "attack": .string(name),
+            "ip": .string("\(attack.key.target)"),
             "group": .string(attack.group), "protocol": .string(detail.map { "\($0)" } ?? ""),
         ])
         self.init(text: JSONValue.object(fields).text(indent: 0), severity: 5, identifier: "-")

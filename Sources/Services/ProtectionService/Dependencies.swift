@@ -24,7 +24,8 @@ extension Protector {
 
         package init(
             queries: QueryCoordinator, definitions: DefinitionService, events: EventLog,
-            logEvents: @escaping @Sendable ([ThresholdEvent]) async -> Void, datagrams: @escaping @Sendable () -> UInt64,
+            logEvents: @escaping @Sendable ([ThresholdEvent]) async -> Void,
+            datagrams: @escaping @Sendable () -> UInt64,
             prefixes: [String],
             notifier: AttackNotifier, speaker: Speaker?, followerLosses: @escaping @Sendable () async -> Int
         ) {

@@ -43,9 +43,11 @@ struct Links {
     }
 
     static func read(_ place: Place, _ queries: QueryCoordinator, at instant: Instant) async -> Count? {
-        guard let terms = try? MetricTerm.list("ifinutilization,ifspeed").map({ $0.at(place.source) }), let filter = try? RowFilter([]),
+        guard let terms = try? MetricTerm.list("ifinutilization,ifspeed").map({ $0.at(place.source) }),
+            let filter = try? RowFilter([]),
             let answers = try? await queries.metrics(
-                MetricQuery(agents: .listed(addresses: [place.agent], names: []), terms: terms, filter: filter), at: instant),
+                MetricQuery(agents: .listed(addresses: [place.agent], names: []), terms: terms, filter: filter),
+                at: instant),
             case .number(let percent)? = answers.first?.value, case .number(let speed)? = answers.last?.value,
             let arrival = answers.first?.place?.reading.arrival
         else { return nil }

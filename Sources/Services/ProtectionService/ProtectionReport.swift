@@ -94,7 +94,8 @@ extension Protector {
                         network: database.autonomousSystem(of: address).map { "\($0.number) \($0.description)" })
                 }
                 let ports = Array((profile?.ports ?? []).prefix(Protector.listedMax))
-                report.attacks.append(.init(attack: attack, status: await status(of: attack, detector), sources: sources, ports: ports))
+                report.attacks.append(
+                    .init(attack: attack, status: await status(of: attack, detector), sources: sources, ports: ports))
             }
             report.past = detector.past.reversed()
             report.begunCounts = detector.begunCounts

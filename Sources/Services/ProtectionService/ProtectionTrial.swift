@@ -1,5 +1,5 @@
-// Runs DDoS detection over the history with other settings. The datagrams pass through a private shard and a private detector, polled
-// as the live ones are; nothing is notified or advertised.
+// Runs DDoS detection over the history with other settings. The datagrams pass through a private shard and a private
+// detector, polled as the live ones are; nothing is notified or advertised.
 
 internal import Bytes
 internal import FloodSampling
@@ -37,7 +37,9 @@ package struct ProtectionTrial {
     /// The largest downsampling that a shard's weights can express.
     private static let weightMax = 64
 
-    package static func run(_ policy: Policy, topology: Topology, over pages: DatagramPages) async throws -> ProtectionTrial {
+    package static func run(_ policy: Policy, topology: Topology, over pages: DatagramPages) async throws
+        -> ProtectionTrial
+    {
         var trial = ProtectionTrial(policy, topology)
         while let page = try await pages.next() {
             for (number, datagram) in page.enumerated() {
@@ -47,7 +49,9 @@ package struct ProtectionTrial {
             }
         }
         trial.poll(at: trial.lastPoll + pollInterval)
-        for attack in trial.detector.attacks { if let index = trial.current[attack.key] { trial.findings[index].attack = attack } }
+        for attack in trial.detector.attacks {
+            if let index = trial.current[attack.key] { trial.findings[index].attack = attack }
+        }
         return trial
     }
 
@@ -61,10 +65,13 @@ package struct ProtectionTrial {
             if lastPoll > 0 { poll(at: lastPoll + ProtectionTrial.pollInterval) }
             poll(at: datagram.arrival)
         }
-        while datagram.arrival - lastPoll >= ProtectionTrial.pollInterval { poll(at: lastPoll + ProtectionTrial.pollInterval) }
+        while datagram.arrival - lastPoll >= ProtectionTrial.pollInterval {
+            poll(at: lastPoll + ProtectionTrial.pollInterval)
+        }
         let weight = min(datagram.weight, ProtectionTrial.weightMax)
         if weight < datagram.weight { collect() }
-        shard.ingest(datagram.bytes.span.bytes, udpSource: datagram.udpSource, arrival: datagram.arrival, weight: UInt8(weight))
+        shard.ingest(
+            datagram.bytes.span.bytes, udpSource: datagram.udpSource, arrival: datagram.arrival, weight: UInt8(weight))
         if weight < datagram.weight { collect(scale: Double(datagram.weight) / Double(weight)) }
         (hasDatagrams, isDownsampled) = (true, weight > 1)
     }
@@ -95,7 +102,10 @@ package struct ProtectionTrial {
         let key = event.attack.key
         switch event {
         case .began(let attack):
-            guard findings.count < ProtectionTrial.findingsMax else { return isTruncated = true }
+            guard findings.count < ProtectionTrial.findingsMax else {
+                isTruncated = true
+                return
+            }
             var finding = Finding(attack: attack)
             switch detector.proposal(against: key) {
             case .success(let proposal): finding.mitigations = proposal.mitigations.map(ProtectionReport.Delivery.init)

@@ -1,6 +1,6 @@
-// Runs DDoS detection: polls the shards for samples five times per second, hands them to `Protection.Detector`, reports its events and turns
-// its mitigations into definitions, which the BGP speaker, the store and the cluster then handle. In a cluster only the leader does this; its
-// successor continues from the definitions and the event log.
+// Runs DDoS detection: polls the shards for samples five times per second, hands them to `Protection.Detector`, reports
+// its events and turns its mitigations into definitions, which the BGP speaker, the store and the cluster then handle.
+// In a cluster only the leader does this; its successor continues from the definitions and the event log.
 
 internal import ActiveDefinitions
 internal import Alerts
@@ -62,7 +62,9 @@ package actor Protector {
     // MARK: Polling
 
     package nonisolated var job: Job {
-        var job = Job("ddos-detection", every: .milliseconds(200), [.leaderOnly, .followsData]) { await self.poll(on: $0) }
+        var job = Job("ddos-detection", every: .milliseconds(200), [.leaderOnly, .followsData]) {
+            await self.poll(on: $0)
+        }
         job.onStandby = { await self.standBy() }
         job.onStop = { for change in await self.busy.values { await change.value } }
         return job
@@ -75,7 +77,8 @@ package actor Protector {
         dependencies.notifier.report([], isComplete: false, entry: entry)
     }
 
-    /// In a replay, all resulting changes are active when this returns, so a capture gives the same results at any pace.
+    /// In a replay, all resulting changes are active when this returns, so a capture gives the same results at any
+    /// pace.
     private func poll(on clock: JobClock) async {
         playsCapture = clock.isStepped
         let instant = Instant(nanoseconds: clock.dataTime())
@@ -88,18 +91,21 @@ package actor Protector {
             dependencies.notifier.report([], isComplete: true, entry: entry)
             return await announce([])
         }
-        let (samples, isComplete) = await collectSamples(detector.protected, at: instant), received = dependencies.datagrams()
+        let (samples, isComplete) = await collectSamples(detector.protected, at: instant)
+        let received = dependencies.datagrams()
         // A cancelled query lacks samples, from which nothing may be concluded.
         guard !Task.isCancelled else { return }
         // The policy may have changed while the shards were answering.
         _ = currentDetector(at: now)
         let events = detector.observe(samples, at: now, isComplete: isComplete, hasDatagrams: received != datagrams)
         datagrams = received
-        await dependencies.logEvents(events.map { ThresholdEvent($0, at: instant.nanoseconds, entry: entry(of: $0.attack.key)) })
+        await dependencies.logEvents(
+            events.map { ThresholdEvent($0, at: instant.nanoseconds, entry: entry(of: $0.attack.key)) })
         for event in events {
             log(event)
             let port = detector.profile(of: event.attack.key)?.ports.first.flatMap { $0.share > 0.5 ? $0.port : nil }
-            dependencies.notifier.send(event, port: port, destinations: dependencies.definitions.active.notifications.dictionary)
+            dependencies.notifier.send(
+                event, port: port, destinations: dependencies.definitions.active.notifications.dictionary)
         }
         dependencies.notifier.report(detector.attacks, isComplete: isComplete, entry: entry)
         await announce(detector.mitigations)
@@ -107,20 +113,30 @@ package actor Protector {
         guard hasPassed(1, since: lastHousekeeping, at: now) || now < lastHousekeeping else { return }
         lastHousekeeping = now
         await readLinks(at: instant)
-        let set = dependencies.definitions.active, current = Set(detector.attacks.map(\.key.name))
+        let set = dependencies.definitions.active
+        let current = Set(detector.attacks.map(\.key.name))
         let baseline = baselinePersistence.synchronize(detector, stored: set.baseline, at: now)
-        let ended = set.protectionState.ignoredAttacks.subtracting(current).map { DefinitionChange.ignoreAttack(name: $0, false) }
+        let ended = set.protectionState.ignoredAttacks.subtracting(current).map {
+            DefinitionChange.ignoreAttack(name: $0, false)
+        }
         let unused = machineTime > trafficFlowsUntil ? TrafficFlows.changes(isWanted: false, in: set) : []
         await apply([ended + unused + [baseline].compactMap(\.self)], in: .state)
     }
 
-    private func collectSamples(_ protected: AddressRanges, at instant: Instant) async -> (samples: [FloodSample], isComplete: Bool) {
+    private func collectSamples(_ protected: AddressRanges, at instant: Instant) async -> (
+        samples: [FloodSample], isComplete: Bool
+    ) {
         serial &+= 1
-        let query = FloodSampleQuery(SamplePoll(protected: protected, serial: serial, previous: lastPoll)), completeness = Completeness()
+        let query = FloodSampleQuery(SamplePoll(protected: protected, serial: serial, previous: lastPoll))
+        let completeness = Completeness()
         lastPoll = instant.nanoseconds
         let queries = dependencies.queries
-        let answer = await Completeness.$current.withValue(completeness) { try? await queries.gather(query, at: instant) }
-        let answered = completeness.share?.answered ?? 0, all = completeness.share?.all ?? 0, reporting = answer?.shardCount ?? 0
+        let answer = await Completeness.$current.withValue(completeness) {
+            try? await queries.gather(query, at: instant)
+        }
+        let answered = completeness.share?.answered ?? 0
+        let all = completeness.share?.all ?? 0
+        let reporting = answer?.shardCount ?? 0
         let problem: String? =
             if all == 0 || answered < all {
                 "some shards have no worker that responds"
@@ -144,7 +160,8 @@ package actor Protector {
         followerLosses = 0
         if hasFollowed { staleRoutes.coordinatorLost(set, at: machineTime) }
         guard !dependencies.prefixes.isEmpty,
-            let extended = try? set.protection.protecting(dependencies.prefixes, as: ProtectionDefinition.commandLineGroup),
+            let extended = try? set.protection.protecting(
+                dependencies.prefixes, as: ProtectionDefinition.commandLineGroup),
             extended != set.protection
         else { return }
         await apply([[.put(name: "", .protection(extended))]], in: .mitigations)
@@ -173,7 +190,9 @@ package actor Protector {
             detector.resume(reported: key, load: event.load, began: Double(event.time) / 1e9, at: now)
         }
         detector.resume(mitigations: set.mitigationMatches, at: now)
-        for key in set.protectionState.ignoredAttacks.ordered().compactMap(AttackKey.init) { detector.resume(.ignore, about: key, at: now) }
+        for key in set.protectionState.ignoredAttacks.ordered().compactMap(AttackKey.init) {
+            detector.resume(.ignore, about: key, at: now)
+        }
         return detector
     }
 
@@ -182,7 +201,9 @@ package actor Protector {
     /// Returns when the decision is stored.
     /// - Returns: false if there is no such attack.
     package func decide(_ decision: Attack.Decision, about name: String) async throws -> Bool {
-        guard let key = AttackKey(name: name), detector?.attacks.contains(where: { $0.key == key }) == true else { return false }
+        guard let key = AttackKey(name: name), detector?.attacks.contains(where: { $0.key == key }) == true else {
+            return false
+        }
         try await dependencies.definitions.apply(.ignoreAttack(name: key.name, decision == .ignore))
         return detector?.decide(decision, about: key) ?? false
     }
@@ -192,8 +213,8 @@ package actor Protector {
     /// Definitions expire by the machine's clock, also during a replay. Unit: seconds since the Unix epoch.
     var machineTime: Double { Double(clock.now()) / 1e9 }
 
-    /// Applies batches of changes one after the other, and stops at a batch that fails. If the lane is busy, the next poll finds what is still
-    /// missing. Only replays wait for the result.
+    /// Applies batches of changes one after the other, and stops at a batch that fails. If the lane is busy, the next
+    /// poll finds what is still missing. Only replays wait for the result.
     func apply(_ batches: [[DefinitionChange]], in lane: Lane) async {
         guard !batches.allSatisfy(\.isEmpty), busy[lane] == nil else { return }
         let work = Task { [definitions = dependencies.definitions] in
@@ -232,7 +253,9 @@ package actor Protector {
     }
 
     private func entry(of key: AttackKey) -> Place? {
-        detector?.profile(of: key)?.entry.map { Place(agent: $0.agent, source: .numbered(DataSource(classNumber: 0, index: $0.ifIndex))) }
+        detector?.profile(of: key)?.entry.map {
+            Place(agent: $0.agent, source: .numbered(DataSource(classNumber: 0, index: $0.ifIndex)))
+        }
     }
 
     /// Reads the utilization of the links of attacks that can be escalated.
@@ -240,7 +263,9 @@ package actor Protector {
         guard let detector else { return }
         let attacks = detector.attacks.filter { $0.action != nil && detector.policy.allActions.count > 1 }
         for (key, port) in links.follow(attacks.map(\.key), entry: entry) {
-            guard let reading = await Links.read(port, dependencies.queries, at: instant), let use = links.record(reading, of: key) else {
+            guard let reading = await Links.read(port, dependencies.queries, at: instant),
+                let use = links.record(reading, of: key)
+            else {
                 continue
             }
             detector.record(use, of: key)
@@ -248,7 +273,8 @@ package actor Protector {
     }
 
     private func log(_ event: Detector.Event) {
-        let attack = event.attack, isOutgoing = attack.key.scope == .outgoing
+        let attack = event.attack
+        let isOutgoing = attack.key.scope == .outgoing
         var metadata: Logger.Metadata = [
             isOutgoing ? "source" : "target": "\(attack.key.target)", "kind": "\(attack.key.kind.name)",
             "group": "\(AlertMessage.field(attack.group, mayHaveSpaces: true))",
@@ -261,7 +287,8 @@ package actor Protector {
         case .began:
             // Also in the modes in which it is only proposed.
             switch detector?.proposal(against: attack.key) {
-            case .success(let proposal)?: metadata["mitigation"] = "\(proposal.mitigations.map(\.name).joined(separator: " "))"
+            case .success(let proposal)?:
+                metadata["mitigation"] = "\(proposal.mitigations.map(\.name).joined(separator: " "))"
             case .failure(let refusal)?: metadata["mitigation"] = "none: \(refusal)"
             case nil: break
             }

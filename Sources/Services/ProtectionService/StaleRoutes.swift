@@ -1,5 +1,5 @@
-// Withdrawn mitigations that routers may still apply. A router retains the routes of a session that has failed for the graceful restart time
-// (RFC 4724), and BGP lets no other session withdraw them.
+// Withdrawn mitigations that routers may still apply. A router retains the routes of a session that has failed for the
+// graceful restart time (RFC 4724), and BGP lets no other session withdraw them.
 
 internal import BGP
 internal import Bytes
@@ -19,7 +19,8 @@ struct StaleRoutes {
     private var inherited: [String: [String: Double]] = [:]
     /// What this process has advertised, and since when the session with each neighbor is down; nil while it is up.
     private var advertised: [String: [String: Double?]] = [:]
-    /// When each mitigation was last defined, and to which neighbors it applied: the loss of a coordinator is noticed after a delay.
+    /// When each mitigation was last defined, and to which neighbors it applied: the loss of a coordinator is noticed
+    /// after a delay.
     private var recent: [String: (time: Double, neighbors: [String])] = [:]
     private(set) var current: [StaleRoute] = []
 
@@ -47,10 +48,13 @@ struct StaleRoutes {
 
     /// - Parameter deliveries: the neighbors that have each current mitigation.
     /// - Returns: those that have become stale.
-    mutating func update(_ deliveries: [String: Set<String>], connected: Set<String>, _ set: DefinitionSet, at now: Double) -> [StaleRoute]
-    {
+    mutating func update(
+        _ deliveries: [String: Set<String>], connected: Set<String>, _ set: DefinitionSet, at now: Double
+    ) -> [StaleRoute] {
         func isWithdrawn(_ name: String) -> Bool { set.rules[name] == nil && set.routes[name] == nil }
-        for (name, neighbors) in deliveries { for neighbor in neighbors { advertised[name, default: [:]][neighbor] = .some(nil) } }
+        for (name, neighbors) in deliveries {
+            for neighbor in neighbors { advertised[name, default: [:]][neighbor] = .some(nil) }
+        }
         remember(deliveries.keys, set, at: now)
         var found: [StaleRoute] = []
         func add(_ name: String, _ deadlines: [String: Double], _ reason: String) {
@@ -58,13 +62,15 @@ struct StaleRoutes {
             found.append(StaleRoute(name: name, neighbors: deadlines.keys.ordered(), until: until, reason: reason))
         }
         for (name, neighbors) in advertised {
-            var deadlines: [String: Double] = [:], remaining: [String: Double?] = [:]
+            var deadlines: [String: Double] = [:]
+            var remaining: [String: Double?] = [:]
             for (neighbor, down) in neighbors {
                 guard !connected.contains(neighbor) else {
                     if !isWithdrawn(name) { remaining[neighbor] = .some(nil) }
                     continue
                 }
-                let since = down ?? now, until = since + Double(set.neighbors[neighbor]?.restartTime ?? 0)
+                let since = down ?? now
+                let until = since + Double(set.neighbors[neighbor]?.restartTime ?? 0)
                 if until > now { (deadlines[neighbor], remaining[neighbor]) = (until, since) }
             }
             advertised[name] = remaining.isEmpty ? nil : remaining
@@ -72,7 +78,9 @@ struct StaleRoutes {
         }
         inherited = inherited.mapValues { $0.filter { $0.value > now } }.filter { !$0.value.isEmpty }
         for (name, deadlines) in inherited {
-            add(name, deadlines, "a coordinator that advertised it has stopped responding, and no other session can withdraw it")
+            add(
+                name, deadlines,
+                "a coordinator that advertised it has stopped responding, and no other session can withdraw it")
         }
         defer { current = found.ordered { ($0.name, $0.reason) < ($1.name, $1.reason) } }
         return found.filter { new in !current.contains { $0.name == new.name } }

@@ -1,5 +1,6 @@
-// The flows `protection_hosts` and `protection_prefixes`: traffic to protected addresses by target and kind. Version 0.1 used them for
-// detection, and clients may query them. They cost more than detection itself, so they are defined only while somebody does.
+// The flows `protection_hosts` and `protection_prefixes`: traffic to protected addresses by target and kind. Version
+// 0.1 used them for detection, and clients may query them. They cost more than detection itself, so they are defined
+// only while somebody does.
 
 internal import ActiveDefinitions
 internal import Bytes
@@ -12,25 +13,34 @@ package enum TrafficFlows {
     /// Time for which they remain after the last request. Unit: seconds.
     static let lifetime = 300.0
 
-    /// The changes after which they are defined for the protected prefixes, or not at all. A user's flow of the same name stays.
+    /// The changes after which they are defined for the protected prefixes, or not at all. A user's flow of the same
+    /// name stays.
     static func changes(isWanted: Bool, in set: DefinitionSet) -> [DefinitionChange] {
         let all = isWanted ? set.protectionPolicy.groups.flatMap(\.prefixes) : []
         let variants = [
             (byVersion("ipdestination", "ip6destination"), all),
-            (byVersion("[mask:ipdestination:24]", "[mask:ip6destination:48]"), all.filter { $0.length <= ($0.address.isIPv6 ? 48 : 24) }),
+            (
+                byVersion("[mask:ipdestination:24]", "[mask:ip6destination:48]"),
+                all.filter { $0.length <= ($0.address.isIPv6 ? 48 : 24) }
+            ),
         ]
         return zip(names, variants).compactMap { name, variant in
-            let (key, prefixes) = variant, isOwn = set.temporaryFlows.contains(name)
+            let (key, prefixes) = variant
+            let isOwn = set.temporaryFlows.contains(name)
             guard !prefixes.isEmpty else { return isOwn ? .deleteTemporary(name: name) : nil }
             let definition = FlowDefinition(
                 keys: [key, "floodkind"], value: "frames",
-                values: ["bytes", "avg:samplingrate", "count:[\(byVersion("ipsource", "ip6source"))]"], filter: filter(prefixes), n: 200,
+                values: ["bytes", "avg:samplingrate", "count:[\(byVersion("ipsource", "ip6source"))]"],
+                filter: filter(prefixes), n: 200,
                 t: 0.5, fs: "|")
-            return set.flows[name] == nil || isOwn && set.flows[name] != definition ? .putTemporary(name: name, definition) : nil
+            return set.flows[name] == nil || isOwn && set.flows[name] != definition
+                ? .putTemporary(name: name, definition) : nil
         }
     }
 
-    private static func byVersion(_ ipv4: String, _ ipv6: String) -> String { "if:[first:stack:.:ip:ip6]:ip:\(ipv4):\(ipv6)" }
+    private static func byVersion(_ ipv4: String, _ ipv6: String) -> String {
+        "if:[first:stack:.:ip:ip6]:ip:\(ipv4):\(ipv6)"
+    }
 
     private static func filter(_ prefixes: [AddressPrefix]) -> String {
         [("ipdestination", false), ("ip6destination", true)].compactMap { key, isIPv6 in

@@ -1,5 +1,5 @@
-// Flow definitions with `aggMode: "edge"` have one value for the whole fabric. Shards count them per data source like any other, since
-// agents share no state; the sum over the edge ports is taken here, where partial results are merged.
+// Flow definitions with `aggMode: "edge"` have one value for the whole fabric. Shards count them per data source like
+// any other, since agents share no state; the sum over the edge ports is taken here, where partial results are merged.
 
 internal import Bytes
 internal import Definitions
@@ -14,19 +14,24 @@ extension QueryCoordinator {
     func following(definitionOf query: ActiveFlowsQuery) -> ActiveFlowsQuery {
         guard isFabricWide(query.flow), query.mode != .dedup else { return query }
         return ActiveFlowsQuery(
-            agents: query.agents == .listed(addresses: [Place.fabric.agent], names: []) ? .all : query.agents, flow: query.flow,
+            agents: query.agents == .listed(addresses: [Place.fabric.agent], names: []) ? .all : query.agents,
+            flow: query.flow,
             maxFlows: query.maxFlows, minValue: query.minValue, mode: .edge, keyFilter: query.keyFilter)
     }
 
-    /// The only value of a fabric-wide flow metric. nil for other metrics, and if the query selects data sources by name or by filter.
+    /// The only value of a fabric-wide flow metric. nil for other metrics, and if the query selects data sources by
+    /// name or by filter.
     func fabricAnswer(to term: MetricTerm, of query: MetricQuery, at instant: Instant) async throws -> MetricAnswer? {
         let name = term.reference.metric.name
         guard let flow = definitions().flows[name], flow.isFabricWide, query.filter.conditions.isEmpty,
             [nil, Place.fabric.source].contains(term.reference.source)
         else { return nil }
-        let found = try await activeFlows(ActiveFlowsQuery(agents: query.agents, flow: name, maxFlows: flow.n), at: instant)
+        let found = try await activeFlows(
+            ActiveFlowsQuery(agents: query.agents, flow: name, maxFlows: flow.n), at: instant)
         let topKeys = found.map { found in
-            found.flows.map { TopKey(key: found.keyText($0), value: $0.value, arrival: $0.tally.best?.arrival ?? instant.nanoseconds) }
+            found.flows.map {
+                TopKey(key: found.keyText($0), value: $0.value, arrival: $0.tally.best?.arrival ?? instant.nanoseconds)
+            }
         }
         return MetricAnswer(term, ofFabric: topKeys ?? [])
     }

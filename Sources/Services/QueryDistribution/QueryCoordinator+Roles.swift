@@ -1,4 +1,5 @@
-// The port roles for queries with `aggMode=dedup`. Those of a large fabric take a while to infer, and are reused for a few seconds.
+// The port roles for queries with `aggMode=dedup`. Those of a large fabric take a while to infer, and are reused for a
+// few seconds.
 
 internal import Definitions
 package import History
@@ -13,10 +14,13 @@ final class RoleCache: Sendable {
         /// The time of the request.
         let now: Int64
 
-        /// Only windows that follow the present may be shifted: the result for a past interval must not depend on earlier queries.
+        /// Only windows that follow the present may be shifted: the result for a past interval must not depend on
+        /// earlier queries.
         func substitutes(for other: Window, shiftMax: Int64) -> Bool {
             let isCurrent = [self, other].allSatisfy { $0.now - $0.interval.upperBound <= shiftMax }
-            let shift = max(abs(interval.lowerBound - other.interval.lowerBound), abs(interval.upperBound - other.interval.upperBound))
+            let shift = max(
+                abs(interval.lowerBound - other.interval.lowerBound),
+                abs(interval.upperBound - other.interval.upperBound))
             return shift <= (isCurrent ? shiftMax : 0)
         }
     }
@@ -31,7 +35,8 @@ final class RoleCache: Sendable {
     fileprivate let entries = Mutex<[Entry]>([])
 
     fileprivate static let countMax = 8
-    /// A faster inference is repeated. The result of a slower one is reused for 20 times as long as it took, within limits.
+    /// A faster inference is repeated. The result of a slower one is reused for 20 times as long as it took, within
+    /// limits.
     fileprivate static let durationMin = Duration.milliseconds(25), lifetimeMax = Duration.seconds(20)
     fileprivate static let staleLifetime = Duration.seconds(60)
 }
@@ -46,7 +51,9 @@ extension QueryCoordinator {
         let end = max(0, min(interval?.upperBound ?? .max, min(now.nanoseconds, .max - 1) + 1))
         let start = max(0, min(interval?.lowerBound ?? .max, end - RoleSurvey.lengthMin))
         let window = RoleCache.Window(interval: start..<end, now: now.nanoseconds)
-        let version = definitions().topology.version, begin = ContinuousClock.now, shiftMax = RoleSurvey.lengthMin / (mayBeStale ? 5 : 15)
+        let version = definitions().topology.version
+        let begin = ContinuousClock.now
+        let shiftMax = RoleSurvey.lengthMin / (mayBeStale ? 5 : 15)
         let cached = roleCache.entries.withLock { entries in
             entries.removeAll { $0.expiry + RoleCache.staleLifetime < begin || $0.topologyVersion != version }
             return entries.last {
@@ -55,7 +62,8 @@ extension QueryCoordinator {
             }
         }
         if let cached { return cached.survey }
-        let survey = try await history.roles(of: agents, source: source, in: window.interval), duration = ContinuousClock.now - begin
+        let survey = try await history.roles(of: agents, source: source, in: window.interval)
+        let duration = ContinuousClock.now - begin
         // Roles that lack a shard would count its packets twice when it returns.
         guard duration >= RoleCache.durationMin, survey.shardCount == survey.neededCount else { return survey }
         let entry = RoleCache.Entry(

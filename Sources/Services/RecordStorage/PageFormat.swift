@@ -32,5 +32,7 @@ extension RecordBackend {
         try await write(key, try PageFormat.encode(records, key: key, compressed: needsCompression))
     }
 
-    package func decodePage(_ bytes: [UInt8], key: String) throws -> JSONObject { try PageFormat.decode(bytes, key: key) }
+    package func decodePage(_ bytes: [UInt8], key: String) throws -> JSONObject {
+        try PageFormat.decode(bytes, key: key)
+    }
 }

@@ -1,7 +1,7 @@
 // Assigns records to pages, and tracks which pages have changed.
 //
-// A record only ever moves to a page with a higher number, and pages are written in descending order. So a crash between two writes
-// can leave a record in two pages but never in none, and the higher page has the later value.
+// A record only ever moves to a page with a higher number, and pages are written in descending order. So a crash
+// between two writes can leave a record in two pages but never in none, and the higher page has the later value.
 
 internal import Bytes
 internal import JSON
@@ -31,7 +31,9 @@ struct PageTable {
     var changed: Set<Int> = []
 
     /// In the order of pages and IDs.
-    var records: [(id: String, value: JSONValue)] { pages.keys.ordered().flatMap { contents(of: $0).members.map { ($0.name, $0.value) } } }
+    var records: [(id: String, value: JSONValue)] {
+        pages.keys.ordered().flatMap { contents(of: $0).members.map { ($0.name, $0.value) } }
+    }
 
     subscript(id: String) -> JSONValue? { pageNumbers[id].flatMap { pages[$0]?.records[id]?.value } }
 
@@ -60,7 +62,9 @@ struct PageTable {
 
     /// Returns the page that had the record.
     @discardableResult mutating func remove(_ id: String) -> Int? {
-        guard let number = pageNumbers.removeValue(forKey: id), let record = pages[number]?.records.removeValue(forKey: id) else {
+        guard let number = pageNumbers.removeValue(forKey: id),
+            let record = pages[number]?.records.removeValue(forKey: id)
+        else {
             return nil
         }
         pages[number]?.byteCount -= record.byteCount
@@ -69,7 +73,8 @@ struct PageTable {
         return number
     }
 
-    /// Merges sparse pages into the newest one, and returns the changed pages in the order in which they must be written.
+    /// Merges sparse pages into the newest one, and returns the changed pages in the order in which they must be
+    /// written.
     mutating func takeChanges() -> [(number: Int, records: JSONObject)] {
         for number in changed.ordered() where number != 0 && number != newest {
             guard let page = pages[number], page.isSparse else { continue }

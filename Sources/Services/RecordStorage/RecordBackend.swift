@@ -28,7 +28,8 @@ package struct RecordBackend: Sendable {
         self.delete = delete
     }
 
-    package static let none = RecordBackend(isDurable: false, keys: { _ in [] }, read: { _ in nil }, write: { _, _ in }, delete: { _ in })
+    package static let none = RecordBackend(
+        isDurable: false, keys: { _ in [] }, read: { _ in nil }, write: { _, _ in }, delete: { _ in })
 
     /// The key K is the file K.json, which only its owner may read.
     package static func directory(_ path: String) -> RecordBackend {
@@ -55,8 +56,11 @@ package struct RecordBackend: Sendable {
         }
     }
 
-    /// - Parameter isLeader: a coordinator that was suspended in the middle of a flush must not overwrite its successor's pages.
-    package static func cluster(_ store: any ClusterStore, isLeader: @escaping @Sendable () async -> Bool = { true }) -> RecordBackend {
+    /// - Parameter isLeader: a coordinator that was suspended in the middle of a flush must not overwrite its
+    ///   successor's pages.
+    package static func cluster(_ store: any ClusterStore, isLeader: @escaping @Sendable () async -> Bool = { true })
+        -> RecordBackend
+    {
         @Sendable func confirmLeadership() async throws {
             guard await isLeader() else { throw RecordStoreError(description: "another coordinator leads") }
         }

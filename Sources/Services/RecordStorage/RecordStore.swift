@@ -1,5 +1,6 @@
-// Many small JSON records that outlive a process. They are stored in pages with the keys NAME-0, NAME-1 and so on, so that a write costs
-// only what has changed. After a crash, each record has the value of the last successful flush or a later one.
+// Many small JSON records that outlive a process. They are stored in pages with the keys NAME-0, NAME-1 and so on, so
+// that a write costs only what has changed. After a crash, each record has the value of the last successful flush or a
+// later one.
 
 internal import Bytes
 package import JSON
@@ -34,7 +35,8 @@ package actor RecordStore {
         self.logger = logger
     }
 
-    /// Returns the stored records, except those that `apply` has replaced or removed before. If it is already loaded, returns all records.
+    /// Returns the stored records, except those that `apply` has replaced or removed before. If it is already loaded,
+    /// returns all records.
     package func load() async throws -> [(id: String, value: JSONValue)] {
         try await serialized { store, generation in try await store.readPages(generation) }
         let records = table.records.filter { pending[$0.id] == nil }
@@ -50,15 +52,16 @@ package actor RecordStore {
         }
     }
 
-    /// Stores all changes that were applied before the call, even if the task is cancelled. After an error, the next flush repeats the rest.
+    /// Stores all changes that were applied before the call, even if the task is cancelled. After an error, the next
+    /// flush repeats the rest.
     package func flush() async throws {
         guard isLoaded else { throw RecordStoreError(description: "cannot store \(prefix)* before it has been loaded") }
         guard !table.changed.isEmpty || lastOperation != nil else { return }
         try await serialized { store, generation in try await store.writePages(generation) }
     }
 
-    /// Ends all writing, since another coordinator may lead now. The next load uses the records in memory only if the backend has lost its
-    /// data.
+    /// Ends all writing, since another coordinator may lead now. The next load uses the records in memory only if the
+    /// backend has lost its data.
     package func unload() {
         applyPending()
         isLoaded = false
@@ -74,7 +77,8 @@ package actor RecordStore {
         if let value {
             guard table.set(id, to: value) else {
                 if oversized.insert(id).inserted {
-                    logger.error("Failed to store a record: it exceeds 500 kB", metadata: ["keys": "\(prefix)*", "id": "\(id)"])
+                    logger.error(
+                        "Failed to store a record: it exceeds 500 kB", metadata: ["keys": "\(prefix)*", "id": "\(id)"])
                 }
                 return
             }
@@ -85,8 +89,11 @@ package actor RecordStore {
     }
 
     /// Runs an operation after all earlier ones, in a task of its own, which the caller's cancellation does not reach.
-    private func serialized(_ operation: @escaping @Sendable (isolated RecordStore, _ generation: Int) async throws -> Void) async throws {
-        let previous = lastOperation, generation = generation
+    private func serialized(
+        _ operation: @escaping @Sendable (isolated RecordStore, _ generation: Int) async throws -> Void
+    ) async throws {
+        let previous = lastOperation
+        let generation = generation
         let task = Task {
             _ = await previous?.result
             try await operation(self, generation)
@@ -98,7 +105,9 @@ package actor RecordStore {
     }
 
     private func check(_ generation: Int) throws {
-        guard generation == self.generation else { throw RecordStoreError(description: "leadership ended during access to \(prefix)*") }
+        guard generation == self.generation else {
+            throw RecordStoreError(description: "leadership ended during access to \(prefix)*")
+        }
     }
 
     private func readPages(_ generation: Int) async throws {
@@ -119,14 +128,17 @@ package actor RecordStore {
             do {
                 stored.restore(page: number, try PageFormat.decode(bytes, key: key))
             } catch {
-                logger.error("Skipped unreadable records; they remain in the store", metadata: ["key": "\(key)", "error": "\(error)"])
+                logger.error(
+                    "Skipped unreadable records; they remain in the store",
+                    metadata: ["key": "\(key)", "error": "\(error)"])
                 stored.restore(page: number, nil)
                 isDamaged = true
             }
         }
         try check(generation)
         guard !isLoaded else { return }
-        // Page 0 is written last and never deleted. Without it the backend has lost its data, or has never had all of it.
+        // Page 0 is written last and never deleted. Without it the backend has lost its data, or has never had all of
+        // it.
         if !listed.contains(0) {
             for (id, value) in table.records where stored[id] == nil { _ = stored.set(id, to: value) }
             if !listed.isEmpty { stored.changed.insert(0) }

@@ -1,4 +1,5 @@
-// What the polls of one agent have shown about LLDP. A poll that fails, or reads only a part, leaves the rest in place for a while.
+// What the polls of one agent have shown about LLDP. A poll that fails, or reads only a part, leaves the rest in place
+// for a while.
 
 internal import Bytes
 internal import FabricHealth
@@ -29,11 +30,15 @@ struct LLDPRecord {
         if tables.hasAllPorts || tables.ports.count >= ports.count {
             systemName = tables.systemName
             chassisMAC = tables.chassisMAC
-            ports = tables.ports.map { PolledDevice.Port(ifIndex: $0.ifIndex, name: $0.name, mac: $0.mac, description: $0.description) }
+            ports = tables.ports.map {
+                PolledDevice.Port(ifIndex: $0.ifIndex, name: $0.name, mac: $0.mac, description: $0.description)
+            }
         }
         let read = tables.neighbors.filter { tables.hasAllNeighbors || $0.systemName != nil || $0.chassisMAC != nil }
         let interfaces = Set(read.map(\.ifIndex))
-        entries.removeAll { tables.hasAllNeighbors || interfaces.contains($0.remote.ifIndex) || $0.missed >= LLDPRecord.missedMax }
+        entries.removeAll {
+            tables.hasAllNeighbors || interfaces.contains($0.remote.ifIndex) || $0.missed >= LLDPRecord.missedMax
+        }
         entries += read.map { Entry(remote: $0, seen: began) }
     }
 

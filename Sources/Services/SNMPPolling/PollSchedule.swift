@@ -1,5 +1,6 @@
-// When one agent is polled: at once when it is new; soon after a restart, a new interface or a port that has come up; and otherwise at
-// the refresh interval. Failures back off, and so do these events, since ports flap and datagrams can be forged.
+// When one agent is polled: at once when it is new; soon after a restart, a new interface or a port that has come up;
+// and otherwise at the refresh interval. Failures back off, and so do these events, since ports flap and datagrams can
+// be forged.
 
 internal import Queries
 
@@ -31,7 +32,8 @@ struct PollSchedule {
         latestPortUp = max(latestPortUp, portUp ?? 0)
         guard let polled, let lastPoll else { return }
         let hasRestarted = (agent.restarts, agent.firstArrival) != (polled.restarts, polled.firstArrival)
-        let hasNewInterface = failureCount == 0 && agent.interfaceCount != polled.interfaceCount && agent.unpolledCount > 0
+        let hasNewInterface =
+            failureCount == 0 && agent.interfaceCount != polled.interfaceCount && agent.unpolledCount > 0
         let hasPortUp = failureCount == 0 && latestPortUp > polledPortUp
         guard hasRestarted || hasNewInterface || hasPortUp else { return }
         due = min(due, lastPoll + min(PollSchedule.doubling(.seconds(2), triggerCount), .seconds(hasPortUp ? 60 : 300)))

@@ -1,5 +1,5 @@
-// Polls agents for their names, in a single server or on the leading coordinator. It learns of agents by a query, so ingest never
-// waits for it. Each poll blocks a thread of its own.
+// Polls agents for their names, in a single server or on the leading coordinator. It learns of agents by a query, so
+// ingest never waits for it. Each poll blocks a thread of its own.
 
 package import Bytes
 package import Clocks
@@ -24,11 +24,13 @@ package actor SNMPPoller {
         /// The SNMP address of agents for which it is not the agent address.
         package var addresses: [IPAddress: IPAddress] = [:]
         package var refresh: Duration
-        /// Whether agents may come from a capture or the simulator. Their addresses then belong to another network, or to none.
+        /// Whether agents may come from a capture or the simulator. Their addresses then belong to another network, or
+        /// to none.
         package var isReplaying: @Sendable () -> Bool
 
         package init(
-            client: Result<SNMPClient, SNMPError>?, allowed: [AddressPrefix], refresh: Duration, isReplaying: @escaping @Sendable () -> Bool
+            client: Result<SNMPClient, SNMPError>?, allowed: [AddressPrefix], refresh: Duration,
+            isReplaying: @escaping @Sendable () -> Bool
         ) {
             self.client = client
             self.allowed = allowed
@@ -67,7 +69,8 @@ package actor SNMPPoller {
     private var directory: DeviceDirectory = [:], nameCount = 0
     /// Whether the names that the workers have from earlier leaders were taken over.
     private var hasAdopted = false
-    /// Agents that are due, the most urgent last; those that are being polled; and those of them whose poll began in this second.
+    /// Agents that are due, the most urgent last; those that are being polled; and those of them whose poll began in
+    /// this second.
     private var queue: [IPAddress] = [], running: Set<IPAddress> = [], recent: Set<IPAddress> = []
     /// Polls that may still begin in this second.
     private var budget = 0
@@ -79,15 +82,22 @@ package actor SNMPPoller {
     /// Longer than a device takes to reboot.
     private static let absenceMax = Duration.seconds(900)
     private static let loopback = ["127.0.0.0/8", "::1"].compactMap { AddressPrefix($0) }
-    private static let privateRanges = ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "fc00::/7"].compactMap { AddressPrefix($0) }
+    private static let privateRanges = ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "fc00::/7"].compactMap {
+        AddressPrefix($0)
+    }
 
-    package init(_ configuration: Configuration, queries: QueryCoordinator, clock: JobClock, logger: Logger, publish: @escaping Publisher) {
+    package init(
+        _ configuration: Configuration, queries: QueryCoordinator, clock: JobClock, logger: Logger,
+        publish: @escaping Publisher
+    ) {
         self.configuration = configuration
         self.queries = queries
         self.clock = clock
         self.logger = logger
         self.publish = publish
-        if case .failure(let error)? = configuration.client { logger.error("SNMP polling is unavailable", metadata: ["error": "\(error)"]) }
+        if case .failure(let error)? = configuration.client {
+            logger.error("SNMP polling is unavailable", metadata: ["error": "\(error)"])
+        }
     }
 
     package nonisolated var job: Job {
@@ -119,7 +129,8 @@ package actor SNMPPoller {
     }
 
     package func statuses(of addresses: [IPAddress]) -> [Status] {
-        let allowed = allowed, now = clock.elapsed()
+        let allowed = allowed
+        let now = clock.elapsed()
         return addresses.map { address in
             guard let client = configuration.client else { return Status(state: .disabled) }
             if case .failure(let error) = client { return Status(state: .unavailable, error: error.description) }
@@ -138,7 +149,9 @@ package actor SNMPPoller {
     }
 
     /// Evidence for topology discovery.
-    package var devices: [PolledDevice] { agents.ordered { $0.key < $1.key }.map { $1.lldp.device($0, names: directory[$0]) } }
+    package var devices: [PolledDevice] {
+        agents.ordered { $0.key < $1.key }.map { $1.lldp.device($0, names: directory[$0]) }
+    }
 
     private func target(_ agent: IPAddress) -> IPAddress { configuration.addresses[agent] ?? agent }
 
@@ -148,11 +161,17 @@ package actor SNMPPoller {
     }
 
     private func observeAgents() async {
-        guard let (found, isComplete) = await queries.gatherReportingCompleteness(NamingQuery(agents: .all, includesNames: !hasAdopted))
+        guard
+            let (found, isComplete) = await queries.gatherReportingCompleteness(
+                NamingQuery(agents: .all, includesNames: !hasAdopted))
         else { return }
-        let portUps = await portUps(), allowed = allowed, now = clock.elapsed()
+        let portUps = await portUps()
+        let allowed = allowed
+        let now = clock.elapsed()
         for summary in found
-        where agents[summary.agent] != nil || agents.count < SNMPPoller.agentsMax && allowed.contains(target(summary.agent)) {
+        where agents[summary.agent] != nil
+            || agents.count < SNMPPoller.agentsMax && allowed.contains(target(summary.agent))
+        {
             var agent = agents[summary.agent] ?? Agent(schedule: PollSchedule(summary, now: now), lastSeen: now)
             agent.lastSeen = now
             agent.schedule.observe(summary, portUp: portUps[summary.agent])
@@ -170,17 +189,22 @@ package actor SNMPPoller {
     private func portUps() async -> [IPAddress: Int64] {
         let devices = await queries.gatherReportingCompleteness(FabricQuery(allPorts: false))?.answer.devices ?? []
         return devices.reduce(into: [:]) { times, device in
-            times[device.agent] = device.ports.filter { $0.counters.hasChanged && $0.counters.status == .up }.map(\.counters.statusSince)
-                .max()
+            times[device.agent] = device.ports.filter { $0.counters.hasChanged && $0.counters.status == .up }.map(
+                \.counters.statusSince
+            )
+            .max()
         }
     }
 
     /// Agents that have never failed come first, so that silent ones cannot delay them.
     private func planPolls() {
-        let allowed = allowed, now = clock.elapsed()
+        let allowed = allowed
+        let now = clock.elapsed()
         let due = agents.filter { $1.schedule.due <= now && !running.contains($0) && allowed.contains(target($0)) }
         queue = due.ordered {
-            ($0.value.schedule.retryCount, $0.value.schedule.due) > ($1.value.schedule.retryCount, $1.value.schedule.due)
+            ($0.value.schedule.retryCount, $0.value.schedule.due) > (
+                $1.value.schedule.retryCount, $1.value.schedule.due
+            )
         }
         .map(\.key)
         budget = SNMPPoller.pollsPerSecond
@@ -191,7 +215,8 @@ package actor SNMPPoller {
     private func startPolls() {
         guard case .success(let client)? = configuration.client else { return }
         while budget > 0, recent.count < SNMPPoller.recentMax, let address = queue.last {
-            let schedule = agents[address]?.schedule, failureCount = schedule?.failureCount ?? 0
+            let schedule = agents[address]?.schedule
+            let failureCount = schedule?.failureCount ?? 0
             // Half of the threads are reserved for agents whose last poll was complete, and new ones.
             guard running.count < SNMPPoller.concurrentMax / (schedule?.retryCount ?? 0 > 0 ? 2 : 1) else { return }
             queue.removeLast()
@@ -199,9 +224,13 @@ package actor SNMPPoller {
             running.insert(address)
             recent.insert(address)
             agents[address]?.schedule.begin()
-            let target = target(address), known = knownNames(of: address), began = queries.now.nanoseconds
+            let target = target(address)
+            let known = knownNames(of: address)
+            let began = queries.now.nanoseconds
             startThread(named: "weir-snmp") { [self] in
-                let result = Result { () throws(SNMPError) in try client.inventory(of: target, known: known, failureCount: failureCount) }
+                let result = Result { () throws(SNMPError) in
+                    try client.inventory(of: target, known: known, failureCount: failureCount)
+                }
                 Task { await finish(address, result, began: began) }
             }
         }
@@ -224,7 +253,8 @@ package actor SNMPPoller {
         guard var agent = agents[address] else { return }
         var inventory: DeviceInventory?
         switch result {
-        case .success(let read) where nameCount - (directory[address]?.names.count ?? 0) + read.names.interfaces.count > SNMPPoller.namesMax:
+        case .success(let read)
+        where nameCount - (directory[address]?.names.count ?? 0) + read.names.interfaces.count > SNMPPoller.namesMax:
             agent.error = "the limit of \(SNMPPoller.namesMax) interface names is reached"
         case .success(let read):
             agent.error = read.failure
@@ -233,7 +263,8 @@ package actor SNMPPoller {
         }
         if let names = inventory?.names, directory[address] == nil || names != knownNames(of: address) {
             set(
-                DeviceNames(systemName: names.system, names: names.interfaces, aliases: names.aliases, otherNames: names.others),
+                DeviceNames(
+                    systemName: names.system, names: names.interfaces, aliases: names.aliases, otherNames: names.others),
                 of: address)
         }
         agent.lldp.update(inventory?.lldp, began: began)

@@ -45,7 +45,9 @@ final class ScriptConnection {
         if !waiting.isEmpty { return waiting.removeFirst() }
         if let message = asyncInbox.take() { return message }
         if let message = buffered() { return message }
-        var pollDescriptors = [descriptor, asyncInbox.descriptor].map { pollfd(fd: $0, events: Int16(POLLIN), revents: 0) }
+        var pollDescriptors = [descriptor, asyncInbox.descriptor].map {
+            pollfd(fd: $0, events: Int16(POLLIN), revents: 0)
+        }
         guard poll(&pollDescriptors, 2, Int32(clamping: milliseconds ?? -1)) > 0 else { return nil }
         if pollDescriptors[1].revents != 0 { return asyncInbox.take() }
         fill()
@@ -65,7 +67,9 @@ final class ScriptConnection {
 
     private func fill() {
         let piece = [UInt8](unsafeUninitializedCapacity: 1 << 16) { buffer, count in
-            repeat { count = Glibc.read(descriptor, buffer.baseAddress, buffer.count) } while count < 0 && errno == EINTR
+            repeat {
+                count = Glibc.read(descriptor, buffer.baseAddress, buffer.count)
+            } while count < 0 && errno == EINTR
             count = max(count, 0)
         }
         guard !piece.isEmpty else { exit(0) }

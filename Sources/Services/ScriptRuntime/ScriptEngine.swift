@@ -26,7 +26,12 @@ final class ScriptEngine {
         self.watchdog = watchdog
         if let reason = cjavascript_load() {
             throw NativeError(
-                message: "scripts require JavaScriptCore: apt-get install libjavascriptcoregtk-4.1-0 (\(String(cString: reason)))")
+                message:
+                    """
+                    scripts require JavaScriptCore: apt-get install libjavascriptcoregtk-4.1-0 \
+                    (\(String(cString: reason)))
+                    """
+            )
         }
         // Both functions below get back this pointer and no other: it is never nil.
         let owner = Unmanaged.passUnretained(self).toOpaque()
@@ -52,7 +57,8 @@ final class ScriptEngine {
         var index = 0
         while let file = cjavascript_runtime_file(index)?.pointee {
             index += 1
-            let name = String(cString: file.name), bytes = UnsafeBufferPointer(start: file.bytes, count: file.count)
+            let name = String(cString: file.name)
+            let bytes = UnsafeBufferPointer(start: file.bytes, count: file.count)
             _ = try evaluate(String(decoding: bytes, as: UTF8.self), name: "weir/" + name)
         }
         cjavascript_receive(engine, "weir.receiveFirst")
@@ -92,5 +98,7 @@ private func text(_ string: String) -> cjavascript_text {
 
 private func string(_ text: cjavascript_text) -> String? {
     guard let bytes = text.bytes else { return nil }
-    return UnsafeBufferPointer(start: bytes, count: text.count).withMemoryRebound(to: UInt8.self) { String(decoding: $0, as: UTF8.self) }
+    return UnsafeBufferPointer(start: bytes, count: text.count).withMemoryRebound(to: UInt8.self) {
+        String(decoding: $0, as: UTF8.self)
+    }
 }

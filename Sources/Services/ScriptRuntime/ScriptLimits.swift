@@ -1,7 +1,7 @@
 // Enforces a script's CPU time and memory limits.
 //
-// The engine's watchdog can abort a call without ending the process, but it restarts on every entry into the engine, so it misses
-// short calls and endless chains of promises. A separate thread therefore monitors the process.
+// The engine's watchdog can abort a call without ending the process, but it restarts on every entry into the engine, so
+// it misses short calls and endless chains of promises. A separate thread therefore monitors the process.
 
 internal import Datagrams
 internal import Glibc
@@ -56,7 +56,8 @@ final class ScriptLimits: Sendable {
 
     func startMonitoring() {
         startThread(named: "limits") { [self] in
-            // Without requested events, poll reports only that the server has closed the socket, for example by being killed.
+            // Without requested events, poll reports only that the server has closed the socket, for example by being
+            // killed.
             var server = pollfd(fd: ScriptProcess.descriptor, events: 0, revents: 0)
             while poll(&server, 1, ScriptLimits.checkMilliseconds) <= 0 { check() }
             _exit(ScriptProcess.ExitStatus.done.rawValue)
@@ -91,7 +92,8 @@ final class ScriptLimits: Sendable {
         defer { fclose(file) }
         var line = [CChar](repeating: 0, count: 128)
         guard fgets(&line, Int32(line.count), file) != nil else { return 0 }
-        let numbers = String(decoding: line.prefix { $0 != 0 }.map(UInt8.init(bitPattern:)), as: UTF8.self).split(separator: " ")
+        let numbers = String(decoding: line.prefix { $0 != 0 }.map(UInt8.init(bitPattern:)), as: UTF8.self).split(
+            separator: " ")
         return (numbers.count > 1 ? Int(numbers[1]) ?? 0 : 0) * sysconf(Int32(_SC_PAGESIZE))
     }
 }

@@ -1,5 +1,5 @@
-// What the server and the process of a script send each other: requests in both directions, their answers, and notes. Both read the
-// same bytes of a socket between them, so there are no versions.
+// What the server and the process of a script send each other: requests in both directions, their answers, and notes.
+// Both read the same bytes of a socket between them, so there are no versions.
 
 package struct ScriptMessage: Hashable, Sendable {
     package enum Kind: UInt8, Sendable {
@@ -26,8 +26,8 @@ package struct ScriptMessage: Hashable, Sendable {
         self.body = body
     }
 
-    /// The `status` of a request on behalf of a caller who may not change BGP or mitigation. While a script handles such a request,
-    /// its own requests are marked likewise.
+    /// The `status` of a request on behalf of a caller who may not change BGP or mitigation. While a script handles
+    /// such a request, its own requests are marked likewise.
     package static let restricted = 1
 
     /// Largest message: answers with all flows of a large network are some megabytes. Unit: bytes.
@@ -94,10 +94,13 @@ extension ScriptMessage {
     fileprivate init?(content: ArraySlice<UInt8>) {
         let start = content.startIndex
         let headCount = Self.number(content[(start + 7)...])
-        guard let kind = Kind(rawValue: content[start]), headCount <= content.count - Self.fixedBytes else { return nil }
+        guard let kind = Kind(rawValue: content[start]), headCount <= content.count - Self.fixedBytes else {
+            return nil
+        }
         let head = content[(start + Self.fixedBytes)...].prefix(headCount)
         self.init(
-            kind, id: UInt32(Self.number(content[(start + 1)...])), status: Int(content[start + 5]) << 8 | Int(content[start + 6]),
+            kind, id: UInt32(Self.number(content[(start + 1)...])),
+            status: Int(content[start + 5]) << 8 | Int(content[start + 6]),
             head: String(decoding: head, as: UTF8.self), body: Array(content[head.endIndex...]))
     }
 }

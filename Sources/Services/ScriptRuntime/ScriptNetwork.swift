@@ -1,5 +1,5 @@
-// Calls of scripts to other servers: HTTP, names and datagrams. They are made by the script's own process, so that no answer from
-// outside reaches the server's.
+// Calls of scripts to other servers: HTTP, names and datagrams. They are made by the script's own process, so that no
+// answer from outside reaches the server's.
 
 internal import DataFiles
 internal import JSON
@@ -31,7 +31,8 @@ final class ScriptNetwork: Sendable {
             } catch {
                 result = .failure(error)
             }
-            inbox.put(ScriptMessage(.response, id: id, status: 200, head: "fetched", body: Array(text(of: result).utf8)))
+            inbox.put(
+                ScriptMessage(.response, id: id, status: 200, head: "fetched", body: Array(text(of: result).utf8)))
         }
     }
 
@@ -47,7 +48,8 @@ final class ScriptNetwork: Sendable {
         let members = try RelaxedJSON.parse(Array(text.utf8), sizeMax: Self.bodyBytesMax).object ?? JSONObject()
         func string(_ name: String) -> String? { if case .string(let text)? = members[name] { text } else { nil } }
         var request = OutboundRequest(
-            string("url") ?? "", method: string("method") ?? "GET", timeout: Self.defaultTimeoutSeconds, responseBytesMax: Self.bodyBytesMax
+            string("url") ?? "", method: string("method") ?? "GET", timeout: Self.defaultTimeoutSeconds,
+            responseBytesMax: Self.bodyBytesMax
         )
         for header in members["headers"]?.object?.members ?? [] {
             if case .string(let value) = header.value { request.headers.append((header.name.lowercased(), value)) }
@@ -79,7 +81,9 @@ final class ScriptNetwork: Sendable {
     func addresses(of name: String) throws(ScriptEngine.NativeError) -> String {
         var texts: [String] = []
         do {
-            for address in try ResolvedAddress.all(of: name) where !texts.contains(address.text) { texts.append(address.text) }
+            for address in try ResolvedAddress.all(of: name) where !texts.contains(address.text) {
+                texts.append(address.text)
+            }
         } catch {
             throw ScriptEngine.NativeError(message: error.description)
         }
@@ -87,8 +91,11 @@ final class ScriptNetwork: Sendable {
     }
 
     func send(_ text: String, to host: String, port: String) throws(ScriptEngine.NativeError) {
-        guard let number = UInt16(port) else { throw ScriptEngine.NativeError(message: "invalid port \(port): expected 1 to 65535") }
-        let bytes = Array(text.utf8), socket: ConnectedUDPSocket
+        guard let number = UInt16(port) else {
+            throw ScriptEngine.NativeError(message: "invalid port \(port): expected 1 to 65535")
+        }
+        let bytes = Array(text.utf8)
+        let socket: ConnectedUDPSocket
         do {
             socket = try ConnectedUDPSocket(host: host, port: Int(number))
         } catch {

@@ -28,9 +28,12 @@ package struct ScriptProcess {
         package var arguments: [String] { ["apps", folder, script, "\(secondsMax)", "\(bytesMax)", "\(isRestricted)"] }
 
         package init?(arguments: [String]) {
-            guard arguments.count == 6, let seconds = Double(arguments[3]), let bytes = Int(arguments[4]) else { return nil }
+            guard arguments.count == 6, let seconds = Double(arguments[3]), let bytes = Int(arguments[4]) else {
+                return nil
+            }
             self.init(
-                folder: arguments[1], script: arguments[2], secondsMax: seconds, bytesMax: bytes, isRestricted: arguments[5] != "false")
+                folder: arguments[1], script: arguments[2], secondsMax: seconds, bytesMax: bytes,
+                isRestricted: arguments[5] != "false")
         }
     }
 
@@ -107,7 +110,9 @@ package struct ScriptProcess {
                 answer(message, try call(engine, requestArguments(message)))
             case .response:
                 services.isCompleted(message.id)
-                _ = try call(engine, ["answer", "\(message.id)", "\(message.status) " + String(decoding: message.body, as: UTF8.self)])
+                _ = try call(
+                    engine,
+                    ["answer", "\(message.id)", "\(message.status) " + String(decoding: message.body, as: UTF8.self)])
             case .note: break
             }
         } catch {

@@ -28,7 +28,9 @@ final class ScriptServices {
     func answer(_ arguments: [String?]) throws(ScriptEngine.NativeError) -> String? {
         func text(_ index: Int) -> String { arguments.indices.contains(index) ? arguments[index] ?? "" : "" }
         // A script may ask for any number of seconds, also for infinitely many.
-        func milliseconds(_ seconds: String, orElse standard: Double) -> Int { Int(min(max(0, Double(seconds) ?? standard), 1e9) * 1000) }
+        func milliseconds(_ seconds: String, orElse standard: Double) -> Int {
+            Int(min(max(0, Double(seconds) ?? standard), 1e9) * 1000)
+        }
         switch text(0) {
         case "call": return call(text(1) + " " + text(2), text(3))
         case "send": return send(text(1) + " " + text(2), text(3))
@@ -66,7 +68,9 @@ final class ScriptServices {
     }
 
     private func send(_ head: String, _ body: String) -> String {
-        later { connection.send(ScriptMessage(.request, id: $0, status: requestStatus, head: head, body: Array(body.utf8))) }
+        later {
+            connection.send(ScriptMessage(.request, id: $0, status: requestStatus, head: head, body: Array(body.utf8)))
+        }
     }
 
     private func later(_ begin: (UInt32) -> Void) -> String {

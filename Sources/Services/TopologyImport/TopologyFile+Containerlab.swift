@@ -1,4 +1,5 @@
-// The links of a containerlab topology definition, in the brief and the extended format. Source: containerlab.dev, "Topology definition".
+// The links of a containerlab topology definition, in the brief and the extended format. Source: containerlab.dev,
+// "Topology definition".
 
 internal import JSON
 internal import YAML
@@ -8,8 +9,11 @@ extension TopologyFile {
     private static let pseudoNodes = ["host", "mgmt-net", "macvlan"]
 
     mutating func readContainerlab(_ text: [UInt8]) throws {
-        let lineMember = "weir:line", document: JSONValue
-        do { document = try YAMLReader.parse(text, lineMember: lineMember) } catch { throw ImportError(nil, "\(error)") }
+        let lineMember = "weir:line"
+        let document: JSONValue
+        do { document = try YAMLReader.parse(text, lineMember: lineMember) } catch {
+            throw ImportError(nil, "\(error)")
+        }
         guard let topology = document["topology"], topology.object != nil else {
             throw ImportError(nil, "expected a containerlab file with the key topology")
         }
@@ -27,9 +31,12 @@ extension TopologyFile {
             guard let ends, ends.count == 2 else {
                 throw ImportError(origin, #"expected two endpoints, as in endpoints: ["leaf1:eth1", "spine1:eth1"]"#)
             }
-            if let name = strangers.first { throw ImportError(origin, "\(JSONValue.excerpt(of: name)) is not in topology.nodes") }
+            if let name = strangers.first {
+                throw ImportError(origin, "\(JSONValue.excerpt(of: name)) is not in topology.nodes")
+            }
             let named = ends.map { node, port in
-                let body = topology["nodes"]?[node], group = body?["group"]?.scalar.flatMap { topology["groups"]?[$0] }
+                let body = topology["nodes"]?[node]
+                let group = body?["group"]?.scalar.flatMap { topology["groups"]?[$0] }
                 let kind = (body?["kind"] ?? group?["kind"] ?? topology["defaults"]?["kind"])?.scalar
                 return (node: node, port: TopologyFile.portName(port, kind: kind ?? ""))
             }
@@ -39,10 +46,13 @@ extension TopologyFile {
 
     /// The name inside the device of a container's `ethN`, for the kinds that number their ports differently.
     private static func portName(_ name: String, kind: String) -> String {
-        guard name.hasPrefix("eth"), let number = UInt16(name.dropFirst(3)).map(Int.init), number > 0 else { return name }
+        guard name.hasPrefix("eth"), let number = UInt16(name.dropFirst(3)).map(Int.init), number > 0 else {
+            return name
+        }
         switch kind {
         case "sonic-vs", "sonic-vm": return "Ethernet\(4 * (number - 1))"
-        case "juniper_vjunosswitch", "juniper_vjunosrouter", "juniper_vmx", "juniper_vsrx": return "ge-0/0/\(number - 1)"
+        case "juniper_vjunosswitch", "juniper_vjunosrouter", "juniper_vmx", "juniper_vsrx":
+            return "ge-0/0/\(number - 1)"
         case "juniper_vjunosevolved": return "et-0/0/\(number - 1)"
         case "cisco_n9kv": return "Ethernet1/\(number)"
         default: return name

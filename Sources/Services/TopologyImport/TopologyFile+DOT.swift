@@ -1,11 +1,13 @@
-// Graphviz DOT as Cumulus PTM uses it: `"leaf1":"swp49" -- "spine1":"swp1"`. Only edges count; nodes, subgraphs and attributes are
-// skipped. Source: graphviz.org, "DOT Language".
+// Graphviz DOT as Cumulus PTM uses it: `"leaf1":"swp49" -- "spine1":"swp1"`. Only edges count; nodes, subgraphs and
+// attributes are skipped. Source: graphviz.org, "DOT Language".
 
 internal import JSON
 
 extension TopologyFile {
     mutating func readDOT(_ text: [UInt8]) throws {
-        var lexer = DOTLexer(text), depth = 0, hasGraph = false
+        var lexer = DOTLexer(text)
+        var depth = 0
+        var hasGraph = false
         try lexer.advance()
         while let token = lexer.token {
             let line = lexer.line
@@ -23,7 +25,9 @@ extension TopologyFile {
             }
             try lexer.advance()
         }
-        guard hasGraph, depth == 0 else { throw ImportError(line: lexer.line, "the file ends before the graph's closing }") }
+        guard hasGraph, depth == 0 else {
+            throw ImportError(line: lexer.line, "the file ends before the graph's closing }")
+        }
     }
 
     private mutating func readStatement(_ lexer: inout DOTLexer) throws {
@@ -32,7 +36,8 @@ extension TopologyFile {
         while try lexer.take(.edge) { ends.append(try lexer.end()) }
         let attributes = try lexer.attributes()
         for (tail, head) in zip(ends, ends.dropFirst()) {
-            guard let tailPort = tail.port ?? attributes["tailport"], let headPort = head.port ?? attributes["headport"] else {
+            guard let tailPort = tail.port ?? attributes["tailport"], let headPort = head.port ?? attributes["headport"]
+            else {
                 throw ImportError(line: line, #"an edge needs both ports, as in "leaf1":"swp49" -- "spine1":"swp1""#)
             }
             try add((tail.node, tailPort), (head.node, headPort), from: "line \(line)")
@@ -42,7 +47,9 @@ extension TopologyFile {
 
 struct DOTLexer {
     enum Token: Equatable {
-        case name(String), edge, mark(Unicode.Scalar)
+        case name(String)
+        case edge
+        case mark(Unicode.Scalar)
 
         var text: String {
             switch self {
@@ -61,8 +68,11 @@ struct DOTLexer {
 
     /// Whether the text begins with `[strict] graph|digraph [NAME] {`.
     static func beginsGraph(_ text: [UInt8]) -> Bool {
-        var lexer = DOTLexer(text), words: [String] = []
-        while words.count < 4, (try? lexer.advance()) != nil, case .name(let word)? = lexer.token { words.append(word.lowercased()) }
+        var lexer = DOTLexer(text)
+        var words: [String] = []
+        while words.count < 4, (try? lexer.advance()) != nil, case .name(let word)? = lexer.token {
+            words.append(word.lowercased())
+        }
         return lexer.token != .mark(",") && ["graph", "digraph"].contains(words.first { $0 != "strict" })
     }
 
@@ -93,7 +103,8 @@ struct DOTLexer {
         var found: [String: String] = [:]
         while try take(.mark("[")) {
             while try !take(.mark("]")) {
-                let key = try name("an attribute or ]"), value = try take(.mark("=")) ? try name("a value") : ""
+                let key = try name("an attribute or ]")
+                let value = try take(.mark("=")) ? try name("a value") : ""
                 if key == "tailport" || key == "headport" { found[key] = value }
                 _ = try take(.mark(",")) || take(.mark(";"))
             }
@@ -102,7 +113,9 @@ struct DOTLexer {
     }
 
     private mutating func name(_ what: String) throws -> String {
-        guard case .name(var text)? = token else { throw ImportError(line: line, "expected \(what), found \(token?.text ?? "the end")") }
+        guard case .name(var text)? = token else {
+            throw ImportError(line: line, "expected \(what), found \(token?.text ?? "the end")")
+        }
         try advance()
         while try take(.mark("+")), case .name(let more)? = token {
             text += more
@@ -113,7 +126,10 @@ struct DOTLexer {
 
     mutating func advance() throws {
         try skipBlanks()
-        guard let first = rest.first else { return token = nil }
+        guard let first = rest.first else {
+            token = nil
+            return
+        }
         line = nextLine
         if isAtEdge {
             token = .edge
@@ -147,7 +163,8 @@ struct DOTLexer {
 
     /// More than DOT allows: people leave names such as leaf-1 and Ethernet1/1 unquoted.
     private static func isNameByte(_ byte: UInt8) -> Bool {
-        byte >= 0x80 || (0x30...0x39).contains(byte) || (0x61...0x7A).contains(byte | 0x20) || "_.-/".utf8.contains(byte)
+        byte >= 0x80 || (0x30...0x39).contains(byte) || (0x61...0x7A).contains(byte | 0x20)
+            || "_.-/".utf8.contains(byte)
     }
 
     private mutating func quoted() throws -> String {

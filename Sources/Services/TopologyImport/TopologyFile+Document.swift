@@ -8,13 +8,17 @@ extension TopologyFile {
     /// - Parameters:
     ///   - base: its links stay, unless the file connects one of their ports differently.
     ///   - interfaces: those that a node's agent reports.
-    ///   - skipsConflicts: whether a second cable at a port is left out. Until the names are resolved, it may be the same cable.
+    ///   - skipsConflicts: whether a second cable at a port is left out. Until the names are resolved, it may be the
+    ///     same cable.
     ///   - isExcluded: whether the cables of a node are left out.
     package func document(
-        addingTo base: Topology, interfaces: (_ node: String) -> [NamedInterface] = { _ in [] }, skipsConflicts: Bool = false,
+        addingTo base: Topology, interfaces: (_ node: String) -> [NamedInterface] = { _ in [] },
+        skipsConflicts: Bool = false,
         excluding isExcluded: (String) -> Bool
     ) throws -> JSONValue {
-        var names = NodeNames(base.nodes.map(\.name)), byEnd: [Topology.LinkEnd: Cable] = [:], accepted: [Cable] = []
+        var names = NodeNames(base.nodes.map(\.name))
+        var byEnd: [Topology.LinkEnd: Cable] = [:]
+        var accepted: [Cable] = []
         var ports = PortNames()
         for var cable in cables where !isExcluded(cable.ends.0.node) && !isExcluded(cable.ends.1.node) {
             if hasReportedNames {
@@ -30,24 +34,33 @@ extension TopologyFile {
                 guard let other = byEnd.updateValue(cable, forKey: end) else { continue }
                 throw ImportError(
                     cable.origin,
-                    "\(end.text) is already connected (\(other.origin)); correct the file, or leave out patch panels with exclude=NAME")
+                    """
+                    \(end.text) is already connected (\(other.origin)); correct the file, or leave out patch panels \
+                    with exclude=NAME
+                    """
+                )
             }
             accepted.append(cable)
         }
-        guard !accepted.isEmpty else { throw ImportError(nil, (["found no links"] + warnings.prefix(3)).joined(separator: "; ")) }
+        guard !accepted.isEmpty else {
+            throw ImportError(nil, (["found no links"] + warnings.prefix(3)).joined(separator: "; "))
+        }
 
-        var links = JSONObject(), unchanged: Set<Topology.LinkEnd> = []
+        var links = JSONObject()
+        var unchanged: Set<Topology.LinkEnd> = []
         let baseLinks = base.document["links"]
         for link in base.links {
             let known = (byEnd[link.end1] ?? byEnd[link.end2])?.ends ?? (link.end1, link.end2)
-            guard known == (link.end1, link.end2) || known == (link.end2, link.end1), let json = baseLinks?[link.name] else { continue }
+            guard known == (link.end1, link.end2) || known == (link.end2, link.end1), let json = baseLinks?[link.name]
+            else { continue }
             links.set(link.name, json)
             unchanged.formUnion([link.end1, link.end2])
         }
         var counts: [String: Int] = [:]
         for (a, b) in accepted.map(\.ends) where !unchanged.contains(a) {
             let pair = "\(a.node)-\(b.node)"
-            var name = pair, link = JSONObject()
+            var name = pair
+            var link = JSONObject()
             while links[name] != nil {
                 counts[pair, default: 1] += 1
                 name = "\(pair)-\(counts[pair, default: 1])"
@@ -68,7 +81,8 @@ extension TopologyFile {
     /// An earlier import may have known a port only by its ifIndex. That entry would hide the link that names it now.
     private func removeNumberedPort(_ end: Topology.LinkEnd, from document: inout JSONObject) {
         guard UInt32(end.port) != nil, var nodes = document["nodes"]?.object, var node = nodes[end.node]?.object,
-            let ports = node["ports"]?.object, let port = ports[end.port]?.object, port.count == 1, port["ifindex"] == .string(end.port)
+            let ports = node["ports"]?.object, let port = ports[end.port]?.object, port.count == 1,
+            port["ifindex"] == .string(end.port)
         else { return }
         node.set("ports", .object(ports.without(end.port)))
         nodes.set(end.node, .object(node))
@@ -94,8 +108,8 @@ extension TopologyFile {
     }
 }
 
-/// Gives a port the name that its agent reports. A device and its neighbor may name it differently, which would make two links of one
-/// cable.
+/// Gives a port the name that its agent reports. A device and its neighbor may name it differently, which would make
+/// two links of one cable.
 private struct PortNames {
     private var nodes: [String: (index: InterfaceIndex, names: [UInt32: String?])] = [:]
 
@@ -106,7 +120,8 @@ private struct PortNames {
         cable.ifIndex = nil
     }
 
-    private mutating func resolve(_ end: Topology.LinkEnd, ifIndex: UInt32?, _ interfaces: (String) -> [NamedInterface]) -> Topology
+    private mutating func resolve(_ end: Topology.LinkEnd, ifIndex: UInt32?, _ interfaces: (String) -> [NamedInterface])
+        -> Topology
         .LinkEnd?
     {
         if nodes[end.node] == nil {
@@ -128,9 +143,14 @@ private struct NodeNames {
     init(_ names: [String]) { for name in names { register(name) } }
 
     mutating func resolve(_ end: Topology.LinkEnd) -> Topology.LinkEnd {
-        let name = HostName(end.node), isAddress = IPAddress(end.node) != nil
-        let similar = name.domain.isEmpty ? byLabel[name.label].flatMap { $0.count == 1 ? $0[0] : nil } : exact[name.withoutDomain]
-        if let known = exact[name] ?? (isAddress ? nil : similar) { return Topology.LinkEnd(node: known, port: end.port) }
+        let name = HostName(end.node)
+        let isAddress = IPAddress(end.node) != nil
+        let similar =
+            name.domain.isEmpty
+            ? byLabel[name.label].flatMap { $0.count == 1 ? $0[0] : nil } : exact[name.withoutDomain]
+        if let known = exact[name] ?? (isAddress ? nil : similar) {
+            return Topology.LinkEnd(node: known, port: end.port)
+        }
         register(end.node)
         return end
     }

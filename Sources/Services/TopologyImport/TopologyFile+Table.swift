@@ -1,5 +1,5 @@
-// Tables with one cable per row: CSV as spreadsheets save it, and NetBox's exports and import files. The header says which columns
-// have the devices and ports, and its line shows the delimiter.
+// Tables with one cable per row: CSV as spreadsheets save it, and NetBox's exports and import files. The header says
+// which columns have the devices and ports, and its line shows the delimiter.
 
 extension TopologyFile {
     /// Titles and notes may precede the header.
@@ -17,21 +17,29 @@ extension TopologyFile {
         throw ImportError(
             line: 1,
             hasIDs
-                ? "this NetBox export has IDs instead of names; export the columns Device A, Termination A, Device B and Termination B"
-                : "expected DOT, containerlab, JSON, or a table whose header has both devices and ports, such as node1,port1,node2,port2 "
-                    + "or Device A,Termination A,Device B,Termination B")
+                ? """
+                this NetBox export has IDs instead of names; export the columns Device A, Termination A, Device B and \
+                Termination B
+                """
+                : "expected DOT, containerlab, JSON, or a table whose header has both devices and ports, such as "
+                    + "node1,port1,node2,port2 or Device A,Termination A,Device B,Termination B")
     }
 
     private mutating func readRows(_ reader: inout CSVReader, _ columns: CableColumns, header: [String]) throws {
         while let (line, cells) = try reader.next() {
             func cell(_ index: Int?) -> String { index.flatMap { $0 < cells.count ? cells[$0] : nil } ?? "" }
-            let origin = "line \(line)", ends = columns.ends.map { (node: cell($0.node), port: cell($0.port)) }
+            let origin = "line \(line)"
+            let ends = columns.ends.map { (node: cell($0.node), port: cell($0.port)) }
             let isRule = cells.allSatisfy { $0.allSatisfy("-=:".contains) }
             guard !isRule, cells != header, !cells[0].hasPrefix("#") || columns.isNetBox else { continue }
             guard cells.dropFirst(header.count).allSatisfy(\.isEmpty) else {
-                throw ImportError(origin, "more cells than the header has; put quotation marks around names that contain the delimiter")
+                throw ImportError(
+                    origin,
+                    "more cells than the header has; put quotation marks around names that contain the delimiter")
             }
-            if let cause = TopologyFile.causeToSkip(types: columns.ends.map { cell($0.type) }, status: cell(columns.status)) {
+            if let cause = TopologyFile.causeToSkip(
+                types: columns.ends.map { cell($0.type) }, status: cell(columns.status))
+            {
                 skip(origin, because: cause)
             } else if ends.contains(where: { $0.node.isEmpty && ($0.port.isEmpty || columns.isNetBox) }) {
                 skip(origin, because: "an end has no device name")
@@ -53,9 +61,12 @@ private struct CableColumns {
 
     /// The words for the two sides, which precede or follow those for devices and ports.
     private static let sides = [
-        ("1", "2"), ("a", "b"), ("a", "z"), ("sidea", "sideb"), ("aside", "bside"), ("aside", "zside"), ("aend", "bend"), ("aend", "zend"),
-        ("source", "destination"), ("source", "target"), ("source", "dest"), ("src", "dst"), ("src", "dest"), ("from", "to"),
-        ("start", "end"), ("local", "remote"), ("local", "peer"), ("local", "neighbor"), ("", "remote"), ("", "peer"), ("", "neighbor"),
+        ("1", "2"), ("a", "b"), ("a", "z"), ("sidea", "sideb"), ("aside", "bside"), ("aside", "zside"),
+        ("aend", "bend"), ("aend", "zend"),
+        ("source", "destination"), ("source", "target"), ("source", "dest"), ("src", "dst"), ("src", "dest"),
+        ("from", "to"),
+        ("start", "end"), ("local", "remote"), ("local", "peer"), ("local", "neighbor"), ("", "remote"), ("", "peer"),
+        ("", "neighbor"),
     ]
     private static let nodeWords = ["node", "device", "devicename", "switch", "host", "hostname", "parent", ""]
     private static let portWords = ["port", "portname", "interface", "intf", "termination", "name"]
@@ -63,7 +74,8 @@ private struct CableColumns {
     init?(_ header: [String]) {
         let names = header.map { String($0.lowercased().filter { $0.isLetter || $0.isNumber }) }
         func column(_ side: String, _ words: [String]) -> Int? {
-            words.lazy.compactMap { word in names.firstIndex { !$0.isEmpty && ($0 == side + word || $0 == word + side) } }.first
+            words.lazy.compactMap { word in names.firstIndex { !$0.isEmpty && ($0 == side + word || $0 == word + side) }
+            }.first
         }
         func end(_ side: String) -> (node: Int, port: Int, type: Int?)? {
             guard let node = column(side, CableColumns.nodeWords) ?? column("side" + side, [""]),
@@ -71,7 +83,11 @@ private struct CableColumns {
             else { return nil }
             return (node, port, names.firstIndex(of: side.hasPrefix("side") ? "\(side)type" : "termination\(side)type"))
         }
-        guard let ends = CableColumns.sides.lazy.map({ [end($0), end($1)].compactMap(\.self) }).first(where: { $0.count == 2 }) else {
+        guard
+            let ends = CableColumns.sides.lazy.map({ [end($0), end($1)].compactMap(\.self) }).first(where: {
+                $0.count == 2
+            })
+        else {
             return nil
         }
         self.ends = ends
@@ -82,7 +98,9 @@ private struct CableColumns {
 
 extension String {
     /// NetBox shows a port's label and a device's asset tag in parentheses after the name.
-    fileprivate var withoutLabel: String { hasSuffix(")") ? firstRange(of: " (").map { String(self[..<$0.lowerBound]) } ?? self : self }
+    fileprivate var withoutLabel: String {
+        hasSuffix(")") ? firstRange(of: " (").map { String(self[..<$0.lowerBound]) } ?? self : self
+    }
 }
 
 /// RFC 4180 with any delimiter. Cells are trimmed.
@@ -100,7 +118,10 @@ private struct CSVReader {
     mutating func next() throws -> (line: Int, cells: [String])? {
         guard !rest.isEmpty else { return nil }
         let first = line
-        var cells: [String] = [], cell: [UInt8] = [], isQuoted = false, isBlank = true
+        var cells: [String] = []
+        var cell: [UInt8] = []
+        var isQuoted = false
+        var isBlank = true
         while let byte = rest.popFirst() {
             if byte == .newline { line += 1 }
             if byte == "\"", isQuoted, rest.first == byte {
@@ -114,7 +135,9 @@ private struct CSVReader {
                 cells.append(String(decoding: cell, as: UTF8.self).trimmed)
                 (cell, isBlank) = ([], true)
                 if byte == .newline { return (first, cells) }
-                guard cells.count < CSVReader.cellsMax else { throw ImportError(line: first, "more than \(CSVReader.cellsMax) columns") }
+                guard cells.count < CSVReader.cellsMax else {
+                    throw ImportError(line: first, "more than \(CSVReader.cellsMax) columns")
+                }
             }
         }
         throw ImportError(line: first, "a quotation mark is never closed")

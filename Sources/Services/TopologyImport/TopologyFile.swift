@@ -45,7 +45,9 @@ package struct TopologyFile: Sendable {
             throw ImportError(nil, "the file is not text; save a spreadsheet as CSV")
         }
         // Spreadsheets on Windows write their code page, whose letters are those of Latin-1.
-        let unicode = String(validating: decoded, as: UTF8.self) ?? String(String.UnicodeScalarView(decoded.map { Unicode.Scalar($0) }))
+        let unicode =
+            String(validating: decoded, as: UTF8.self)
+            ?? String(String.UnicodeScalarView(decoded.map { Unicode.Scalar($0) }))
         var text: [UInt8] = []
         // Text that is copied from a web page has no-break spaces and code fences.
         for line in lines(of: unicode.unicodeScalars.flatMap { ($0 == "\u{A0}" ? " " : $0).utf8 }) {
@@ -69,28 +71,43 @@ package struct TopologyFile: Sendable {
 
     private mutating func readJSON(_ text: [UInt8], format: Format?, node: String?) throws {
         let json: JSONValue
-        do { json = try RelaxedJSON.parse(text, sizeMax: text.count) } catch { throw ImportError(nil, error.description) }
-        if format == .lldp || format == nil && (json["lldp"] != nil || json.object?.members.first?.value["lldp"] != nil) {
+        do { json = try RelaxedJSON.parse(text, sizeMax: text.count) } catch {
+            throw ImportError(nil, error.description)
+        }
+        if format == .lldp || format == nil && (json["lldp"] != nil || json.object?.members.first?.value["lldp"] != nil)
+        {
             try readLLDP(json, node: node)
         } else if json["results"] != nil || json.object == nil {
             try readNetBox(json)
         } else {
             throw ImportError(
-                nil, "expected the JSON of lldpctl or of NetBox's /api/dcim/cables/; send Weir's own format to /topology/json")
+                nil,
+                """
+                expected the JSON of lldpctl or of NetBox's /api/dcim/cables/; send Weir's own format to \
+                /topology/json
+                """
+            )
         }
     }
 
     mutating func add(
-        _ first: (node: String, port: String), _ second: (node: String, port: String), ifIndex: UInt32? = nil, from origin: String
+        _ first: (node: String, port: String), _ second: (node: String, port: String), ifIndex: UInt32? = nil,
+        from origin: String
     ) throws {
-        guard cables.count < TopologyFile.cablesMax else { throw ImportError(origin, "more than \(TopologyFile.cablesMax) cables") }
+        guard cables.count < TopologyFile.cablesMax else {
+            throw ImportError(origin, "more than \(TopologyFile.cablesMax) cables")
+        }
         let names = [first.node, first.port, second.node, second.port].map(\.trimmed)
         guard !names.contains("") else { throw ImportError(origin, "each end of a link needs a device and a port") }
-        if let name = names.first(where: { $0.utf8.count > TopologyFile.nameBytesMax || $0.utf8.contains { $0 < 0x20 } }) {
-            throw ImportError(origin, "the name \(JSONValue.excerpt(of: name)) is too long or contains a control character")
+        if let name = names.first(where: { $0.utf8.count > TopologyFile.nameBytesMax || $0.utf8.contains { $0 < 0x20 } }
+        ) {
+            throw ImportError(
+                origin, "the name \(JSONValue.excerpt(of: name)) is too long or contains a control character")
         }
         cables.append(
-            Cable(ends: (.init(node: names[0], port: names[1]), .init(node: names[2], port: names[3])), origin: origin, ifIndex: ifIndex))
+            Cable(
+                ends: (.init(node: names[0], port: names[1]), .init(node: names[2], port: names[3])), origin: origin,
+                ifIndex: ifIndex))
     }
 
     /// - Parameter cause: one of a few constant texts.
@@ -121,8 +138,11 @@ extension JSONValue {
 extension String {
     /// Without white space at both ends, including no-break and zero-width spaces.
     var trimmed: String {
-        let isKept = { (scalar: Unicode.Scalar) in !scalar.properties.isWhitespace && scalar != "\u{200B}" && scalar != "\u{FEFF}" }
-        guard let first = unicodeScalars.firstIndex(where: isKept), let last = unicodeScalars.lastIndex(where: isKept) else { return "" }
+        let isKept = { (scalar: Unicode.Scalar) in
+            !scalar.properties.isWhitespace && scalar != "\u{200B}" && scalar != "\u{FEFF}"
+        }
+        guard let first = unicodeScalars.firstIndex(where: isKept), let last = unicodeScalars.lastIndex(where: isKept)
+        else { return "" }
         return String(unicodeScalars[first...last])
     }
 }

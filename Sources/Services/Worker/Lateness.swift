@@ -1,5 +1,6 @@
-// Measures how far datagrams' arrival times lag behind those of earlier datagrams: from an ingest node whose clock is slow, or
-// in merged captures. The expiry waits for this long, because late datagrams may still belong to what would have expired.
+// Measures how far datagrams' arrival times lag behind those of earlier datagrams: from an ingest node whose clock is
+// slow, or in merged captures. The expiry waits for this long, because late datagrams may still belong to what would
+// have expired.
 
 internal import ShardEngine
 
@@ -10,7 +11,8 @@ struct Lateness {
     private var latest: Int64 = 0, before: Int64 = 0
     private var begin: Int64 = 0
 
-    /// Smallest allowance: it covers the usual differences between clocks, and the delay of queries and datagrams on their way.
+    /// Smallest allowance: it covers the usual differences between clocks, and the delay of queries and datagrams on
+    /// their way.
     private static let usual: Int64 = 60_000_000_000
 
     /// The lag behind the newest datagram to expect of later ones.

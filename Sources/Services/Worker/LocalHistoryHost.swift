@@ -1,5 +1,5 @@
-// The history of this process as a host for queries. It supplies what scans need of the live state: the agents' names, the topology,
-// the routes and the flow environment.
+// The history of this process as a host for queries. It supplies what scans need of the live state: the agents' names,
+// the topology, the routes and the flow environment.
 
 package import BGP
 internal import Bytes
@@ -46,7 +46,9 @@ package final class LocalHistoryHost: HistoryHost {
         // Deferred datagrams are not recorded yet.
         for executor in executors { await executor.run { _ in } }
         if let agents = request.namedAgents { await updateNames(of: agents) }
-        let current = current.withLock { $0 }, environment = await current.environment(), workloads = workloads.loaded
+        let current = current.withLock { $0 }
+        let environment = await current.environment()
+        let workloads = workloads.loaded
         return try await service.scans.run(needsMemory: Request.needsMemory) { [store = service.store] isCancelled in
             try request.respond(
                 ScanContext(
@@ -66,18 +68,27 @@ package final class LocalHistoryHost: HistoryHost {
     package func updateNames() async { await updateNames(of: .all) }
 
     private func updateNames(of selector: AgentSelector, datagramsMin: UInt64 = 0) async {
-        let listed: Set<IPAddress>? = if case .listed(let addresses, let names) = selector, names.isEmpty { addresses } else { nil }
+        let listed: Set<IPAddress>? =
+            if case .listed(let addresses, let names) = selector, names.isEmpty { addresses } else { nil }
         for executor in executors {
             let agents = await executor.run { shards in
                 shards.enumerated().flatMap { index, shard in
-                    (listed?.filter { shard.agents[$0] != nil }.map(\.self) ?? Array(shard.agents.keys)).map { (shard: index, address: $0) }
+                    (listed?.filter { shard.agents[$0] != nil }.map(\.self) ?? Array(shard.agents.keys)).map {
+                        (shard: index, address: $0)
+                    }
                 }
             }
             for start in stride(from: 0, to: agents.count, by: LocalHistoryHost.agentsPerJob) {
                 let profiles = await executor.run { shards in
-                    agents[start...].prefix(LocalHistoryHost.agentsPerJob).compactMap { index, address -> (IPAddress, AgentProfile)? in
-                        guard let agent = shards[index].agents[address], agent.statistics.datagrams >= datagramsMin else { return nil }
-                        return (address, AgentProfile(AgentView(agent, at: Instant(nanoseconds: agent.lastArrival), of: shards[index])))
+                    agents[start...].prefix(LocalHistoryHost.agentsPerJob).compactMap {
+                        index, address -> (IPAddress, AgentProfile)? in
+                        guard let agent = shards[index].agents[address], agent.statistics.datagrams >= datagramsMin
+                        else { return nil }
+                        return (
+                            address,
+                            AgentProfile(
+                                AgentView(agent, at: Instant(nanoseconds: agent.lastArrival), of: shards[index]))
+                        )
                     }
                 }
                 service.store.update(profiles)

@@ -1,5 +1,5 @@
-// Keeps the process below its memory limit: close to it, the shards drop what is least useful, step by step, until there is room again.
-// Far from it, nothing here has any effect.
+// Keeps the process below its memory limit: close to it, the shards drop what is least useful, step by step, until
+// there is room again. Far from it, nothing here has any effect.
 
 internal import Datagrams
 internal import History
@@ -44,8 +44,8 @@ actor MemoryLimit {
         }
     }
 
-    /// Parts of the limit, in percent: from `resident` on, things are dropped. Free memory between used pieces counts as resident, and
-    /// dropping more would not help against it, so `allocated` must be reached, too.
+    /// Parts of the limit, in percent: from `resident` on, things are dropped. Free memory between used pieces counts
+    /// as resident, and dropping more would not help against it, so `allocated` must be reached, too.
     private static let resident = 90, allocated = 60, residentMost = 97
     /// An agent takes less with its first datagrams. Unit: bytes.
     private static let agentBytes = 8_192
@@ -62,7 +62,9 @@ actor MemoryLimit {
         var all = Dropped()
         if isResidentReached { ProcessMemory.release() }
         // A query must not cost live data: evict only if the limit is still reached without the scans.
-        let scans = pool.history?.service.scans, isFull = isReached, awaitsScans = isFull && scans?.suspend() == true
+        let scans = pool.history?.service.scans
+        let isFull = isReached
+        let awaitsScans = isFull && scans?.suspend() == true
         defer { if !awaitsScans { scans?.resume() } }
         if isFull, !awaitsScans {
             pool.room.admit(0)

@@ -12,7 +12,8 @@ struct Pod: Sendable {
     private let labels: [String: String]
     /// Empty unless it has addresses of its own now.
     private let addresses: [AddressPrefix]
-    /// When the kubelet accepted it, when its network was set up, and when its last container ended. These have whole seconds.
+    /// When the kubelet accepted it, when its network was set up, and when its last container ended. These have whole
+    /// seconds.
     private let accepted: Int64?, networked: Int64?, finished: Int64?
 
     private static let addressesMax = 256
@@ -26,7 +27,8 @@ struct Pod: Sendable {
         guard let metadata = object["metadata"], let uid = metadata.text("uid"), let pod = metadata.text("name"),
             let namespace = metadata.text("namespace")
         else { return nil }
-        let owner = Pod.owner(metadata) ?? (kind: "Pod", name: pod), status = object["status"] ?? .null
+        let owner = Pod.owner(metadata) ?? (kind: "Pod", name: pod)
+        let status = object["status"] ?? .null
         (self.uid, name) = (uid, "\(namespace)/\(owner.name)")
         guard WorkloadRequest.isValid(text: uid), WorkloadRequest.isValid(text: name) else { return nil }
         var labels = ["namespace": namespace, "workload": owner.name, "kind": owner.kind, "pod": pod]
@@ -38,9 +40,13 @@ struct Pod: Sendable {
 
         // A finished pod still lists its address when another pod has it.
         let hasFinished = ["Succeeded", "Failed"].contains(status.text("phase"))
-        addresses = isDeleted || hasFinished || object["spec"]?["hostNetwork"] == .bool(true) ? [] : Pod.addresses(metadata, status)
+        addresses =
+            isDeleted || hasFinished || object["spec"]?["hostNetwork"] == .bool(true)
+            ? [] : Pod.addresses(metadata, status)
         accepted = Pod.time(status["startTime"])
-        let condition = status.list("conditions").first { $0.text("type") == "PodReadyToStartContainers" && $0.text("status") == "True" }
+        let condition = status.list("conditions").first {
+            $0.text("type") == "PodReadyToStartContainers" && $0.text("status") == "True"
+        }
         networked = Pod.time(condition?["lastTransitionTime"])
         let ends = status.list("containerStatuses").compactMap { Pod.time($0["state"]?["terminated"]?["finishedAt"]) }
         finished = hasFinished ? ends.max() : nil
@@ -49,27 +55,37 @@ struct Pod: Sendable {
     /// The assignments to insert for this state of the pod.
     /// - Parameter open: its assignment so far.
     func changes(from open: Workload?, in table: WorkloadTable, now: Int64) -> (ended: Workload?, open: Workload?) {
-        guard !addresses.isEmpty else { return (open?.ending(at: min(now, finished.map { $0 + Pod.second } ?? now)), nil) }
+        guard !addresses.isEmpty else {
+            return (open?.ending(at: min(now, finished.map { $0 + Pod.second } ?? now)), nil)
+        }
         guard let open else { return (nil, workload(start: start(in: table, now: now))) }
         guard workload(start: open.start) != open else { return (nil, open) }
         // A pod on a lost node still lists its address when another pod has it.
         let successors = open.addresses.filter(addresses.contains).compactMap { table.timeline(of: $0).latest() }
-        guard !successors.contains(where: { $0.source == .kubernetes && $0.instance != uid }) else { return (nil, open) }
+        guard !successors.contains(where: { $0.source == .kubernetes && $0.instance != uid }) else {
+            return (nil, open)
+        }
         let time = max(now, open.start + Workload.millisecond)
         return (open.ending(at: time), workload(start: time))
     }
 
-    /// A pod sends before its address is reported, so it starts when it was accepted, unless the address was still in use then.
+    /// A pod sends before its address is reported, so it starts when it was accepted, unless the address was still in
+    /// use then.
     private func start(in table: WorkloadTable, now: Int64) -> Int64 {
         let latest = min(networked ?? now, now)
         let predecessors = addresses.compactMap { address -> Workload? in
-            let timeline = table.timeline(of: address), last = timeline.latest(startingBefore: now + 1)
-            guard let last, last.source == .kubernetes, last.end == nil, let own = networked ?? accepted else { return last }
+            let timeline = table.timeline(of: address)
+            let last = timeline.latest(startingBefore: now + 1)
+            guard let last, last.source == .kubernetes, last.end == nil, let own = networked ?? accepted else {
+                return last
+            }
             // A running pod that started later is the successor, even if it was listed first.
             return timeline.latest(startingBefore: min(own + Pod.second, now) + 1)
         }
         return predecessors.reduce(min(accepted ?? now, now)) { start, previous in
-            max(start, previous.end.map { min($0, latest + Pod.second, now) } ?? latest, previous.start + Workload.millisecond)
+            max(
+                start, previous.end.map { min($0, latest + Pod.second, now) } ?? latest,
+                previous.start + Workload.millisecond)
         }
     }
 
@@ -80,11 +96,13 @@ struct Pod: Sendable {
     /// The top controller, as far as the pod shows it. This needs no permission for other kinds of objects.
     private static func owner(_ metadata: JSONValue) -> (kind: String, name: String)? {
         for (label, kind) in groupLabels { if let name = metadata["labels"]?.text(label) { return (kind, name) } }
-        guard let owner = metadata.list("ownerReferences").first(where: { $0["controller"] == .bool(true) }), let kind = owner.text("kind"),
+        guard let owner = metadata.list("ownerReferences").first(where: { $0["controller"] == .bool(true) }),
+            let kind = owner.text("kind"),
             let name = owner.text("name"), kind != "Node"
         else { return nil }
         guard let dash = name.lastIndex(of: "-") else { return (kind, name) }
-        let stem = String(name[..<dash]), suffix = String(name[dash...].dropFirst())
+        let stem = String(name[..<dash])
+        let suffix = String(name[dash...].dropFirst())
         if kind == "ReplicaSet", suffix == metadata["labels"]?.text("pod-template-hash") { return ("Deployment", stem) }
         // A CronJob appends the scheduled time, in minutes since the Unix epoch.
         if kind == "Job", let minute = UInt32(suffix), let created = time(metadata["creationTimestamp"]),
@@ -106,7 +124,8 @@ struct Pod: Sendable {
     }
 
     private static func time(_ value: JSONValue?) -> Int64? {
-        guard let text = value?.string, let time = Timestamp.milliseconds(rfc3339: text), (1..<1 << 42).contains(time) else { return nil }
+        guard let text = value?.string, let time = Timestamp.milliseconds(rfc3339: text), (1..<1 << 42).contains(time)
+        else { return nil }
         return time * Workload.millisecond
     }
 }

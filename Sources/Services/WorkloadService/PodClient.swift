@@ -35,7 +35,8 @@ package struct PodClient: Sendable {
     /// Calls `body` with the events that have arrived, until the watch ends.
     func watch(after version: String, _ body: @Sendable ([JSONValue]) async throws -> Void) async throws {
         let (chunks, continuation) = AsyncThrowingStream.makeStream(of: [UInt8].self)
-        let query = "watch=1&allowWatchBookmarks=true&timeoutSeconds=\(PodClient.watchSeconds)&resourceVersion=\(percentEncoded(version))"
+        let query =
+            "watch=1&allowWatchBookmarks=true&timeoutSeconds=\(PodClient.watchSeconds)&resourceVersion=\(percentEncoded(version))"
         let request = Task {
             let offsets = Mutex((delivered: 0, searched: 0))
             do {
@@ -56,7 +57,9 @@ package struct PodClient: Sendable {
         }
         defer { request.cancel() }
         for try await chunk in chunks {
-            let events = try chunk.split(separator: 0x0A).map { try RelaxedJSON.parse(Array($0), sizeMax: PodClient.responseBytesMax) }
+            let events = try chunk.split(separator: 0x0A).map {
+                try RelaxedJSON.parse(Array($0), sizeMax: PodClient.responseBytesMax)
+            }
             // The body of a failed request has no type.
             let valid = events.prefix { $0.text("type") ?? "ERROR" != "ERROR" }
             if !valid.isEmpty { try await body(Array(valid)) }
@@ -65,16 +68,20 @@ package struct PodClient: Sendable {
         try Task.checkCancellation()
     }
 
-    private func get(_ query: String, until isSufficient: (@Sendable ([UInt8]) -> Bool)? = nil) async throws -> [UInt8] {
+    private func get(_ query: String, until isSufficient: (@Sendable ([UInt8]) -> Bool)? = nil) async throws -> [UInt8]
+    {
         var request = OutboundRequest(
             access.server + "/api/v1/pods?" + query, method: "GET", timeout: Double(PodClient.watchSeconds + 15),
             responseBytesMax: PodClient.responseBytesMax)
         request.headers = [("accept", "application/json")]
-        if !access.tokenFile.isEmpty { request.headers.append(("authorization", "Bearer " + (try await access.token()))) }
+        if !access.tokenFile.isEmpty {
+            request.headers.append(("authorization", "Bearer " + (try await access.token())))
+        }
         request.isSufficient = isSufficient
         let response = try await client.send(request)
         guard response.status == 200 else {
-            throw PodClient.failure((try? RelaxedJSON.parse(response.body, sizeMax: 1 << 20)) ?? .null, code: response.status)
+            throw PodClient.failure(
+                (try? RelaxedJSON.parse(response.body, sizeMax: 1 << 20)) ?? .null, code: response.status)
         }
         return response.body
     }

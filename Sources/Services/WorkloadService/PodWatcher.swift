@@ -69,7 +69,9 @@ package actor PodWatcher {
     private func begin(_ new: Persistence.Term) async throws {
         let pods = service.current.table.all.filter { $0.source == .kubernetes }
         let stored = pods.isEmpty ? nil : try await backend.read(PodWatcher.contactKey)
-        let times = pods.map { $0.end ?? $0.start } + [stored.flatMap { Int64(String(decoding: $0, as: UTF8.self)) }].compactMap(\.self)
+        let times =
+            pods.map { $0.end ?? $0.start }
+            + [stored.flatMap { Int64(String(decoding: $0, as: UTF8.self)) }].compactMap(\.self)
         open = pods.reduce(into: [:]) { if $1.end == nil { $0[$1.instance] = $1 } }
         (term, version, lastContact) = (new, nil, times.max())
     }
@@ -88,7 +90,8 @@ package actor PodWatcher {
 
     private func list(_ client: PodClient, on clock: JobClock) async throws {
         let start = clock.now()
-        var missing = Set(open.keys), token: String?
+        var missing = Set(open.keys)
+        var token: String?
         overflow = nil
         for _ in 0..<PodWatcher.pagesMax {
             let page = try await client.list(continuing: token)
@@ -110,7 +113,9 @@ package actor PodWatcher {
     }
 
     private func apply(events: [JSONValue], now: Int64) async throws {
-        let pods = events.compactMap { Pod($0["object"] ?? .null, isDeleted: $0.text("type") == "DELETED", copying: copiedLabels) }
+        let pods = events.compactMap {
+            Pod($0["object"] ?? .null, isDeleted: $0.text("type") == "DELETED", copying: copiedLabels)
+        }
         // Each depends on those before it.
         for pod in pods { try await apply([pod], now: now) }
         version = events.last?["object"]?["metadata"]?.text("resourceVersion") ?? version
@@ -119,7 +124,8 @@ package actor PodWatcher {
 
     /// - Parameter pods: different ones.
     private func apply(_ pods: [Pod], now: Int64) async throws {
-        let table = service.current.table, changes = pods.map { $0.changes(from: open[$0.uid], in: table, now: now) }
+        let table = service.current.table
+        let changes = pods.map { $0.changes(from: open[$0.uid], in: table, now: now) }
         let ended = changes.compactMap(\.ended)
         do {
             try await insert(ended + changes.compactMap(\.open).filter { $0 !== open[$0.instance] })

@@ -1,6 +1,6 @@
-// Stores the table as a log of changes in numbered pages, where a later page overrides an earlier one. A `RecordStore` would rewrite a
-// page for each changed record, and hold all records a second time as JSON. Compaction appends what is still valid of the oldest pages,
-// and then deletes them.
+// Stores the table as a log of changes in numbered pages, where a later page overrides an earlier one. A `RecordStore`
+// would rewrite a page for each changed record, and hold all records a second time as JSON. Compaction appends what is
+// still valid of the oldest pages, and then deletes them.
 
 internal import Bytes
 internal import JSON
@@ -35,9 +35,11 @@ actor WorkloadJournal {
     private var hasMarker = false
 
     private static let prefix = "workloads-"
-    /// Written after the first pages and never deleted. Without it the store has lost its data, or has never had all of it.
+    /// Written after the first pages and never deleted. Without it the store has lost its data, or has never had all of
+    /// it.
     private static let markerKey = prefix + "marker"
-    /// By `Workload.byteCount`, which is more than half the size of the JSON. Only a small page is rewritten to add entries.
+    /// By `Workload.byteCount`, which is more than half the size of the JSON. Only a small page is rewritten to add
+    /// entries.
     private static let pageBytesMax = 450_000, rewrittenBytesMax = 64_000
 
     init(_ backend: RecordBackend, forShrinking shrinkingBackend: RecordBackend) {
@@ -63,20 +65,27 @@ actor WorkloadJournal {
                     page.entries.append((member.name, workload))
                     page.byteCount += Self.byteCount(member.name, workload)
                 }
-                for (id, workload) in page.entries { if let workload { table.insert(workload) } else { table.remove(id) } }
+                for (id, workload) in page.entries {
+                    if let workload { table.insert(workload) } else { table.remove(id) }
+                }
                 pages.append(page)
             } catch {
                 logger.error(
-                    "Skipped unreadable workloads; they remain in the store", metadata: ["key": "\(key(number))", "error": "\(error)"])
+                    "Skipped unreadable workloads; they remain in the store",
+                    metadata: ["key": "\(key(number))", "error": "\(error)"])
                 isComplete = false
             }
         }
         storedByteCount = table.byteCount
         guard !numbers.isEmpty else { return (retained, true) }
         guard !hasMarker else { return (table, isComplete) }
-        logger.error("The store may have lost workloads; storing those in memory again", metadata: ["count": "\(retained.count)"])
+        logger.error(
+            "The store may have lost workloads; storing those in memory again", metadata: ["count": "\(retained.count)"]
+        )
         var merged = retained
-        for (id, workload) in pages.flatMap(\.entries) { if let workload { merged.insert(workload) } else { merged.remove(id) } }
+        for (id, workload) in pages.flatMap(\.entries) {
+            if let workload { merged.insert(workload) } else { merged.remove(id) }
+        }
         return (merged, false)
     }
 
@@ -111,7 +120,9 @@ actor WorkloadJournal {
 
     private func append(_ id: String, _ workload: Workload?) {
         let byteCount = Self.byteCount(id, workload)
-        let hasRoom = pages.last.map { $0.byteCount + byteCount <= ($0.isWritten ? Self.rewrittenBytesMax : Self.pageBytesMax) } ?? false
+        let hasRoom =
+            pages.last.map { $0.byteCount + byteCount <= ($0.isWritten ? Self.rewrittenBytesMax : Self.pageBytesMax) }
+            ?? false
         if !hasRoom || !ownsLastPage {
             pages.append(Page(number: nextNumber))
             nextNumber += 1
@@ -140,7 +151,9 @@ actor WorkloadJournal {
     private func writePages(to backend: RecordBackend) async throws {
         for index in pages.indices where !pages[index].isWritten {
             try Task.checkCancellation()
-            let records = pages[index].entries.reduce(into: JSONObject()) { $0.set($1.id, $1.workload?.record ?? .null) }
+            let records = pages[index].entries.reduce(into: JSONObject()) {
+                $0.set($1.id, $1.workload?.record ?? .null)
+            }
             try await backend.writePage(records, key: key(pages[index].number))
             pages[index].isWritten = true
         }
@@ -152,5 +165,7 @@ actor WorkloadJournal {
 
     private func key(_ number: Int) -> String { Self.prefix + String(number) }
 
-    private static func byteCount(_ id: String, _ workload: Workload?) -> Int { workload?.byteCount ?? 64 + id.utf8.count }
+    private static func byteCount(_ id: String, _ workload: Workload?) -> Int {
+        workload?.byteCount ?? 64 + id.utf8.count
+    }
 }

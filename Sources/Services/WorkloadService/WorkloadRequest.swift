@@ -34,22 +34,34 @@ package struct WorkloadRequest: Sendable {
 
     /// - Parameter name: nil if the body has it.
     package init(_ body: JSONValue, name: String? = nil) throws {
-        guard let object = body.object else { throw WorkloadError(.invalid, "expected a workload as an object, found \(body.kind)") }
+        guard let object = body.object else {
+            throw WorkloadError(.invalid, "expected a workload as an object, found \(body.kind)")
+        }
         self.name = name ?? body.text("name") ?? ""
         _ = try text(.string(self.name), "name")
         if let unknown = object.members.first(where: { !WorkloadRequest.members.contains($0.name) }) {
-            throw invalid("unknown member \(JSONValue.excerpt(of: unknown.name)); valid members: addresses, hosts, start, end, labels")
+            throw invalid(
+                """
+                unknown member \(JSONValue.excerpt(of: unknown.name)); valid members: addresses, hosts, start, end, \
+                labels
+                """
+            )
         }
         (start, end) = (try time(body["start"], "start"), try time(body["end"], "end"))
         hosts = try texts(body["hosts"], "hosts")
         addresses = try texts(body["addresses"], "addresses")?.map { text in
-            guard let prefix = AddressPrefix(text) else { throw invalid("\(JSONValue.excerpt(of: text)) is not an IP address or prefix") }
+            guard let prefix = AddressPrefix(text) else {
+                throw invalid("\(JSONValue.excerpt(of: text)) is not an IP address or prefix")
+            }
             return prefix
         }
         labels = try body["labels"].map(parseLabels)
         // A short list cannot reach the limit, even if every byte is escaped.
         let isLong = (addresses?.count ?? 0) + (hosts?.count ?? 0) > 500
-        if isLong, JSONValue.array([body["addresses"] ?? .null, body["hosts"] ?? .null]).bytes(indent: 0).count > Self.listBytesMax {
+        if isLong,
+            JSONValue.array([body["addresses"] ?? .null, body["hosts"] ?? .null]).bytes(indent: 0).count
+                > Self.listBytesMax
+        {
             throw invalid("addresses and hosts exceed \(WorkloadRequest.listBytesMax) bytes; use prefixes")
         }
     }
@@ -63,24 +75,35 @@ package struct WorkloadRequest: Sendable {
             for key in Set([request.name] + hosts + (request.addresses ?? []).map(\.description)) {
                 counts[key, default: 0] += 1
                 guard counts[key, default: 0] <= repetitionsMax else {
-                    throw request.invalid("more than \(repetitionsMax) assignments of \(JSONValue.excerpt(of: key)) in one request")
+                    throw request.invalid(
+                        "more than \(repetitionsMax) assignments of \(JSONValue.excerpt(of: key)) in one request")
                 }
             }
             return request
         }
     }
 
-    /// A name has one assignment at a time: the new one ends that in which it starts, and replaces those that start during it.
+    /// A name has one assignment at a time: the new one ends that in which it starts, and replaces those that start
+    /// during it.
     package func apply(to table: inout WorkloadTable, now: Int64) throws {
         guard let new = try resolved(in: table, now: now) else { return }
         guard !new.addresses.isEmpty || !new.hosts.isEmpty else { throw invalid("addresses or hosts are required") }
         guard new.start < new.end ?? .max else {
-            throw invalid("end must be after start, which is \(new.start / Workload.millisecond)\(start == nil ? " by default" : "")")
+            throw invalid(
+                """
+                end must be after start, which is \
+                \(new.start / Workload.millisecond)\(start == nil ? " by default" : "")
+                """
+            )
         }
-        if let earlier = table.timeline(ofName: name).latest(startingBefore: new.start), table.effectiveEnd(of: earlier) > new.start {
+        if let earlier = table.timeline(ofName: name).latest(startingBefore: new.start),
+            table.effectiveEnd(of: earlier) > new.start
+        {
             table.insert(earlier.ending(at: new.start))
         }
-        for replaced in table.timeline(ofName: name).starting(in: new.start + 1..<(new.end ?? .max)) { table.remove(replaced.id) }
+        for replaced in table.timeline(ofName: name).starting(in: new.start + 1..<(new.end ?? .max)) {
+            table.remove(replaced.id)
+        }
         table.insert(new)
     }
 
@@ -90,26 +113,32 @@ package struct WorkloadRequest: Sendable {
         let known = start.map { timeline.starting(in: $0..<$0 + 1).first } ?? timeline.latest()
         guard let known else { return workload(start: start ?? now) }
         let hasSameLists = Set(addresses ?? []) == Set(known.addresses) && Set(hosts ?? []) == Set(known.hosts)
-        let isSame = hasSameLists && labels ?? [:] == known.labels, continues = isSame && table.effectiveEnd(of: known) > now
+        let isSame = hasSameLists && labels ?? [:] == known.labels
+        let continues = isSame && table.effectiveEnd(of: known) > now
         guard let end else {
             if let start { return isSame ? nil : workload(start: start) }
             return workload(start: continues && !table.isSuperseded(known, at: now) ? known.start : now)
         }
         let extendsEnded = known.end.map { $0 <= now && $0 < end } ?? false
         if addresses == nil, hosts == nil {
-            guard start != nil || !extendsEnded else { throw invalid("it has already ended; to extend it, specify its start too") }
+            guard start != nil || !extendsEnded else {
+                throw invalid("it has already ended; to extend it, specify its start too")
+            }
             return Workload(
-                name: name, start: known.start, end: end, addresses: known.addresses, hosts: known.hosts, labels: labels ?? known.labels)
+                name: name, start: known.start, end: end, addresses: known.addresses, hosts: known.hosts,
+                labels: labels ?? known.labels)
         }
         // A client that adds the end to its request means the same assignment.
         let endsKnown = end <= now && hasSameLists && !extendsEnded
         return workload(start: start ?? (continues || endsKnown ? known.start : now))
     }
 
-    fileprivate func workload(start: Int64, source: Workload.Source = .api, instance: String = "", isEndInferred: Bool = false) -> Workload
-    {
+    fileprivate func workload(
+        start: Int64, source: Workload.Source = .api, instance: String = "", isEndInferred: Bool = false
+    ) -> Workload {
         Workload(
-            name: name, source: source, instance: instance, start: start, end: end, addresses: addresses ?? [], hosts: hosts ?? [],
+            name: name, source: source, instance: instance, start: start, end: end, addresses: addresses ?? [],
+            hosts: hosts ?? [],
             labels: labels ?? [:], isEndInferred: isEndInferred)
     }
 
@@ -127,14 +156,17 @@ package struct WorkloadRequest: Sendable {
 
     private func text(_ value: JSONValue, _ member: String) throws -> String {
         guard case .string(let text) = value, WorkloadRequest.isValid(text: text) else {
-            throw invalid("\(member): expected a string of 1 to \(WorkloadRequest.textBytesMax) bytes without control characters")
+            throw invalid(
+                "\(member): expected a string of 1 to \(WorkloadRequest.textBytesMax) bytes without control characters")
         }
         return text
     }
 
     private func texts(_ value: JSONValue?, _ member: String) throws -> [String]? {
         guard let value else { return nil }
-        guard case .array(let elements) = value else { throw invalid("\(member): expected an array, found \(value.kind)") }
+        guard case .array(let elements) = value else {
+            throw invalid("\(member): expected an array, found \(value.kind)")
+        }
         var seen: Set<String> = []
         return try elements.map { try text($0, member) }.filter { seen.insert($0).inserted }
     }
@@ -166,7 +198,10 @@ extension Workload {
         object.set("source", .string(source.rawValue))
         object.set("start", .number(Double(start / Workload.millisecond)))
         if let end { object.set("end", .number(Double(end / Workload.millisecond))) }
-        object.set("labels", .object(labels.ordered { $0.key < $1.key }.reduce(into: JSONObject()) { $0.set($1.key, .string($1.value)) }))
+        object.set(
+            "labels",
+            .object(labels.ordered { $0.key < $1.key }.reduce(into: JSONObject()) { $0.set($1.key, .string($1.value)) })
+        )
         return object
     }
 
@@ -185,12 +220,14 @@ extension Workload {
     }
 
     static func restored(from record: JSONValue) throws -> Workload {
-        let request = try WorkloadRequest(record.object.map { .object($0.without("instance").without("endInferred")) } ?? record)
+        let request = try WorkloadRequest(
+            record.object.map { .object($0.without("instance").without("endInferred")) } ?? record)
         guard let start = request.start, let source = record.text("source").flatMap(Source.init(rawValue:)) else {
             throw WorkloadError(.invalid, "a workload has no start or source")
         }
         return request.workload(
-            start: start, source: source, instance: record.text("instance") ?? "", isEndInferred: record["endInferred"] == .bool(true))
+            start: start, source: source, instance: record.text("instance") ?? "",
+            isEndInferred: record["endInferred"] == .bool(true))
     }
 }
 

@@ -1,4 +1,5 @@
-// Owns the table of workloads on a single server or the leading coordinator: applies changes, stores them, and sends them to the workers.
+// Owns the table of workloads on a single server or the leading coordinator: applies changes, stores them, and sends
+// them to the workers.
 
 internal import Bytes
 package import Clocks
@@ -30,7 +31,8 @@ package actor WorkloadService: PersistentService {
     /// Numbers of changes: applied, stored, and confirmed on each worker's stream.
     private var version = 0, storedVersion = 0, confirmed: [ObjectIdentifier: Int] = [:]
     private var isStopped = false
-    /// After a failed eviction: how much it could have freed, and until when that is assumed without reading all assignments again.
+    /// After a failed eviction: how much it could have freed, and until when that is assumed without reading all
+    /// assignments again.
     private var evictable: (byteCount: Int, until: ContinuousClock.Instant)?
     private let changes = ChangeSignal(), confirmations = ChangeSignal()
 
@@ -127,10 +129,12 @@ package actor WorkloadService: PersistentService {
 
     // MARK: Replication
 
-    /// Sends a worker the table, and then its changes until the leader term ends. A slow worker gets fewer, larger updates.
+    /// Sends a worker the table, and then its changes until the leader term ends. A slow worker gets fewer, larger
+    /// updates.
     package func replicate(on stream: MessageStream) async throws {
         stream.accept()
-        let term = try await load(), id = ObjectIdentifier(stream)
+        let term = try await load()
+        let id = ObjectIdentifier(stream)
         defer {
             confirmed[id] = nil
             confirmations.notify()
@@ -138,7 +142,8 @@ package actor WorkloadService: PersistentService {
         var sent = WorkloadTable()
         confirmed[id] = 0
         while persistence.term == term, !Task.isCancelled {
-            let table = current.table, sending = version
+            let table = current.table
+            let sending = version
             guard try await WorkloadService.send(table, since: sent, on: stream) else { return }
             (sent, confirmed[id]) = (table, sending)
             confirmations.notify()
@@ -148,7 +153,9 @@ package actor WorkloadService: PersistentService {
     }
 
     /// - Returns: whether the worker has confirmed it.
-    private static func send(_ table: WorkloadTable, since old: WorkloadTable, on stream: MessageStream) async throws -> Bool {
+    private static func send(_ table: WorkloadTable, since old: WorkloadTable, on stream: MessageStream) async throws
+        -> Bool
+    {
         for message in WorkloadUpdate.messages(from: old, to: table) { try await stream.send(message, compress: true) }
         return try await stream.receive(Bool.self) != nil
     }
@@ -156,7 +163,9 @@ package actor WorkloadService: PersistentService {
     // MARK: Retention
 
     /// - Parameter historyStart: the oldest time of the history, whose assignments are retained too.
-    package nonisolated func retentionJob(_ retention: Duration, historyStart: @escaping @Sendable () async throws -> Int64?) -> Job {
+    package nonisolated func retentionJob(
+        _ retention: Duration, historyStart: @escaping @Sendable () async throws -> Int64?
+    ) -> Job {
         Job("workload-retention", every: min(retention, .seconds(600)), .leaderOnly) { clock in
             // A machine may boot with a clock that is ahead.
             let clockGrace = min(retention, .seconds(3600))
@@ -170,8 +179,11 @@ package actor WorkloadService: PersistentService {
 
     /// Frees a tenth more than necessary, because this reads all assignments.
     private func makeRoom(in table: inout WorkloadTable) throws {
-        let count = table.count, byteCount = table.byteCount, start = ContinuousClock.now
-        let full = WorkloadError(.full, "the active workloads would exceed \(status.bytesMax) bytes: end some, or raise --workloads-memory")
+        let count = table.count
+        let byteCount = table.byteCount
+        let start = ContinuousClock.now
+        let full = WorkloadError(
+            .full, "the active workloads would exceed \(status.bytesMax) bytes: end some, or raise --workloads-memory")
         if let evictable, start < evictable.until, byteCount - evictable.byteCount > status.bytesMax { throw full }
         table.removeEnded(before: clock.dataTime(), downTo: status.bytesMax / 10 * 9)
         guard table.byteCount <= status.bytesMax else {
@@ -180,7 +192,9 @@ package actor WorkloadService: PersistentService {
         }
         evictable = nil
         status.evicted += count - table.count
-        logger.warning("Evicted the oldest ended workloads: raise --workloads-memory", metadata: ["count": "\(count - table.count)"])
+        logger.warning(
+            "Evicted the oldest ended workloads: raise --workloads-memory",
+            metadata: ["count": "\(count - table.count)"])
     }
 }
 

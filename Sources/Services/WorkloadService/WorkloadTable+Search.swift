@@ -10,13 +10,15 @@ extension WorkloadTable {
         return isSorted ? found.ordered { ($1.start, $0.name, $0.instance) < ($0.start, $1.name, $1.instance) } : found
     }
 
-    /// Matches the assignments that include an IP address, or that have a text in their name, a host or a label's value.
+    /// Matches the assignments that include an IP address, or that have a text in their name, a host or a label's
+    /// value.
     package func matcher(for search: String) -> (Workload) -> Bool {
         if let address = IPAddress(search) {
             let adapters = timeline(ofAdapter: address).starting(in: 0..<Int64.max).suffix(100)
             return { workload in
                 workload.addresses.contains { AddressPrefix(address, length: $0.length) == $0 }
-                    || !workload.hosts.isEmpty && adapters.contains { owner(of: address, at: max($0.start, workload.start)) === workload }
+                    || !workload.hosts.isEmpty
+                        && adapters.contains { owner(of: address, at: max($0.start, workload.start)) === workload }
             }
         }
         let wanted = Array(search.lowercased().utf8)

@@ -1,5 +1,6 @@
-// A dictionary whose copies share structure: a hash trie of immutable nodes. `Dictionary` copies all entries at the first change after a
-// snapshot; here a change copies one path, and comparing two versions skips everything that they share.
+// A dictionary whose copies share structure: a hash trie of immutable nodes. `Dictionary` copies all entries at the
+// first change after a snapshot; here a change copies one path, and comparing two versions skips everything that they
+// share.
 
 package struct PersistentDictionary<Key: Hashable & Sendable, Value: Sendable>: Sendable {
     private final class Node: Sendable {
@@ -47,7 +48,9 @@ package struct PersistentDictionary<Key: Hashable & Sendable, Value: Sendable>: 
         func collectChanges(since old: Node, into keys: inout [Key]) where Value: Equatable {
             guard self !== old else { return }
             guard children.isEmpty || old.children.isEmpty else {
-                for index in children.indices { children[index].collectChanges(since: old.children[index], into: &keys) }
+                for index in children.indices {
+                    children[index].collectChanges(since: old.children[index], into: &keys)
+                }
                 return
             }
             let (new, old) = (flattened, old.flattened)
@@ -63,7 +66,8 @@ package struct PersistentDictionary<Key: Hashable & Sendable, Value: Sendable>: 
 
     package subscript(key: Key) -> Value? {
         get {
-            var node = root, hash = key.hashValue
+            var node = root
+            var hash = key.hashValue
             while !node.children.isEmpty { (node, hash) = (node.children[hash & 15], hash >> 4) }
             return node.entries[key]
         }
@@ -94,11 +98,14 @@ extension PersistentDictionary: ExpressibleByDictionaryLiteral {
 }
 
 extension PersistentDictionary: Sequence {
-    package func makeIterator() -> IndexingIterator<[(key: Key, value: Value)]> { collect { (key: $0, value: $1) }.makeIterator() }
+    package func makeIterator() -> IndexingIterator<[(key: Key, value: Value)]> {
+        collect { (key: $0, value: $1) }.makeIterator()
+    }
 }
 
 extension PersistentDictionary: Equatable where Value: Equatable {
-    /// The keys that were added, removed or changed. Complexity: proportional to their number if one is derived from the other.
+    /// The keys that were added, removed or changed. Complexity: proportional to their number if one is derived from
+    /// the other.
     package func changedKeys(since old: Self) -> [Key] {
         var keys: [Key] = []
         root.collectChanges(since: old.root, into: &keys)

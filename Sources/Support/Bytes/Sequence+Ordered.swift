@@ -1,5 +1,6 @@
-// Sorting that is compiled once. The optimiser makes a copy of the standard library's merge sort for each call of `sorted`, which
-// takes it a third of a second. That pays where flows or values are sorted by the ten thousand; all other places share this one.
+// Sorting that is compiled once. The optimiser makes a copy of the standard library's merge sort for each call of
+// `sorted`, which takes it a third of a second. That pays where flows or values are sorted by the ten thousand; all
+// other places share this one.
 
 extension Sequence {
     /// The same as `sorted(by:)`: equal elements keep their order. Each comparison costs a call.

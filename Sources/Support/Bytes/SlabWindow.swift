@@ -1,7 +1,8 @@
-// Consecutive elements of a slab, for tight loops. After every store the compiler reloads the address and the count of a slab that
-// belongs to an object, and checks the index again; a window stays in a register and needs no check.
+// Consecutive elements of a slab, for tight loops. After every store the compiler reloads the address and the count of
+// a slab that belongs to an object, and checks the index again; a window stays in a register and needs no check.
 
-/// Valid until its slab grows or is destroyed. `count` is a power of two, and indices are taken modulo `count`, so none is outside.
+/// Valid until its slab grows or is destroyed. `count` is a power of two, and indices are taken modulo `count`, so none
+/// is outside.
 @safe
 public struct SlabWindow<let count: Int, Element: BitwiseCopyable>: BitwiseCopyable {
     @usableFromInline let start: UnsafeMutablePointer<Element>

@@ -1,10 +1,11 @@
-// References without reference counting. Counting would mean two atomic writes per sample to memory that is rarely in the
-// cache, or that all threads share, for objects that somebody else keeps alive anyway while a datagram is processed.
+// References without reference counting. Counting would mean two atomic writes per sample to memory that is rarely in
+// the cache, or that all threads share, for objects that somebody else keeps alive anyway while a datagram is
+// processed.
 
 public import CPrefetch
 
-/// A reference that does not keep its object alive. While it is used, a counted reference must exist in a place that nothing
-/// changes meanwhile.
+/// A reference that does not keep its object alive. While it is used, a counted reference must exist in a place that
+/// nothing changes meanwhile.
 @safe
 public struct Uncounted<Object: AnyObject>: BitwiseCopyable, Equatable {
     @usableFromInline let reference: Unmanaged<Object>
@@ -15,7 +16,9 @@ public struct Uncounted<Object: AnyObject>: BitwiseCopyable, Equatable {
 
     /// Whether it is the same object.
     @inlinable
-    public static func == (a: Uncounted, b: Uncounted) -> Bool { unsafe a.reference.toOpaque() == b.reference.toOpaque() }
+    public static func == (a: Uncounted, b: Uncounted) -> Bool {
+        unsafe a.reference.toOpaque() == b.reference.toOpaque()
+    }
 
     /// Calls `body` with the object, without changing its reference count.
     @inlinable

@@ -1,4 +1,5 @@
-// Lets tasks wait for a condition without polling. Whoever changes the state that conditions read calls `notify` afterwards.
+// Lets tasks wait for a condition without polling. Whoever changes the state that conditions read calls `notify`
+// afterwards.
 
 internal import Synchronization
 

@@ -1,4 +1,5 @@
-// The clock of the control plane. It is passed in, so that the same code runs live, on a capture's time, and in simulated time.
+// The clock of the control plane. It is passed in, so that the same code runs live, on a capture's time, and in
+// simulated time.
 
 package struct JobClock: Sendable {
     /// Wall-clock time, for what outlives the process or leaves it. Unit: nanoseconds since the Unix epoch.
@@ -9,8 +10,8 @@ package struct JobClock: Sendable {
     package let elapsed: @Sendable () -> Duration
     /// Returns early when the task is cancelled.
     package let sleep: @Sendable (Duration) async -> Void
-    /// Whether the data waits for the running job. The job should then wait for its own effects too, so that results do not depend on
-    /// the pace.
+    /// Whether the data waits for the running job. The job should then wait for its own effects too, so that results do
+    /// not depend on the pace.
     package private(set) var isStepped = false
 
     package init(
@@ -23,7 +24,8 @@ package struct JobClock: Sendable {
         dataTime = now
     }
 
-    package static let machine = JobClock(elapsed: { .nanoseconds(monotonicNow) }, sleep: { try? await Task.sleep(for: $0) })
+    package static let machine = JobClock(
+        elapsed: { .nanoseconds(monotonicNow) }, sleep: { try? await Task.sleep(for: $0) })
 
     /// This clock with the data time of the sources.
     package func following(_ sources: StateClock) -> JobClock {
@@ -40,9 +42,10 @@ package struct JobClock: Sendable {
         return clock
     }
 
-    /// Runs `body` after each pause until the task is cancelled. This is for timers that end with a connection or a leader term; a
-    /// `Supervisor` runs the others.
-    package func every(_ pause: Duration, isolation: isolated (any Actor)? = #isolation, _ body: () async -> Void) async {
+    /// Runs `body` after each pause until the task is cancelled. This is for timers that end with a connection or a
+    /// leader term; a `Supervisor` runs the others.
+    package func every(_ pause: Duration, isolation: isolated (any Actor)? = #isolation, _ body: () async -> Void) async
+    {
         while true {
             await sleep(pause)
             guard !Task.isCancelled else { return }

@@ -1,6 +1,7 @@
-// The clock with which datagrams are stamped and queries are asked. It follows the machine's clock, and at nodes of a cluster that of the
-// leading coordinator, but hardly ever jumps: when one of them is set, this clock runs a little faster or slower until it agrees. Otherwise
-// values would seem to come from the future or to be old, and rates would be wrong, until the difference has passed.
+// The clock with which datagrams are stamped and queries are asked. It follows the machine's clock, and at nodes of a
+// cluster that of the leading coordinator, but hardly ever jumps: when one of them is set, this clock runs a little
+// faster or slower until it agrees. Otherwise values would seem to come from the future or to be old, and rates would
+// be wrong, until the difference has passed.
 
 internal import CSocket
 internal import Synchronization
@@ -9,8 +10,8 @@ internal import Synchronization
 package struct SteadyTime: Sendable {
     /// The clock's seconds are wrong by at most a fiftieth. One that was wrong by a minute is right after 50 minutes.
     package static let slewParts: Int64 = 50
-    /// From this difference on the clock does jump: nobody can wait for it, and shards begin anew (`Shard.latenessMax`).
-    /// Unit: nanoseconds.
+    /// From this difference on the clock does jump: nobody can wait for it, and shards begin anew
+    /// (`Shard.latenessMax`). Unit: nanoseconds.
     package static let jump: Int64 = 600_000_000_000
     /// The machine's clock is right if it agrees with the leader's up to this difference. Unit: nanoseconds.
     package static let tolerance: Int64 = 250_000_000
@@ -29,7 +30,8 @@ package struct SteadyTime: Sendable {
     ///   - steady: time since the machine's start.
     ///   - machine: the machine's clock.
     package mutating func now(steady: Int64, machine: Int64) -> Int64 {
-        let wanted = leader ?? machine - steady, known = offset ?? wanted
+        let wanted = leader ?? machine - steady
+        let known = offset ?? wanted
         let most = max(0, steady - last) / SteadyTime.slewParts
         let isFar = abs(wanted - known) >= SteadyTime.jump
         let next = isFar ? wanted : known + min(max(wanted - known, -most), most)
@@ -71,7 +73,9 @@ package enum SteadyClock {
     package static func follow(leader: Int64, readBetween begin: Int64, and end: Int64) {
         let uncertainty = max(0, end - begin) / 2
         time.withLock {
-            $0.follow(leader: leader - begin - uncertainty, uncertainty: uncertainty, machine: csocket_now_ns() - csocket_boot_ns())
+            $0.follow(
+                leader: leader - begin - uncertainty, uncertainty: uncertainty,
+                machine: csocket_now_ns() - csocket_boot_ns())
         }
     }
 

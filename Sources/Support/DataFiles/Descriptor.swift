@@ -130,7 +130,8 @@ package final class Descriptor: Sendable {
         return (bytes(status.f_bavail), max(0, bytes(status.f_blocks) - bytes(status.f_bfree)) + bytes(status.f_bavail))
     }
 
-    /// Tries to lock the file; false when another process has the lock. Also true where the file system does not support locks.
+    /// Tries to lock the file; false when another process has the lock. Also true where the file system does not
+    /// support locks.
     func tryLock() -> Bool { flock(number, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK }
 
     /// Locks the file; false when another process has the lock. Throws where the file system does not support locks.

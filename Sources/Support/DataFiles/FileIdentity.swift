@@ -2,8 +2,8 @@
 
 internal import Glibc
 
-/// Identifies the current content of a path without reading it. Replacing a file by renaming, or rewriting it in place, changes
-/// at least one part of this.
+/// Identifies the current content of a path without reading it. Replacing a file by renaming, or rewriting it in place,
+/// changes at least one part of this.
 package struct FileIdentity: Hashable, Sendable {
     private let device: UInt64
     private let inode: UInt64

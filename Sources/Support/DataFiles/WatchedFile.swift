@@ -19,7 +19,8 @@ package final class WatchedFile<Value: Sendable>: Sendable {
     /// Throws if the file cannot be used now.
     /// - Parameter onReload: called once for each later change. After a failure the previous value stays in use.
     package init(
-        path: String, sizeMax: Int, parse: @escaping Parser, onReload: @escaping @Sendable (_ failure: UnusableFile?) -> Void
+        path: String, sizeMax: Int, parse: @escaping Parser,
+        onReload: @escaping @Sendable (_ failure: UnusableFile?) -> Void
     ) throws(UnusableFile) {
         self.path = path
         self.sizeMax = sizeMax
@@ -46,7 +47,8 @@ package final class WatchedFile<Value: Sendable>: Sendable {
         }
     }
 
-    private static func read(_ path: String, _ sizeMax: Int, _ parse: Parser, waits: Bool) throws(UnusableFile) -> Value {
+    private static func read(_ path: String, _ sizeMax: Int, _ parse: Parser, waits: Bool) throws(UnusableFile) -> Value
+    {
         do {
             let bytes = try Descriptor.file(path: path, waits: waits).readAll(sizeMax: sizeMax)
             guard bytes.count <= sizeMax else { throw UnusableFile(description: "the file exceeds \(sizeMax) bytes") }

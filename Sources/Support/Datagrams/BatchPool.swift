@@ -2,8 +2,8 @@
 
 internal import Synchronization
 
-/// A limited number of batches. When all are in use, sources wait: so the pool limits the queue between a source and the
-/// owners, and the kernel counts what it then drops.
+/// A limited number of batches. When all are in use, sources wait: so the pool limits the queue between a source and
+/// the owners, and the kernel counts what it then drops.
 package final class BatchPool: Sendable {
     private let batches = Mutex(State())
     private let available = Semaphore()
@@ -52,7 +52,9 @@ package final class BatchPool: Sendable {
     }
 
     /// Whether fewer than half of the batches are in use, so that the rest can absorb a burst.
-    package func hasSpare(inUseMax: Int = .max) -> Bool { batches.withLock { $0.made - $0.free.count < min(limit, inUseMax) / 2 } }
+    package func hasSpare(inUseMax: Int = .max) -> Bool {
+        batches.withLock { $0.made - $0.free.count < min(limit, inUseMax) / 2 }
+    }
 
     /// Returns the memory of batches that have not been used since the last call to the kernel.
     package func releaseUnused() {
@@ -72,7 +74,9 @@ package final class BatchPool: Sendable {
 
     private func free(_ state: inout State) -> DatagramBatch? {
         if let batch = state.free.popLast() {
-            (state.released, state.unused) = (min(state.released, state.free.count), min(state.unused, state.free.count))
+            (state.released, state.unused) = (
+                min(state.released, state.free.count), min(state.unused, state.free.count)
+            )
             return batch
         }
         guard state.made < limit else { return nil }

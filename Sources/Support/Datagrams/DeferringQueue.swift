@@ -12,7 +12,8 @@ package final class DeferringQueue<Job: Sendable>: Sendable {
         var jobs: [Job] = []
         /// Whether a job must not be deferred; then neither are those before it.
         var isUrgent = false, isClosed = false
-        /// By the monotonic clock. With a `ContinuousClock.Instant`, whose size is not fixed, each access would look up type metadata.
+        /// By the monotonic clock. With a `ContinuousClock.Instant`, whose size is not fixed, each access would look up
+        /// type metadata.
         var lastTaken: Duration?
         /// What the taking thread is waiting for; nil if it is running, or has been woken.
         var awaited: Awaited?
@@ -38,8 +39,8 @@ package final class DeferringQueue<Job: Sendable>: Sendable {
     package func close() { change { $0.isClosed = true } }
 
     /// Waits for jobs and removes them all. Must not be called from a task.
-    /// - Parameter interval: deferrable jobs wait until so much time has passed since jobs were last taken. A job after a silence
-    ///   therefore does not wait, and a thread that needs all this time for its jobs never rests.
+    /// - Parameter interval: deferrable jobs wait until so much time has passed since jobs were last taken. A job after
+    ///   a silence therefore does not wait, and a thread that needs all this time for its jobs never rests.
     package func take(interval: Duration) -> [Job]? {
         while true {
             switch nextStep(interval) {
@@ -76,7 +77,9 @@ package final class DeferringQueue<Job: Sendable>: Sendable {
     private func change(_ body: (inout State) -> Void) {
         let wakes = state.withLock { state in
             body(&state)
-            guard let awaited = state.awaited, awaited == .anyJob || state.isUrgent || state.isClosed else { return false }
+            guard let awaited = state.awaited, awaited == .anyJob || state.isUrgent || state.isClosed else {
+                return false
+            }
             state.awaited = nil
             return true
         }

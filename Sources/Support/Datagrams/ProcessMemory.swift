@@ -12,7 +12,8 @@ package enum ProcessMemory {
     /// Returns freed memory to the system.
     package static func release() { csocket_trim_memory() }
 
-    /// For a process that allocates and frees large buffers all the time: otherwise their pages are faulted in again and again.
+    /// For a process that allocates and frees large buffers all the time: otherwise their pages are faulted in again
+    /// and again.
     package static func retainFreed() { csocket_retain_memory(16 << 20) }
 
     /// For a thread that will allocate much memory in small pieces: saves a system call for each page.

@@ -1,5 +1,5 @@
-// JSON, written straight into the bytes that are sent. Answers run to megabytes, and their shapes are few and known, so no model of
-// the document is built in between.
+// JSON, written straight into the bytes that are sent. Answers run to megabytes, and their shapes are few and known, so
+// no model of the document is built in between.
 
 package struct JSONWriter: Sendable {
     /// Text written since the last ``take()``.
@@ -108,8 +108,8 @@ package struct JSONWriter: Sendable {
     package mutating func bool(_ value: Bool) { write(value ? "true" : "false") }
     package mutating func integer(_ value: some FixedWidthInteger) { raw(String(value)) }
 
-    /// Writes whole values without a fraction, others in the shortest form that reads back as the same number. JSON has no
-    /// infinity and no NaN: both become null.
+    /// Writes whole values without a fraction, others in the shortest form that reads back as the same number. JSON has
+    /// no infinity and no NaN: both become null.
     package mutating func number(_ value: Double) {
         guard value.isFinite else { return null() }
         if value == value.rounded(), abs(value) < 1e15 { return integer(Int64(value)) }
@@ -164,7 +164,8 @@ package struct JSONWriter: Sendable {
         if width < JSONWriter.emptyLine.count {
             bytes += JSONWriter.emptyLine[...width]
         } else {
-            bytes += JSONWriter.emptyLine + repeatElement(UInt8(ascii: " "), count: width + 1 - JSONWriter.emptyLine.count)
+            bytes +=
+                JSONWriter.emptyLine + repeatElement(UInt8(ascii: " "), count: width + 1 - JSONWriter.emptyLine.count)
         }
     }
 }

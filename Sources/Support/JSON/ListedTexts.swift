@@ -1,9 +1,9 @@
-// Counts the values in the lists of a document without parsing it: parsing millions of values takes seconds, which a document with
-// too many of them is not worth.
+// Counts the values in the lists of a document without parsing it: parsing millions of values takes seconds, which a
+// document with too many of them is not worth.
 
 extension RelaxedJSON {
-    /// Number of values in the lists of an object such as `{"a":["1","2"],"b":"3,4"}`, which has four. Any number for other
-    /// documents.
+    /// Number of values in the lists of an object such as `{"a":["1","2"],"b":"3,4"}`, which has four. Any number for
+    /// other documents.
     package static func listedCount(_ bytes: [UInt8]) -> Int {
         var census = ListCensus()
         for byte in bytes { census.take(byte) }
@@ -14,7 +14,8 @@ extension RelaxedJSON {
 private struct ListCensus {
     private enum Place {
         case plain
-        case text(quote: UInt8), escaped(quote: UInt8)
+        case text(quote: UInt8)
+        case escaped(quote: UInt8)
         case slash, line, block, blockStar
     }
 

@@ -1,7 +1,7 @@
 // Parses JSON as people and old scripts write it.
 //
-// Accepts everything in RFC 8259, and also names without quotes, single quotes, a comma after the last member, comments, and
-// Unicode spaces.
+// Accepts everything in RFC 8259, and also names without quotes, single quotes, a comma after the last member,
+// comments, and Unicode spaces.
 // Published clients send the first two; the others help when a file is edited by hand.
 
 internal import Bytes
@@ -10,15 +10,17 @@ package enum RelaxedJSON {
     /// Largest nesting depth of lists and objects. The parser calls itself once per level.
     package static let depthMax = 64
 
-    /// Largest number of values in a document, lists and objects included. Each takes some forty bytes, however short its text;
-    /// the largest definitions need fewer.
+    /// Largest number of values in a document, lists and objects included. Each takes some forty bytes, however short
+    /// its text; the largest definitions need fewer.
     package static let valuesMax = 5_000_000
 
     /// Largest length of a number in bytes. A double cannot represent more digits anyway.
     static let numberBytesMax = 1024
 
-    /// Parses a complete document of at most `sizeMax` bytes, in UTF-8 or UTF-16. Time and memory are linear in its size.
-    /// - Parameter warn: called for the first few names that an object has twice with different values. The last value is used.
+    /// Parses a complete document of at most `sizeMax` bytes, in UTF-8 or UTF-16. Time and memory are linear in its
+    /// size.
+    /// - Parameter warn: called for the first few names that an object has twice with different values. The last value
+    ///   is used.
     package static func parse(
         _ bytes: [UInt8], sizeMax: Int, valuesMax: Int = RelaxedJSON.valuesMax, warn: ((String) -> Void)? = nil
     ) throws(JSONSyntaxError) -> JSONValue {
@@ -27,14 +29,20 @@ package enum RelaxedJSON {
         }
         guard let bytes = utf8Text(bytes) else {
             throw JSONSyntaxError(
-                line: 1, column: 1, expected: "valid UTF-8 or UTF-16; the document starts as UTF-16 but is not valid UTF-16")
+                line: 1, column: 1,
+                expected: "valid UTF-8 or UTF-16; the document starts as UTF-16 but is not valid UTF-16")
         }
         var parser = JSONParser(bytes, valuesMax: valuesMax)
         do {
             let value = try parser.document()
             for (offset, name) in parser.duplicates {
                 let (line, column) = position(of: offset, in: bytes)
-                warn?("line \(line), column \(column): duplicate name \(JSONValue.excerpt(of: name)); only its last value is used")
+                warn?(
+                    """
+                    line \(line), column \(column): duplicate name \(JSONValue.excerpt(of: name)); only its last \
+                    value is used
+                    """
+                )
             }
             return value
         } catch {
@@ -45,7 +53,9 @@ package enum RelaxedJSON {
     /// Line and column of a byte, both from 1.
     fileprivate static func position(of offset: Int, in bytes: [UInt8]) -> (line: Int, column: Int) {
         // Append a character, so that the last line exists even if it is empty.
-        let before = lines(of: bytes.prefix(offset) + [UInt8(ascii: ".")]).reduce(into: (count: 0, last: ArraySlice<UInt8>())) {
+        let before = lines(of: bytes.prefix(offset) + [UInt8(ascii: ".")]).reduce(
+            into: (count: 0, last: ArraySlice<UInt8>())
+        ) {
             $0 = ($0.count + 1, $1)
         }
         // Bytes of the form 10xxxxxx continue a character (RFC 3629, section 3).
@@ -59,7 +69,8 @@ package enum RelaxedJSON {
         return value
     }
 
-    /// Whether a name without quotes may contain the byte: letters, digits, `_`, `$`, `-`, `.` and everything beyond ASCII.
+    /// Whether a name without quotes may contain the byte: letters, digits, `_`, `$`, `-`, `.` and everything beyond
+    /// ASCII.
     package static func isNameByte(_ byte: UInt8) -> Bool {
         switch byte {
         case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),

@@ -11,7 +11,9 @@ package final class ConnectedUDPSocket: Sendable {
         let opened = socket(peer.family, Int32(SOCK_DGRAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
         let isConnected =
             opened >= 0
-            && peer.bytes.withUnsafeBytes { connect(opened, $0.baseAddress?.assumingMemoryBound(to: sockaddr.self), socklen_t($0.count)) }
+            && peer.bytes.withUnsafeBytes {
+                connect(opened, $0.baseAddress?.assumingMemoryBound(to: sockaddr.self), socklen_t($0.count))
+            }
                 == 0
         guard isConnected else {
             let error = NetworkError(description: "cannot send to \(peer.text): \(SystemError.last.text)")
@@ -39,8 +41,11 @@ package final class ConnectedUDPSocket: Sendable {
         return bytes.withUnsafeBytes { Glibc.send(descriptor, $0.baseAddress, $0.count, flags) < 0 ? .last : nil }
     }
 
-    private func address(_ get: (Int32, UnsafeMutablePointer<sockaddr>?, UnsafeMutablePointer<socklen_t>?) -> Int32) -> IPAddress? {
-        var storage = sockaddr_storage(), size = socklen_t(MemoryLayout<sockaddr_storage>.size)
+    private func address(_ get: (Int32, UnsafeMutablePointer<sockaddr>?, UnsafeMutablePointer<socklen_t>?) -> Int32)
+        -> IPAddress?
+    {
+        var storage = sockaddr_storage()
+        var size = socklen_t(MemoryLayout<sockaddr_storage>.size)
         return withUnsafeMutablePointer(to: &storage) {
             $0.withMemoryRebound(to: sockaddr.self, capacity: 1) {
                 get(descriptor, $0, &size) == 0 ? ResolvedAddress($0, size: size).address : nil

@@ -20,8 +20,11 @@ package struct ResolvedAddress: Sendable {
     /// Blocks while a name server is queried.
     /// - Parameter allowsNames: false to accept only addresses, which never blocks.
     /// - Returns: at least one address, in the system's order of preference.
-    package static func all(of host: String, port: Int = 0, allowsNames: Bool = true) throws(NetworkError) -> [ResolvedAddress] {
-        var hints = addrinfo(), list: UnsafeMutablePointer<addrinfo>?
+    package static func all(of host: String, port: Int = 0, allowsNames: Bool = true) throws(NetworkError)
+        -> [ResolvedAddress]
+    {
+        var hints = addrinfo()
+        var list: UnsafeMutablePointer<addrinfo>?
         hints.ai_socktype = Int32(SOCK_DGRAM.rawValue)
         hints.ai_flags = AI_NUMERICSERV | (allowsNames ? 0 : AI_NUMERICHOST)
         let status = getaddrinfo(host, String(port), &hints, &list)
@@ -29,7 +32,9 @@ package struct ResolvedAddress: Sendable {
             throw NetworkError(description: "cannot resolve \(host): \(String(cString: gai_strerror(status)))")
         }
         defer { freeaddrinfo(list) }
-        return sequence(first: list) { $0.pointee.ai_next }.map { ResolvedAddress($0.pointee.ai_addr, size: $0.pointee.ai_addrlen) }
+        return sequence(first: list) { $0.pointee.ai_next }.map {
+            ResolvedAddress($0.pointee.ai_addr, size: $0.pointee.ai_addrlen)
+        }
     }
 
     /// For sFlow: not every agent or collector supports IPv6, and UDP does not report a mismatch.

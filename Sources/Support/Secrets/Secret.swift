@@ -19,20 +19,25 @@ package struct Secret: Sendable {
         guard let text = utf8Text(file) else { throw Malformed(description: "invalid UTF-16: save the file as UTF-8") }
         var secrets: [Secret] = []
         for (index, line) in lines(of: text).enumerated() {
-            let words = String(decoding: line, as: UTF8.self).unicodeScalars.split(whereSeparator: \.properties.isWhitespace)
+            let words = String(decoding: line, as: UTF8.self).unicodeScalars.split(
+                whereSeparator: \.properties.isWhitespace)
             guard let word = words.first else { continue }
             if let stray = words.count > 1 ? " " : word.first(where: { !(0x21...0x7E).contains($0.value) }) {
                 let what = stray == " " ? "a space" : "the character \(stray.escaped(asASCII: true))"
                 throw Malformed(description: "line \(index + 1) contains \(what); \(advice)")
             }
-            guard word.count >= lengthMin else { throw Malformed(description: "line \(index + 1) is too short; \(advice)") }
+            guard word.count >= lengthMin else {
+                throw Malformed(description: "line \(index + 1) is too short; \(advice)")
+            }
             secrets.append(Secret(text: String(word)))
         }
         guard !secrets.isEmpty else { throw Malformed(description: "the file is empty; \(advice)") }
         return secrets
     }
 
-    package func matches(_ candidate: some StringProtocol) -> Bool { isEqualInConstantTime(Array(text.utf8), Array(candidate.utf8)) }
+    package func matches(_ candidate: some StringProtocol) -> Bool {
+        isEqualInConstantTime(Array(text.utf8), Array(candidate.utf8))
+    }
 }
 
 /// Takes equally long for all inputs of one length, so that timing does not reveal a secret byte by byte.

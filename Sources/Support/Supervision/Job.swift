@@ -18,14 +18,18 @@ package struct Job: Sendable {
     package let options: Options
     /// The pause after a run; nil for a job that runs continuously.
     package var pause: (@Sendable (JobStatus) -> Duration)?
-    /// Called instead of a run while another coordinator leads, and between two leader terms. It discards the state of a term.
+    /// Called instead of a run while another coordinator leads, and between two leader terms. It discards the state of
+    /// a term.
     package var onStandby: @Sendable () async -> Void = {}
     /// Called after the last run. It waits for work that the runs have left in progress.
     package var onStop: @Sendable () async -> Void = {}
     package let run: @Sendable (JobClock) async throws -> Void
 
     /// A job that runs at the start and then after each pause, also if it has failed.
-    package init(_ name: String, every pause: Duration, _ options: Options = [], run: @escaping @Sendable (JobClock) async throws -> Void) {
+    package init(
+        _ name: String, every pause: Duration, _ options: Options = [],
+        run: @escaping @Sendable (JobClock) async throws -> Void
+    ) {
         self.name = name
         self.options = options
         self.pause = { _ in pause }

@@ -1,7 +1,7 @@
 // Runs expensive computations one at a time. Equal requests share one, and it is cancelled when nobody waits for it.
 //
-// A request never joins a computation that has begun, whose result might not reflect a change that the client has just made. So any
-// number of simultaneous equal requests cost two computations.
+// A request never joins a computation that has begun, whose result might not reflect a change that the client has just
+// made. So any number of simultaneous equal requests cost two computations.
 
 internal import Synchronization
 

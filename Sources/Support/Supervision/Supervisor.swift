@@ -1,7 +1,8 @@
 // Starts the background jobs of a process, restarts them, and stops them in reverse order.
 //
-// Live, each job has its own task, so a slow one delays no other. During a replay and in simulations, `step(to:)` runs the jobs that
-// follow the data instead: on the same schedule, but one after the other in the order of their start, so that results are reproducible.
+// Live, each job has its own task, so a slow one delays no other. During a replay and in simulations, `step(to:)` runs
+// the jobs that follow the data instead: on the same schedule, but one after the other in the order of their start, so
+// that results are reproducible.
 
 package import Clocks
 package import Logging
@@ -32,7 +33,9 @@ package final class Supervisor: Sendable {
     private static let backoffMin = Duration.seconds(1), backoffMax = Duration.seconds(60)
 
     /// - Parameter isStepping: whether the jobs that follow the data run only in `step(to:)`, until `endStepping()`.
-    package init(clock: JobClock = .machine, leader: LeaderStatus = .standalone, isStepping: Bool = false, logger: Logger) {
+    package init(
+        clock: JobClock = .machine, leader: LeaderStatus = .standalone, isStepping: Bool = false, logger: Logger
+    ) {
         self.clock = clock
         self.leader = leader
         self.logger = logger
@@ -46,7 +49,9 @@ package final class Supervisor: Sendable {
     package func start(_ jobs: [Job]) {
         state.withLock { state in
             guard !state.isStopping else { return }
-            state.entries += jobs.map { Entry(job: $0, status: JobStatus(name: $0.name, isLeaderOnly: $0.options.contains(.leaderOnly))) }
+            state.entries += jobs.map {
+                Entry(job: $0, status: JobStatus(name: $0.name, isLeaderOnly: $0.options.contains(.leaderOnly)))
+            }
             startTasks(&state)
         }
     }
@@ -57,9 +62,13 @@ package final class Supervisor: Sendable {
         let due = state.withLock { state in
             state.entries.indices.filter { index in
                 let entry = state.entries[index]
-                guard state.isStepping, !state.isStopping, entry.task == nil, let pause = entry.job.pause else { return false }
+                guard state.isStepping, !state.isStopping, entry.task == nil, let pause = entry.job.pause else {
+                    return false
+                }
                 // The time of a replay at its recorded pace follows the machine's clock when that is set back.
-                if let last = entry.lastStep, time >= last, time - last < pause(entry.status).nanoseconds { return false }
+                if let last = entry.lastStep, time >= last, time - last < pause(entry.status).nanoseconds {
+                    return false
+                }
                 state.entries[index].lastStep = time
                 return true
             }
@@ -100,8 +109,10 @@ package final class Supervisor: Sendable {
         var backoff = Duration.zero
         while !Task.isCancelled {
             await runOnce(index, on: clock)
-            let status = change(index) { $0.status }, wasStable = status.lastDuration ?? .zero >= Supervisor.backoffMax
-            backoff = wasStable ? Supervisor.backoffMin : min(max(backoff * 2, Supervisor.backoffMin), Supervisor.backoffMax)
+            let status = change(index) { $0.status }
+            let wasStable = status.lastDuration ?? .zero >= Supervisor.backoffMax
+            backoff =
+                wasStable ? Supervisor.backoffMin : min(max(backoff * 2, Supervisor.backoffMin), Supervisor.backoffMax)
             await clock.sleep(job.pause?(status) ?? backoff)
         }
     }
@@ -109,7 +120,8 @@ package final class Supervisor: Sendable {
     private func runOnce(_ index: Int, on clock: JobClock) async {
         let job = change(index) { $0.job }
         if job.options.contains(.leaderOnly), await !confirmLeadership(index, job) { return }
-        let begin = clock.elapsed(), now = clock.now()
+        let begin = clock.elapsed()
+        let now = clock.now()
         change(index) { entry in
             entry.status.state = .running
             entry.status.lastRun = now
@@ -139,7 +151,8 @@ package final class Supervisor: Sendable {
         }
     }
 
-    /// Another coordinator may have led between two runs, however short the pause, so a new term begins with the standby state too.
+    /// Another coordinator may have led between two runs, however short the pause, so a new term begins with the
+    /// standby state too.
     private func confirmLeadership(_ index: Int, _ job: Job) async -> Bool {
         let term = await leader.term()
         let previous = change(index) { entry in

@@ -6,11 +6,16 @@ extension Timestamp {
         let bytes = Array(text.uppercased().utf8)
         func matches(_ pattern: String, at start: Int) -> Bool {
             bytes.count >= start + pattern.utf8.count
-                && zip(bytes[start...], pattern.utf8).allSatisfy { $1 == UInt8(ascii: "0") ? (0x30...0x39).contains($0) : $0 == $1 }
+                && zip(bytes[start...], pattern.utf8).allSatisfy {
+                    $1 == UInt8(ascii: "0") ? (0x30...0x39).contains($0) : $0 == $1
+                }
         }
-        func number(at start: Int, _ count: Int = 2) -> Int64 { bytes[start..<start + count].reduce(0) { $0 * 10 + Int64($1 - 0x30) } }
+        func number(at start: Int, _ count: Int = 2) -> Int64 {
+            bytes[start..<start + count].reduce(0) { $0 * 10 + Int64($1 - 0x30) }
+        }
         guard matches("0000-00-00T00:00:00", at: 0) || matches("0000-00-00 00:00:00", at: 0) else { return nil }
-        var end = 19, milliseconds: Int64 = 0
+        var end = 19
+        var milliseconds: Int64 = 0
         if matches(".0", at: end) {
             end = bytes[20...].firstIndex { !(0x30...0x39).contains($0) } ?? bytes.count
             milliseconds = number(at: 20, min(3, end - 20)) * [100, 10, 1][min(3, end - 20) - 1]
@@ -22,8 +27,11 @@ extension Timestamp {
         } else if bytes.count != end + 1 || !matches("Z", at: end) {
             return nil
         }
-        let hour = number(at: 11), minute = number(at: 14), second = number(at: 17)
-        guard let days = days(year: number(at: 0, 4), month: number(at: 5), day: number(at: 8)), hour < 24, minute < 60, second <= 60
+        let hour = number(at: 11)
+        let minute = number(at: 14)
+        let second = number(at: 17)
+        guard let days = days(year: number(at: 0, 4), month: number(at: 5), day: number(at: 8)), hour < 24, minute < 60,
+            second <= 60
         else { return nil }
         let minutes: Int64 = (days * 24 + hour) * 60 + minute
         return (minutes * 60 + second - offset) * 1000 + milliseconds

@@ -1,4 +1,5 @@
-// Converts the first document of a YAML file to JSON. libyaml parses it; this file resolves scalars, aliases and merge keys.
+// Converts the first document of a YAML file to JSON. libyaml parses it; this file resolves scalars, aliases and merge
+// keys.
 
 internal import CYAML
 package import JSON
@@ -22,7 +23,8 @@ package struct YAMLReader {
 
     private static let expandedBytesMax = 16 << 20
 
-    /// - Parameter lineMember: name of a member that is added to each mapping, with the line on which the mapping begins.
+    /// - Parameter lineMember: name of a member that is added to each mapping, with the line on which the mapping
+    ///   begins.
     package static func parse(_ text: [UInt8], lineMember: String? = nil) throws -> JSONValue {
         guard !text.isEmpty else { return .null }
         var parser = yaml_parser_t()
@@ -51,8 +53,11 @@ package struct YAMLReader {
         }
         defer { yaml_event_delete(&event) }
         line = event.start_mark.line + 1
-        guard depth <= RelaxedJSON.depthMax else { throw failure("more than \(RelaxedJSON.depthMax) levels of nesting") }
-        let node: Node, anchor: UnsafeMutablePointer<UInt8>?
+        guard depth <= RelaxedJSON.depthMax else {
+            throw failure("more than \(RelaxedJSON.depthMax) levels of nesting")
+        }
+        let node: Node
+        let anchor: UnsafeMutablePointer<UInt8>?
         switch event.type {
         case YAML_STREAM_START_EVENT, YAML_DOCUMENT_START_EVENT: return try next(depth: depth)
         case YAML_ALIAS_EVENT:
@@ -68,7 +73,9 @@ package struct YAMLReader {
             (node, anchor) = (try collection(depth: depth) { .array($0) }, event.data.sequence_start.anchor)
         case YAML_MAPPING_START_EVENT:
             let position: [JSONValue] = lineMember.map { [.string($0), .number(Double(line))] } ?? []
-            (node, anchor) = (try collection(depth: depth) { YAMLReader.mapping($0 + position) }, event.data.mapping_start.anchor)
+            (node, anchor) = (
+                try collection(depth: depth) { YAMLReader.mapping($0 + position) }, event.data.mapping_start.anchor
+            )
         default: return nil
         }
         if let anchor { anchors[String(cString: anchor)] = node }
@@ -76,7 +83,8 @@ package struct YAMLReader {
     }
 
     private mutating func collection(depth: Int, _ make: ([JSONValue]) -> JSONValue) throws -> Node {
-        var values: [JSONValue] = [], node = Node(value: .null, bytes: 1, depth: 1)
+        var values: [JSONValue] = []
+        var node = Node(value: .null, bytes: 1, depth: 1)
         while let child = try next(depth: depth + 1) {
             values.append(child.value)
             (node.bytes, node.depth) = (node.bytes + child.bytes, max(node.depth, child.depth + 1))
@@ -112,7 +120,9 @@ package struct YAMLReader {
         case "", "~", "null", "Null", "NULL": .null
         case "true", "True", "TRUE": .bool(true)
         case "false", "False", "FALSE": .bool(false)
-        default: RelaxedJSON.number(in: text).map(JSONValue.number).flatMap { $0.text(indent: 0) == text ? $0 : nil } ?? .string(text)
+        default:
+            RelaxedJSON.number(in: text).map(JSONValue.number).flatMap { $0.text(indent: 0) == text ? $0 : nil }
+                ?? .string(text)
         }
     }
 }

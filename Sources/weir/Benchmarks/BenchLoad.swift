@@ -22,7 +22,8 @@ package struct BenchLoad: Sendable {
 
     private init() {}
 
-    /// Some of the datagrams as a later repetition of the capture has them: with later arrivals, sequence numbers and uptimes.
+    /// Some of the datagrams as a later repetition of the capture has them: with later arrivals, sequence numbers and
+    /// uptimes.
     package func repeated(_ range: Range<Int>, round: Int) -> BenchLoad {
         var copy = BenchLoad()
         let shift = Int64(round) * span
@@ -30,14 +31,17 @@ package struct BenchLoad: Sendable {
             let start = copy.bytes.count
             copy.bytes += bytes[datagram.range]
             copy.datagrams.append((start..<copy.bytes.count, datagram.source, datagram.arrival + shift))
-            guard let header = try? DatagramHeader(copy.bytes.span.bytes.extracting(start..<copy.bytes.count), udpSource: datagram.source)
+            guard
+                let header = try? DatagramHeader(
+                    copy.bytes.span.bytes.extracting(start..<copy.bytes.count), udpSource: datagram.source)
             else { continue }
             let words = [
                 header.sequenceNumber &+ UInt32(truncatingIfNeeded: round * datagrams.count),
                 header.uptimeMilliseconds &+ UInt32(truncatingIfNeeded: shift / 1_000_000),
             ]
             for byte in 0..<8 {
-                copy.bytes[start + header.firstSampleOffset - 12 + byte] = UInt8(truncatingIfNeeded: words[byte / 4] >> (24 - byte % 4 * 8))
+                copy.bytes[start + header.firstSampleOffset - 12 + byte] = UInt8(
+                    truncatingIfNeeded: words[byte / 4] >> (24 - byte % 4 * 8))
             }
         }
         return copy
@@ -50,6 +54,7 @@ package struct BenchLoad: Sendable {
 
     /// Time from the start of the capture to that of its repetition. Unit: nanoseconds.
     private var span: Int64 {
-        (datagrams.last?.arrival ?? 0) - min(datagrams.first?.arrival ?? 0, datagrams.last?.arrival ?? 0) + 1_000_000_000
+        (datagrams.last?.arrival ?? 0) - min(datagrams.first?.arrival ?? 0, datagrams.last?.arrival ?? 0)
+            + 1_000_000_000
     }
 }

@@ -3,18 +3,22 @@
 extension ServerJudgement {
     package static func securityFindings(before: ServerLook, now: ServerLook) -> [Finding] {
         let lists = [
-            ("source_not_allowed", "UDP source address", "--sflow-allow"), ("agent_not_allowed", "agent address", "--sflow-allow-agents"),
+            ("source_not_allowed", "UDP source address", "--sflow-allow"),
+            ("agent_not_allowed", "agent address", "--sflow-allow-agents"),
         ]
         let rejections = lists.compactMap { reason, address, option -> Finding? in
-            let figure = "ingest.refused.\(reason)", total = now.figure(figure)
+            let figure = "ingest.refused.\(reason)"
+            let total = now.figure(figure)
             guard total > 0 else { return nil }
-            let devices = now.rejected.filter { $0.reason == reason }.sorted { $0.datagrams > $1.datagrams }.map(\.description)
+            let devices = now.rejected.filter { $0.reason == reason }.sorted { $0.datagrams > $1.datagrams }.map(
+                \.description)
             return .fault(
                 "Rejected \(counted(total, "datagram")) whose \(address) is not in \(option)"
                     + (total > before.figure(figure) ? ", and more are arriving" : "")
                     + (devices.isEmpty ? "." : ": \(listed(devices, most: 10))."),
-                advice: "If these are your devices, add them to \(option) and restart the process that receives sFlow. Otherwise block "
-                    + "them in a firewall.")
+                advice:
+                    "If these are your devices, add them to \(option) and restart the process that receives sFlow. "
+                    + "Otherwise block them in a firewall.")
         }
         return rejections + now.warnings.map { .hint($0, advice: "See the security page of the manual.") }
     }
@@ -31,6 +35,7 @@ extension Finding {
     package static func untrusted(_ server: String, why: String) -> Finding {
         .fault(
             "The TLS handshake with \(server) failed: \(why).",
-            advice: "Use a host name from the server's certificate, and --server-ca FILE if a private CA has signed it.")
+            advice: "Use a host name from the server's certificate, and --server-ca FILE if a private CA has signed it."
+        )
     }
 }

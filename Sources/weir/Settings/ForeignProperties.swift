@@ -15,7 +15,8 @@ extension SettingsTable {
     static let applicationProperties = PropertyNames(
         names: [],
         prefixes: [
-            "browse-flows.", "browse-drops.", "flow-trend.", "trace-flow.", "sunburst.", "particle.", "heatmap.", "viz.", "ddos_protect.",
+            "browse-flows.", "browse-drops.", "flow-trend.", "trace-flow.", "sunburst.", "particle.", "heatmap.",
+            "viz.", "ddos_protect.",
             "ixp.", "ai.", "arm.",
         ])
 }

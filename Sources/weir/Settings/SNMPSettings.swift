@@ -3,7 +3,9 @@
 package import Bytes
 
 package enum SNMPVersion: String, CaseIterable, Sendable {
-    case v1 = "1", v2c = "2c", v3 = "3"
+    case v1 = "1"
+    case v2c = "2c"
+    case v3 = "3"
 }
 
 package struct SNMPAddress: Equatable, Sendable {
@@ -13,9 +15,12 @@ package struct SNMPAddress: Equatable, Sendable {
 extension SettingKind where Value == SNMPAddress {
     fileprivate static var snmpAddress: SettingKind {
         SettingKind(
-            expected: "an agent address and its SNMP address, such as 10.0.0.1=192.168.0.1", placeholder: "AGENT=ADDRESS",
+            expected: "an agent address and its SNMP address, such as 10.0.0.1=192.168.0.1",
+            placeholder: "AGENT=ADDRESS",
             parse: { text in
-                let parts = text.split(separator: "=", omittingEmptySubsequences: false).map { IPAddress(trimmed(String($0)))?.unmapped }
+                let parts = text.split(separator: "=", omittingEmptySubsequences: false).map {
+                    IPAddress(trimmed(String($0)))?.unmapped
+                }
                 guard parts.count == 2, let agent = parts[0], let address = parts[1] else { return nil }
                 return SNMPAddress(agent: agent, address: address)
             }, format: { "\($0.agent)=\($0.address)" })
@@ -49,13 +54,19 @@ package final class SNMPKeys: Sendable {
         "snmp.privpasswd", .optional(.text), default: nil, for: [.serve, .coordinator], isSecret: { _ in true },
         help: "SNMPv3 privacy password; enables encryption")
     package let snmpPort = SettingKey<Int>(
-        "snmp.port", .integer(1...65_535), default: 161, for: [.serve, .coordinator], help: "UDP port of the agents' SNMP service")
+        "snmp.port", .integer(1...65_535), default: 161, for: [.serve, .coordinator],
+        help: "UDP port of the agents' SNMP service")
     package let snmpAddress = SettingKey<[SNMPAddress]>(
         "snmp.address", .list(of: .snmpAddress), default: [], for: [.serve, .coordinator],
         help: "Poll these agents at another address than their sFlow agent address")
     package let snmpAllow = SettingKey<[AddressPrefix]>(
         "snmp.allow", .list(of: .addressPrefix), default: [], for: [.serve, .coordinator],
-        help: "Poll only these addresses; defaults to private ranges and loopback, and to loopback for a replay or the demo")
+        help:
+            """
+            Poll only these addresses; defaults to private ranges and loopback, and to loopback for a replay or the \
+            demo
+            """
+    )
     /// Unit: seconds.
     package let snmpTimeout = SettingKey<Double>(
         "snmp.timeout", .seconds(0.1...30), default: 2, for: [.serve, .coordinator],
@@ -67,7 +78,8 @@ package final class SNMPKeys: Sendable {
 
     var group: SettingGroup {
         SettingGroup(
-            "SNMP", snmpIfname, snmpVersion, snmpCommunity, snmpUser, snmpAuthProtocol, snmpAuthPassword, snmpPrivProtocol,
+            "SNMP", snmpIfname, snmpVersion, snmpCommunity, snmpUser, snmpAuthProtocol, snmpAuthPassword,
+            snmpPrivProtocol,
             snmpPrivPassword,
             snmpPort, snmpAddress, snmpAllow, snmpTimeout, snmpRefresh)
     }

@@ -24,12 +24,18 @@ package final class SecurityKeys: Sendable {
         help: "With authentication enabled, give requests without credentials the role read")
     package let adminTokenFile = SettingKey<String?>(
         "admin.token.file", .optional(.file), default: nil, for: [.serve, .coordinator],
-        help: "File with a bearer token that has the role admin. Without users, only changes to BGP and mitigation need it")
+        help:
+            """
+            File with a bearer token that has the role admin. Without users, only changes to BGP and mitigation need \
+            it
+            """
+    )
     package let authProxy = SettingKey<[AddressPrefix]>(
         "auth.proxy", .list(of: .addressPrefix), default: [], for: [.serve, .coordinator],
         help: "Addresses of single sign-on proxies whose user and group headers are trusted; enables authentication")
     package let authProxyUserHeader = SettingKey<String>(
-        "auth.proxy.user.header", .text, default: "X-Forwarded-User", for: [.serve, .coordinator], help: "Header with the user name")
+        "auth.proxy.user.header", .text, default: "X-Forwarded-User", for: [.serve, .coordinator],
+        help: "Header with the user name")
     package let authProxyGroupsHeader = SettingKey<String>(
         "auth.proxy.groups.header", .text, default: "X-Forwarded-Groups", for: [.serve, .coordinator],
         help: "Header with the user's groups, separated by commas")
@@ -43,10 +49,16 @@ package final class SecurityKeys: Sendable {
         "http.tls.cert", .optional(.file), default: nil, for: [.serve, .coordinator],
         help: "Certificate chain (PEM) that enables HTTPS on the HTTP port; reloaded when it changes")
     package let httpTLSKey = SettingKey<String?>(
-        "http.tls.key", .optional(.file), default: nil, for: [.serve, .coordinator], help: "Private key (PEM) of the HTTPS certificate")
+        "http.tls.key", .optional(.file), default: nil, for: [.serve, .coordinator],
+        help: "Private key (PEM) of the HTTPS certificate")
     package let clusterSecretFile = SettingKey<String?>(
         "cluster.secret.file", .optional(.file), default: nil, for: [.coordinator, .worker, .ingest],
-        help: "File with the secret that all nodes must present on the cluster port; further lines are accepted too, for rotation")
+        help:
+            """
+            File with the secret that all nodes must present on the cluster port; further lines are accepted too, for \
+            rotation
+            """
+    )
     package let clusterSecretOptional = SettingKey<Bool>(
         "cluster.secret.optional", .boolean, default: false, for: [.coordinator, .worker, .ingest],
         help: "Send the cluster secret, but accept nodes without one: for introducing it to a running cluster")
@@ -55,7 +67,8 @@ package final class SecurityKeys: Sendable {
         help: "Accept sFlow only from these UDP source addresses")
     package let sflowAllowAgents = SettingKey<[AddressPrefix]>(
         "sflow.allow.agents", .list(of: .addressPrefix), default: [], for: [.serve, .ingest],
-        help: "Accept only datagrams with these agent addresses; also works where NAT or a NodePort rewrites the source")
+        help: "Accept only datagrams with these agent addresses; also works where NAT or a NodePort rewrites the source"
+    )
 
     package let credentialAction = SettingKey<CredentialAction?>(
         "action", .optional(.choice), default: nil, for: [.user, .token], scope: .commandLineOnly,
@@ -70,15 +83,18 @@ package final class SecurityKeys: Sendable {
         "password.stdin", .boolean, default: false, for: [.user], scope: .commandLineOnly,
         help: "Read the password from standard input instead of prompting for it")
     package let tokenFile = SettingKey<String?>(
-        "token.file", .optional(.file), default: nil, for: [.doctor, .app], help: "File with an API token for the server")
+        "token.file", .optional(.file), default: nil, for: [.doctor, .app],
+        help: "File with an API token for the server")
     package let serverCA = SettingKey<String?>(
         "server.ca", .optional(.file), default: nil, for: [.doctor, .app],
         help: "CA certificates (PEM) for an HTTPS server; defaults to the system trust store")
 
     var group: SettingGroup {
         SettingGroup(
-            "Security", credentialAction, credentialName, role, passwordStdin, usersFile, anonymousRead, adminTokenFile, httpTLSCert,
-            httpTLSKey, authProxy, authProxyUserHeader, authProxyGroupsHeader, authProxyRoles, authProxyDefaultRole, clusterSecretFile,
+            "Security", credentialAction, credentialName, role, passwordStdin, usersFile, anonymousRead, adminTokenFile,
+            httpTLSCert,
+            httpTLSKey, authProxy, authProxyUserHeader, authProxyGroupsHeader, authProxyRoles, authProxyDefaultRole,
+            clusterSecretFile,
             clusterSecretOptional, sflowAllow, sflowAllowAgents, tokenFile, serverCA)
     }
 }
@@ -92,15 +108,20 @@ extension Command {
         if settings.clusterSecretOptional, settings.clusterSecretFile == nil {
             conflicts.append("cluster.secret.optional requires cluster.secret.file")
         }
-        if !settings.authProxyRoles.isEmpty, settings.authProxy.isEmpty { conflicts.append("auth.proxy.roles requires auth.proxy") }
+        if !settings.authProxyRoles.isEmpty, settings.authProxy.isEmpty {
+            conflicts.append("auth.proxy.roles requires auth.proxy")
+        }
         if self == .doctor || self == .app, hasCredentials(settings.server) {
             conflicts.append("server: the URL must not contain credentials; use --token-file FILE")
         }
         guard self == .user || self == .token else { return conflicts }
-        let action = settings.credentialAction ?? .list, command = "weir \(rawValue) \(action.rawValue)"
+        let action = settings.credentialAction ?? .list
+        let command = "weir \(rawValue) \(action.rawValue)"
         if settings.usersFile == nil { conflicts.append("\(command): expected --users-file FILE") }
         if action != .list, settings.credentialName == nil { conflicts.append("\(command): expected a name") }
-        if action == .add, settings.role == nil { conflicts.append("\(command): expected --role read, write, protect or admin") }
+        if action == .add, settings.role == nil {
+            conflicts.append("\(command): expected --role read, write, protect or admin")
+        }
         return conflicts
     }
 }
@@ -108,7 +129,9 @@ extension Command {
 extension SettingKind where Value == String {
     fileprivate static var roleOrNone: SettingKind {
         let words = ["none"] + RoleName.allCases.map(\.rawValue)
-        return SettingKind(expected: enumeration(of: words), placeholder: "ROLE", parse: { words.contains($0) ? $0 : nil }, format: { $0 })
+        return SettingKind(
+            expected: enumeration(of: words), placeholder: "ROLE", parse: { words.contains($0) ? $0 : nil },
+            format: { $0 })
     }
 
     fileprivate static var groupRole: SettingKind {
@@ -124,7 +147,8 @@ extension SettingKind where Value == String {
 extension SettingKind where Value == AddressPrefix {
     static var addressPrefix: SettingKind {
         SettingKind(
-            expected: "an address or a prefix such as 192.0.2.0/24 or 2001:db8::/32", placeholder: "PREFIX", parse: { AddressPrefix($0) },
+            expected: "an address or a prefix such as 192.0.2.0/24 or 2001:db8::/32", placeholder: "PREFIX",
+            parse: { AddressPrefix($0) },
             format: { $0.description })
     }
 }

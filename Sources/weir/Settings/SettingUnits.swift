@@ -2,8 +2,10 @@
 
 enum SettingUnits {
     private static let sizeFactors: [String: Int] = [
-        "": 1, "b": 1, "k": 1 << 10, "kb": 1 << 10, "ki": 1 << 10, "kib": 1 << 10, "m": 1 << 20, "mb": 1 << 20, "mi": 1 << 20,
-        "mib": 1 << 20, "g": 1 << 30, "gb": 1 << 30, "gi": 1 << 30, "gib": 1 << 30, "t": 1 << 40, "tb": 1 << 40, "ti": 1 << 40,
+        "": 1, "b": 1, "k": 1 << 10, "kb": 1 << 10, "ki": 1 << 10, "kib": 1 << 10, "m": 1 << 20, "mb": 1 << 20,
+        "mi": 1 << 20,
+        "mib": 1 << 20, "g": 1 << 30, "gb": 1 << 30, "gi": 1 << 30, "gib": 1 << 30, "t": 1 << 40, "tb": 1 << 40,
+        "ti": 1 << 40,
         "tib": 1 << 40,
     ]
     /// Lower case only: elsewhere `M` means months.
@@ -15,7 +17,9 @@ enum SettingUnits {
     /// A size such as `65536`, `64K`, `2GB` or `1.5 GiB`. All units are powers of 1024, so that `2G` and `2GB` agree.
     static func bytes(_ text: String) -> Int? {
         if let plain = Int(text) { return plain }
-        guard let terms = terms(text), terms.count == 1, let factor = sizeFactors[terms[0].unit.lowercased()] else { return nil }
+        guard let terms = terms(text), terms.count == 1, let factor = sizeFactors[terms[0].unit.lowercased()] else {
+            return nil
+        }
         let bytes = terms[0].number * Double(factor)
         return Int(exactly: factor == 1 ? bytes : bytes.rounded(.down))
     }
@@ -38,7 +42,8 @@ enum SettingUnits {
         var terms: [(number: Double, unit: String)] = []
         var rest = Array(text.utf8)[...]
         while !rest.isEmpty {
-            let digits = rest.prefix(while: isNumeric), unit = rest.dropFirst(digits.count).prefix { !isNumeric($0) }
+            let digits = rest.prefix(while: isNumeric)
+            let unit = rest.dropFirst(digits.count).prefix { !isNumeric($0) }
             guard let number = Double(String(decoding: digits, as: UTF8.self)) else { return nil }
             terms.append((number, trimmed(String(decoding: unit, as: UTF8.self))))
             rest = rest.dropFirst(digits.count + unit.count)

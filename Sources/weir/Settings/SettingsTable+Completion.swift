@@ -39,18 +39,23 @@ extension SettingsTable {
                     let summary = setting.optionHelp.split(separator: "; ")[0].split(separator: ". ")[0]
                     return Option(name: setting.option, summary: String(summary), argument: argument(of: setting))
                 },
-                positionals: command.positionals.compactMap { name in settings.first { $0.name == name }.map(argument(of:)) })
+                positionals: command.positionals.compactMap { name in
+                    settings.first { $0.name == name }.map(argument(of:))
+                })
         }
         return commands
             + Utility.allCases.map {
                 Subcommand(
-                    name: $0.rawValue, summary: $0.summary, options: [], positionals: $0.arguments.isEmpty ? [] : [.words($0.arguments)])
+                    name: $0.rawValue, summary: $0.summary, options: [],
+                    positionals: $0.arguments.isEmpty ? [] : [.words($0.arguments)])
             }
     }
 
     private func argument(of setting: Setting) -> Argument {
         if setting.shape == .flag { return .none }
-        if setting.placeholder.hasPrefix("FILE") || setting.name == SettingKeys.shared.appSource.setting.name { return .file }
+        if setting.placeholder.hasPrefix("FILE") || setting.name == SettingKeys.shared.appSource.setting.name {
+            return .file
+        }
         if setting.placeholder.hasPrefix("DIR") { return .directory }
         // Only the placeholder of an enumeration is in lower case: it lists the choices.
         let choices = setting.placeholder.split(separator: "|").map(String.init)
@@ -68,7 +73,9 @@ extension SettingsTable {
             case .words(let words): "_weir_reply -W '\(words.joined(separator: " "))'"
             }
         }
-        var values: [String] = [], positionals: [String] = [], options: [String] = []
+        var values: [String] = []
+        var positionals: [String] = []
+        var options: [String] = []
         for command in subcommands {
             for option in command.options where option.argument != .none {
                 let line = "        \(option.name)) \(reply(option.argument)); return ;;"
@@ -77,7 +84,9 @@ extension SettingsTable {
             for (index, argument) in command.positionals.enumerated() {
                 positionals.append("            \(command.name):\(index + 2)) \(reply(argument)); return ;;")
             }
-            if !command.options.isEmpty { options.append("        \(command.name)) \(reply(.words(command.options.map(\.name)))) ;;") }
+            if !command.options.isEmpty {
+                options.append("        \(command.name)) \(reply(.words(command.options.map(\.name)))) ;;")
+            }
         }
         return [
             "# bash completion for weir", "_weir_reply() {",
@@ -90,7 +99,9 @@ extension SettingsTable {
         ] + values + [
             "    esac", "    if [[ $cur != -* ]]; then", "        case $command:$COMP_CWORD in",
             "            *:1) \(reply(.words(subcommands.map(\.name)))); return ;;",
-        ] + positionals + ["        esac", "    fi", "    case $command in"] + options + ["    esac", "}", "complete -F _weir weir"]
+        ] + positionals + ["        esac", "    fi", "    case $command in"] + options + [
+            "    esac", "}", "complete -F _weir weir",
+        ]
     }
 
     // MARK: zsh
@@ -116,20 +127,26 @@ extension SettingsTable {
         ]
         for command in subcommands {
             let specifications =
-                command.options.map { "*\($0.name)\($0.argument == .none ? "" : "=")[\(escaped($0.summary))]\(action($0.argument))" }
+                command.options.map {
+                    "*\($0.name)\($0.argument == .none ? "" : "=")[\(escaped($0.summary))]\(action($0.argument))"
+                }
                 + command.positionals.map(action)
             guard !specifications.isEmpty else { continue }
             lines.append("        \(command.name)) _arguments \\")
             lines.append(specifications.map { "            " + quoted($0) }.joined(separator: " \\\n") + " ;;")
         }
         // The file works both from $fpath and when it is sourced.
-        return lines + ["    esac", "}", "", "if [[ $funcstack[1] == _weir ]]; then _weir \"$@\"; else compdef _weir weir; fi"]
+        return lines + [
+            "    esac", "}", "", "if [[ $funcstack[1] == _weir ]]; then _weir \"$@\"; else compdef _weir weir; fi",
+        ]
     }
 
     // MARK: fish
 
     private func fishCompletion() -> [String] {
-        func quoted(_ text: String) -> String { "'" + text.replacing("\\", with: "\\\\").replacing("'", with: "\\'") + "'" }
+        func quoted(_ text: String) -> String {
+            "'" + text.replacing("\\", with: "\\\\").replacing("'", with: "\\'") + "'"
+        }
         func values(_ argument: Argument) -> String {
             switch argument {
             case .none, .any: ""
@@ -151,7 +168,8 @@ extension SettingsTable {
                 lines.append("\(condition); and __weir_position_is \(index + 2)'\(values(argument))")
             }
             for option in command.options {
-                let value = option.argument == .none ? "" : (option.argument == .file ? " -r" : " -x") + values(option.argument)
+                let value =
+                    option.argument == .none ? "" : (option.argument == .file ? " -r" : " -x") + values(option.argument)
                 lines.append("\(condition)' -l \(option.name.dropFirst(2))\(value) -d \(quoted(option.summary))")
             }
         }

@@ -1,11 +1,14 @@
-// The manual page and the Markdown reference of the settings, generated from the table so that they always match the program.
+// The manual page and the Markdown reference of the settings, generated from the table so that they always match the
+// program.
 
 extension SettingsTable {
     /// weir(1) in roff format.
     package func manualPage(version: String) -> String {
         var lines = [
-            ".TH WEIR 1 \"\" \"weir \(roff(version))\" \"Weir manual\"", ".nh", ".ad l", ".SH NAME", "weir \\- real-time sFlow analytics",
-            ".SH SYNOPSIS", ".B weir", "[\\fICOMMAND\\fR] [\\fIOPTION\\fR...]", ".SH DESCRIPTION", roff(SettingsTable.introduction), ".PP",
+            ".TH WEIR 1 \"\" \"weir \(roff(version))\" \"Weir manual\"", ".nh", ".ad l", ".SH NAME",
+            "weir \\- real-time sFlow analytics",
+            ".SH SYNOPSIS", ".B weir", "[\\fICOMMAND\\fR] [\\fIOPTION\\fR...]", ".SH DESCRIPTION",
+            roff(SettingsTable.introduction), ".PP",
             roff(SettingsTable.sources), ".PP", roff(SettingsTable.units), ".SH COMMANDS",
         ]
         func item(_ term: String, _ text: String) { lines += [".TP", "\\fB\(roff(term))\\fR", roff(text)] }
@@ -16,10 +19,16 @@ extension SettingsTable {
             lines.append(".SS \(roff(group.title))")
             for setting in group.settings {
                 let standard = setting.shape == .flag ? nil : setting.defaultText.map { " Default: \($0)." }
-                let aliases = setting.aliases.filter { $0.warning == nil }.map { " Alias: \(SettingName.option($0.name))." }.joined()
-                item(setting.usage, "\(setting.optionHelp).\(standard ?? "")\(aliases) Commands: \(names(of: setting.commands)).")
+                let aliases = setting.aliases.filter { $0.warning == nil }.map {
+                    " Alias: \(SettingName.option($0.name))."
+                }.joined()
+                item(
+                    setting.usage,
+                    "\(setting.optionHelp).\(standard ?? "")\(aliases) Commands: \(names(of: setting.commands)).")
             }
-            for family in group.families { item(family.usage, "\(family.help). Commands: \(names(of: family.commands)).") }
+            for family in group.families {
+                item(family.usage, "\(family.help). Commands: \(names(of: family.commands)).")
+            }
         }
         lines.append(".SH EXIT STATUS")
         for code in ExitCode.allCases { item("\(code.rawValue)", code.meaning) }
@@ -27,7 +36,9 @@ extension SettingsTable {
         item("WEIR_NAME", "Sets the setting NAME: WEIR_HTTP_PORT=8008 is equivalent to --http-port 8008.")
         item("RTPROP", "Properties in the form -Dname=value, as for sFlow-RT's start script.")
         lines.append(".SH FILES")
-        item("/etc/weir/*.conf", "Configuration files of the systemd units in the Debian package. Weir reads only files named by --config.")
+        item(
+            "/etc/weir/*.conf",
+            "Configuration files of the systemd units in the Debian package. Weir reads only files named by --config.")
         item("/usr/share/doc/weir/deploy/docs/", "The operator's manual.")
         lines.append(".SH EXAMPLES")
         item("weir serve --demo", "Serve the web UI at http://localhost:8008 with simulated traffic.")
@@ -42,21 +53,29 @@ extension SettingsTable {
             lines.append(markdownRow(["`\(name)`", standard, text, names(of: commands)]))
         }
         for group in groups {
-            lines += ["", "## \(group.title)", "", "| Setting | Default | Description | Commands |", "| --- | --- | --- | --- |"]
+            lines += [
+                "", "## \(group.title)", "", "| Setting | Default | Description | Commands |",
+                "| --- | --- | --- | --- |",
+            ]
             for setting in group.settings {
                 var text = "\(setting.help). Accepts \(setting.expected)."
-                text += setting.aliases.map { " \($0.warning == nil ? "Alias" : "Deprecated alias"): `\($0.name)`." }.joined()
+                text += setting.aliases.map { " \($0.warning == nil ? "Alias" : "Deprecated alias"): `\($0.name)`." }
+                    .joined()
                 switch setting.scope {
                 case .everywhere: break
                 case .outsideFiles: text += " Not valid in a configuration file."
                 case .commandLineOnly: text += " Command line only."
                 }
                 // Placeholders and URL patterns would otherwise be rendered as formulas and links.
-                text = text.split(separator: " ").map { $0.contains("${") || $0.contains("://") ? codeSpan($0) : String($0) }
-                    .joined(separator: " ")
+                text = text.split(separator: " ").map {
+                    $0.contains("${") || $0.contains("://") ? codeSpan($0) : String($0)
+                }
+                .joined(separator: " ")
                 row(setting.name, setting.defaultText.map { "`\($0)`" } ?? "", text, setting.commands)
             }
-            for family in group.families { row(family.prefix + family.memberPlaceholder, "", family.help + ".", family.commands) }
+            for family in group.families {
+                row(family.prefix + family.memberPlaceholder, "", family.help + ".", family.commands)
+            }
         }
         lines += ["", "## Exit codes", "", "| Code | Meaning |", "| --- | --- |"]
         lines += ExitCode.allCases.map { markdownRow(["\($0.rawValue)", $0.meaning]) }
@@ -70,7 +89,8 @@ extension SettingsTable {
 
     /// Encloses a word in backticks, leaving the punctuation around it outside.
     private func codeSpan(_ word: Substring) -> String {
-        let opening = word.prefix { $0 == "(" }, closing = String(word.reversed().prefix { ".,;)".contains($0) }.reversed())
+        let opening = word.prefix { $0 == "(" }
+        let closing = String(word.reversed().prefix { ".,;)".contains($0) }.reversed())
         return "\(opening)`\(word.dropFirst(opening.count).dropLast(closing.count))`\(closing)"
     }
 

@@ -53,7 +53,8 @@ package enum ExitCode: Int32, CaseIterable, Sendable {
     var meaning: String {
         switch self {
         case .success: "success, including a shutdown on SIGTERM or SIGINT"
-        case .failure: "runtime failure, such as a port in use or an invalid input file; also when weir doctor finds a problem"
+        case .failure:
+            "runtime failure, such as a port in use or an invalid input file; also when weir doctor finds a problem"
         case .usage: "invalid command line, environment variable or configuration file"
         }
     }

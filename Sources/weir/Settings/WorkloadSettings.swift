@@ -20,7 +20,8 @@ package final class WorkloadKeys: Sendable {
         help: "Pod labels to copy to workloads")
     package let workloadsKubernetesURL = SettingKey<String?>(
         "workloads.kubernetes.url", .optional(.serverAddress), default: nil, for: [.serve, .coordinator],
-        help: "URL of the Kubernetes API server. By default Weir uses the cluster and the service account of its own pod")
+        help:
+            "URL of the Kubernetes API server. By default Weir uses the cluster and the service account of its own pod")
     package let workloadsKubernetesTokenFile = SettingKey<String?>(
         "workloads.kubernetes.token.file", .optional(.file), default: nil, for: [.serve, .coordinator],
         help: "File with the bearer token for workloads.kubernetes.url")
@@ -30,7 +31,8 @@ package final class WorkloadKeys: Sendable {
 
     var group: SettingGroup {
         SettingGroup(
-            "Workloads", workloadsMemory, workloadsRetention, workloadsKubernetes, workloadsKubernetesLabels, workloadsKubernetesURL,
+            "Workloads", workloadsMemory, workloadsRetention, workloadsKubernetes, workloadsKubernetesLabels,
+            workloadsKubernetesURL,
             workloadsKubernetesTokenFile, workloadsKubernetesCAFile)
     }
 }

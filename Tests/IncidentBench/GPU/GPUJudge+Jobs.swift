@@ -7,19 +7,25 @@ extension GPUJudge {
     private static let learningSeconds = 120
 
     mutating func check(_ report: GPURun.Report) {
-        let second = report.second, learning = GPUJudge.learningSeconds
+        let second = report.second
+        let learning = GPUJudge.learningSeconds
         let isSettled = second >= learning && !isDisturbed(at: second, within: learning)
         for job in report.jobs {
             // A job and its successor have the same addresses.
-            let candidates = report.truth.filter(job.isPart), details = "\(second) \(job)"
-            if job.status == "slowed" || job.status == "stalled", !explains("job_" + job.status, node: job.id, at: second) {
+            let candidates = report.truth.filter(job.isPart)
+            let details = "\(second) \(job)"
+            if job.status == "slowed" || job.status == "stalled",
+                !explains("job_" + job.status, node: job.id, at: second)
+            {
                 add(.wrongJob, "unexpected job_\(job.status)", details)
             }
             guard let latest = candidates.last else {
                 if isSettled { add(.wrongJob, "storage or several jobs in one", details) }
                 continue
             }
-            if job.status == "running", latest.seconds.upperBound + learning < second { add(.wrongJob, "running after its end", details) }
+            if job.status == "running", latest.seconds.upperBound + learning < second {
+                add(.wrongJob, "running after its end", details)
+            }
             checkStep(of: job, among: candidates, at: second, isSettled: isSettled)
         }
         guard isSettled, configuration.hasHostAgents else { return }
@@ -40,14 +46,20 @@ extension GPUJudge {
     }
 
     /// While a change is being detected, the old step, the new one and anything between them are right.
-    private mutating func checkStep(of job: ReportedJob, among candidates: [GPUJobTruth], at second: Int, isSettled: Bool) {
+    private mutating func checkStep(
+        of job: ReportedJob, among candidates: [GPUJobTruth], at second: Int, isSettled: Bool
+    ) {
         let fault = run.fault.flatMap { $0.job == candidates[0].name && $0.stepSeconds != nil ? $0 : nil }
         let longest = (candidates.map(\.stepSeconds) + [fault?.stepSeconds]).compactMap(\.self).max()
-        guard let step = job.stepSeconds else { return nullStepCount += longest != nil && isSettled && job.status != "ended" ? 1 : 0 }
+        guard let step = job.stepSeconds else {
+            nullStepCount += longest != nil && isSettled && job.status != "ended" ? 1 : 0
+            return
+        }
         stepCount += 1
         let lag = Int(15 * (longest ?? 0)) + 40 + run.scenario.pauseSeconds
         let recent = (job.status == "ended" || isDisturbed(at: second, within: lag) ? 0 : second - lag)..<second
-        var steps = candidates.filter { $0 == candidates.last || candidates[1].seconds.lowerBound > recent.lowerBound }.map(\.stepSeconds)
+        var steps = candidates.filter { $0 == candidates.last || candidates[1].seconds.lowerBound > recent.lowerBound }
+            .map(\.stepSeconds)
         if let fault, fault.seconds.overlaps(recent) {
             steps = (recent.clamped(to: fault.seconds) == recent ? [] : steps) + [fault.stepSeconds]
         }
@@ -61,12 +73,18 @@ extension GPUJudge {
         let firstChange = min(300, run.fault?.seconds.lowerBound ?? .max, Int(outage?.start ?? 300))
         guard second <= firstChange else { return }
         if abs((job.bitsPerSecond ?? 0) / truth.bitsPerSecond - 1) > 0.1 + run.scenario.loss {
-            add(.wrongJob, "wrong bit rate", "\(second) \(job) \(job.bitsPerSecond ?? .nan), expected \(truth.bitsPerSecond)")
+            add(
+                .wrongJob, "wrong bit rate",
+                "\(second) \(job) \(job.bitsPerSecond ?? .nan), expected \(truth.bitsPerSecond)")
         }
         // Five standard deviations of the number of marked samples.
-        let marks = truth.bitsPerSecond * Double(second) / Double(8 * 4158 * configuration.samplingRate) * truth.ecnPercent / 100
+        let marks =
+            truth.bitsPerSecond * Double(second) / Double(8 * 4158 * configuration.samplingRate) * truth.ecnPercent
+            / 100
         if abs((job.ecnPercent ?? .infinity) / truth.ecnPercent - 1) > 0.05 + 5 / marks.squareRoot() {
-            add(.wrongJob, "wrong ECN share", "\(second) \(job) \(job.ecnPercent ?? .nan), expected \(truth.ecnPercent)")
+            add(
+                .wrongJob, "wrong ECN share", "\(second) \(job) \(job.ecnPercent ?? .nan), expected \(truth.ecnPercent)"
+            )
         }
     }
 }

@@ -1,4 +1,5 @@
-// Compares the problems and pages of a GPU scenario with the simulator's ground truth. It uses no logic of the detector.
+// Compares the problems and pages of a GPU scenario with the simulator's ground truth. It uses no logic of the
+// detector.
 
 import Bytes
 import FabricHealth
@@ -35,7 +36,9 @@ struct GPUJudge {
         for (second, problems) in run.problems.enumerated() { for problem in problems { check(problem, at: second) } }
         for report in run.reports { check(report) }
         guard let fault = run.fault else { return }
-        for name in [fault.kind.jobProblem, fault.kind.networkProblem].compactMap(\.self) { checkPages(named: name, of: fault) }
+        for name in [fault.kind.jobProblem, fault.kind.networkProblem].compactMap(\.self) {
+            checkPages(named: name, of: fault)
+        }
     }
 
     /// Only the first finding of a topic counts, because most last for a while.
@@ -50,24 +53,31 @@ struct GPUJudge {
 
     /// Whether the fault explains a problem.
     func explains(_ name: String, node: String?, agent: String? = nil, ifIndex: UInt32? = nil, at second: Int) -> Bool {
-        guard let fault = run.fault, second >= fault.seconds.lowerBound, second <= resolutionDeadline(of: fault) else { return false }
+        guard let fault = run.fault, second >= fault.seconds.lowerBound, second <= resolutionDeadline(of: fault) else {
+            return false
+        }
         if name == fault.kind.jobProblem { return victimIDs.contains(node ?? "") }
-        return name == fault.kind.networkProblem && fault.ports.contains { $0.agent.description == agent && $0.ifIndex == ifIndex }
+        return name == fault.kind.networkProblem
+            && fault.ports.contains { $0.agent.description == agent && $0.ifIndex == ifIndex }
     }
 
     private func isCause(_ problem: FabricProblem, at second: Int) -> Bool {
         let location = problem.location
         return explains(
-            problem.kind.rawValue, node: location.node, agent: location.agent?.description, ifIndex: location.ifIndex, at: second)
+            problem.kind.rawValue, node: location.node, agent: location.agent?.description, ifIndex: location.ifIndex,
+            at: second)
     }
 
     private mutating func follow(_ message: Message) {
         if let open = pages.lastIndex(where: { $0.first.id == message.id && $0.resolved == nil }) {
             if !message.isFiring { pages[open].resolved = message.time }
-        } else if message.isFiring, message.name != "collector_down" || !isDisturbed(at: Int(message.time), within: 60) {
+        } else if message.isFiring, message.name != "collector_down" || !isDisturbed(at: Int(message.time), within: 60)
+        {
             pages.append(Page(first: message))
             let about = message.conditions.first
-            if !explains(message.name, node: about?.node, agent: about?.agent, ifIndex: about?.ifIndex, at: Int(message.time)) {
+            if !explains(
+                message.name, node: about?.node, agent: about?.agent, ifIndex: about?.ifIndex, at: Int(message.time))
+            {
                 add(.falsePage, "unexpected \(message.name)", "\(message)")
             }
         }
@@ -75,36 +85,50 @@ struct GPUJudge {
 
     private mutating func check(_ problem: FabricProblem, at second: Int) {
         let details = "\(second) \(problem.summary)"
-        if [.jobSlowed, .jobStalled, .hashCollision, .railMismatch].contains(problem.kind), !isCause(problem, at: second) {
+        if [.jobSlowed, .jobStalled, .hashCollision, .railMismatch].contains(problem.kind),
+            !isCause(problem, at: second)
+        {
             return add(.wrongBlame, "unexpected \(problem.kind.rawValue)", details)
         }
         guard let fault = run.fault, fault.seconds.contains(second) else { return }
-        // A suspect need not be reported any more: a checkpoint or the loss of a worker hides it while the fault continues.
+        // A suspect need not be reported any more: a checkpoint or the loss of a worker hides it while the fault
+        // continues.
         let recent = run.problems[max(0, fault.seconds.lowerBound - 30)...second].reversed().joined()
         let suspects = (problem.job?.suspects ?? []).map { id in recent.first { $0.id == id } }
         let causes = suspects.count { $0.map { isCause($0, at: second) } ?? false }
         // A collision also unbalances its ECMP group.
-        if causes + suspects.count(where: { $0?.kind == .ecmpImbalance && fault.kind == .hashCollision }) < suspects.count {
+        if causes + suspects.count(where: { $0?.kind == .ecmpImbalance && fault.kind == .hashCollision })
+            < suspects.count
+        {
             add(.wrongBlame, "wrong suspect", "\(details) \(problem.job?.suspects ?? [])")
         }
         guard let name = fault.kind.networkProblem else { return }
-        if problem.job?.isComplete == true, suspects.isEmpty { add(.wrongBlame, "the network is cleared despite \(name)", details) }
-        guard let due = pageDeadline(name, of: fault), second > due, !isDisturbed(at: second, within: 120) else { return }
-        if problem.job != nil, configuration.hasHostAgents, causes == 0 { add(.wrongBlame, "\(name) is no suspect", details) }
+        if problem.job?.isComplete == true, suspects.isEmpty {
+            add(.wrongBlame, "the network is cleared despite \(name)", details)
+        }
+        guard let due = pageDeadline(name, of: fault), second > due, !isDisturbed(at: second, within: 120) else {
+            return
+        }
+        if problem.job != nil, configuration.hasHostAgents, causes == 0 {
+            add(.wrongBlame, "\(name) is no suspect", details)
+        }
         let origin = problem.origin?.location
-        if problem.kind == .pfcPause, origin?.agent != fault.ports[0].agent || origin?.ifIndex != fault.ports[0].ifIndex {
+        if problem.kind == .pfcPause, origin?.agent != fault.ports[0].agent || origin?.ifIndex != fault.ports[0].ifIndex
+        {
             add(.wrongBlame, "wrong origin", details)
         }
     }
 
     private mutating func checkPages(named name: String, of fault: GPUFaultTruth) {
-        let own = pages.filter { $0.first.name == name }, title = "\(name) for \(fault.kind.rawValue) \(fault.seconds)"
+        let own = pages.filter { $0.first.name == name }
+        let title = "\(name) for \(fault.kind.rawValue) \(fault.seconds)"
         // Without host agents, each rail of a ring may appear as a job.
         let isSplit = name == fault.kind.jobProblem && !configuration.hasHostAgents
         let allowed = isSplit ? min(configuration.rails, Set(own.map { $0.first.conditions.first?.node }).count) : 1
         if own.count > allowed { add(.duplicate, "another \(title)", "\(own[allowed].first)") }
         for page in own {
-            let resolved = page.resolved.map { Int($0) } ?? .max, due = resolutionDeadline(of: fault)
+            let resolved = page.resolved.map { Int($0) } ?? .max
+            let due = resolutionDeadline(of: fault)
             if resolved < fault.seconds.upperBound { add(.earlyResolved, "end of \(title)", "at \(resolved)") }
             if resolved > due { add(.neverResolved, "end of \(title)", "due at \(due)") }
         }
@@ -122,7 +146,9 @@ struct GPUJudge {
     /// nil if the data cannot show the problem.
     private func pageDeadline(_ name: String, of fault: GPUFaultTruth) -> Int? {
         if !configuration.hasHostAgents, fault.kind == .hang || fault.kind == .swappedRails { return nil }
-        let poll = configuration.pollingIntervalSeconds, start = fault.seconds.lowerBound, pause = run.scenario.pauseSeconds
+        let poll = configuration.pollingIntervalSeconds
+        let start = fault.seconds.lowerBound
+        let pause = run.scenario.pauseSeconds
         let observation =
             switch name {
             case "job_slowed", "hash_collision": Int(15 * (fault.stepSeconds ?? 0)) + 40 + pause
@@ -135,7 +161,9 @@ struct GPUJudge {
         guard let outage, Int(outage.start) <= start + delay else { return start + delay }
         // The history is in memory, so these lose the knowledge of the healthy job, and of the ports that were up.
         let losesHistory = outage.kind == .restart || outage.kind == .workerKill
-        if losesHistory, name == fault.kind.jobProblem || name == "link_down", Int(outage.end) + delay + 60 > start { return nil }
+        if losesHistory, name == fault.kind.jobProblem || name == "link_down", Int(outage.end) + delay + 60 > start {
+            return nil
+        }
         return max(start, Int(outage.end) + poll + 30) + delay
     }
 }

@@ -14,16 +14,26 @@ struct ReportedJob: CustomStringConvertible {
 
     init(_ json: JSONValue) {
         func string(_ value: JSONValue?) -> String { if case .string(let string)? = value { string } else { "" } }
-        func number(_ name: String) -> Double? { if case .number(let number)? = json.object?[name] { number } else { nil } }
-        func set(_ name: String) -> Set<String> { if case .array(let all)? = json.object?[name] { Set(all.map(string)) } else { [] } }
+        func number(_ name: String) -> Double? {
+            if case .number(let number)? = json.object?[name] { number } else { nil }
+        }
+        func set(_ name: String) -> Set<String> {
+            if case .array(let all)? = json.object?[name] { Set(all.map(string)) } else { [] }
+        }
         (id, status) = (string(json.object?["id"]), string(json.object?["status"]))
         (addresses, hosts) = (set("addresses"), set("hosts"))
-        (stepSeconds, bitsPerSecond, ecnPercent) = (number("stepSeconds"), number("bitsPerSecond"), number("ecnPercent"))
+        (stepSeconds, bitsPerSecond, ecnPercent) = (
+            number("stepSeconds"), number("bitsPerSecond"), number("ecnPercent")
+        )
     }
 
-    func isPart(of job: GPUJobTruth) -> Bool { !addresses.isEmpty && addresses.isSubset(of: job.addresses.map(\.description)) }
+    func isPart(of job: GPUJobTruth) -> Bool {
+        !addresses.isEmpty && addresses.isSubset(of: job.addresses.map(\.description))
+    }
 
-    var description: String { "\(id) (\(status), \(addresses.count) NICs, step \(stepSeconds.map { "\($0)" } ?? "null"))" }
+    var description: String {
+        "\(id) (\(status), \(addresses.count) NICs, step \(stepSeconds.map { "\($0)" } ?? "null"))"
+    }
 }
 
 struct GPURun {
@@ -47,13 +57,15 @@ struct GPURun {
         self.scenario = scenario
         let collector = try Collector(scenario, isStepped: false)
         var fabric = try GPUSimulator(scenario.configuration, epochNanoseconds: collector.now)
-        var random = SeededGenerator(seed: scenario.seed), known: Set<String> = []
+        var random = SeededGenerator(seed: scenario.seed)
+        var known: Set<String> = []
         for second in 1...scenario.seconds {
             for _ in 0..<FabricSimulator.ticksPerSecond {
                 fabric.nextTick()
                 for datagram in fabric.datagrams where random.number(0...1) >= scenario.loss {
                     // Bit 0 selects the ingest node. Bit 1 selects the worker, by the hash that the history expects.
-                    let hash = datagram.agent.stableHash, node = Int(hash % 2 * 2 + hash / 2 % 2)
+                    let hash = datagram.agent.stableHash
+                    let node = Int(hash % 2 * 2 + hash / 2 % 2)
                     let bytes = fabric.withPayload(of: datagram) { $0.withUnsafeBytes { Array($0) } }
                     collector.receive(bytes, from: node, at: Double(datagram.timeNanoseconds) / 1e9)
                 }
@@ -61,7 +73,9 @@ struct GPURun {
             collector.advance(to: Double(second))
             problems.append(collector.leader?.problems ?? [])
             trace?(collector)
-            let isDue = second % 30 == 0 || problems[second].contains { $0.job != nil && known.insert($0.location.node).inserted }
+            let isDue =
+                second % 30 == 0
+                || problems[second].contains { $0.job != nil && known.insert($0.location.node).inserted }
             guard isDue, !collector.isPaused, let leader = collector.leader, leader.term != nil else { continue }
             var jobs: [ReportedJob] = []
             if case .array(let listed)? = leader.jobReport?.object?["jobs"] { jobs = listed.map(ReportedJob.init) }
@@ -73,6 +87,8 @@ struct GPURun {
         fault = fabric.faultTruth().first
         victim = fabric.jobTruth().first { $0.name == fault?.job }
         collector.stop()
-        if trace != nil, let fault { print("fault: hosts \(victim?.hosts ?? []), ports \(fault.ports.map { "\($0.node) \($0.name)" })") }
+        if trace != nil, let fault {
+            print("fault: hosts \(victim?.hosts ?? []), ports \(fault.ports.map { "\($0.node) \($0.name)" })")
+        }
     }
 }

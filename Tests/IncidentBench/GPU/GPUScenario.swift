@@ -26,11 +26,14 @@ struct GPUScenario: CollectorScenario, CustomStringConvertible {
         isCluster = random.chance(2)
         loss = random.pick([0, 0, 0.01, 0.05])
         pauseSeconds = random.pick([5, 12, 30, 60])
-        let patterns = ["ring"] + (0..<random.count(1...2)).map { _ in random.pick(["ring", "all-to-all", "inference"]) }
+        let patterns =
+            ["ring"] + (0..<random.count(1...2)).map { _ in random.pick(["ring", "all-to-all", "inference"]) }
         chooseFabric(jobCount: patterns.count, &random)
         // Ten consecutive seeds have each fault once, and three healthy runs.
         let kind = GPUFault.Kind.allCases.dropFirst(Int(seed.magnitude % 10)).first
-        let steps = patterns.map { _ in random.chance(6) ? random.pick([1, 2, 5]) : Double(random.count(60...600)) / 100 }
+        let steps = patterns.map { _ in
+            random.chance(6) ? random.pick([1, 2, 5]) : Double(random.count(60...600)) / 100
+        }
         for (pattern, step) in zip(patterns, steps) {
             var job = "\(pattern):step=\(step):checkpoint=\(random.pick([0, 200, 300, 400])):pause=\(pauseSeconds)"
             // A fault never hits an inference job.
@@ -42,7 +45,8 @@ struct GPUScenario: CollectorScenario, CustomStringConvertible {
         }
         if let kind {
             let detection = Int(21 * (steps.max() ?? 0)) + pauseSeconds
-            let start = detection + random.count(120...200), duration = random.chance(6) ? 700 : detection + random.count(150...200)
+            let start = detection + random.count(120...200)
+            let duration = random.chance(6) ? 700 : detection + random.count(150...200)
             faults = ["\(kind.rawValue):start=\(start):duration=\(duration)"]
             seconds = start + duration + GPUJudge.resolutionSeconds + 30
         }
@@ -70,8 +74,10 @@ struct GPUScenario: CollectorScenario, CustomStringConvertible {
 
     private mutating func plantInCollector(_ random: inout SeededGenerator) {
         let own: [CollectorEvent.Kind] =
-            isCluster ? [.ingestDown, .workerKill, .workerPause, .leaderKill, .leaderChange] : [.pause, .pauseWithDrops]
-        let kind = random.pick(own + [.pathOutage, .restart]), start = random.time(130...Double(seconds - 250))
+            isCluster
+            ? [.ingestDown, .workerKill, .workerPause, .leaderKill, .leaderChange] : [.pause, .pauseWithDrops]
+        let kind = random.pick(own + [.pathOutage, .restart])
+        let start = random.time(130...Double(seconds - 250))
         let duration = random.time(kind == .leaderKill || kind == .leaderChange ? 1...15 : 5...120)
         collectorEvents = [CollectorEvent(kind: kind, start: start, end: start + duration, node: random.count(0...1))]
         seconds = max(seconds, Int(start + duration) + GPUJudge.resolutionSeconds + 30)
@@ -81,12 +87,18 @@ struct GPUScenario: CollectorScenario, CustomStringConvertible {
     var description: String {
         let fabric = configuration
         let command = """
-            weir simulate --gpu --write gpu.pcap --seed \(fabric.seed) --duration \(seconds) --gpu-rails \(fabric.rails) \
+            weir simulate --gpu --write gpu.pcap --seed \(fabric.seed) --duration \(seconds) --gpu-rails \
+            \(fabric.rails) \
             --leaves \(fabric.leavesPerRail) --hosts \(fabric.hostsPerLeaf) --rate \(fabric.samplingRate) \
-            --polling \(fabric.pollingIntervalSeconds) --gpu-timestamps \(fabric.hasTimestamps) --gpu-host-agents \(fabric.hasHostAgents) \
-            --gpu-pfc-reversed \(fabric.reversesPFC) --gpu-jobs \(jobs.joined(separator: ","))\(faults.map { " --fault \($0)" }.joined())
+            --polling \(fabric.pollingIntervalSeconds) --gpu-timestamps \(fabric.hasTimestamps) --gpu-host-agents \
+            \(fabric.hasHostAgents) \
+            --gpu-pfc-reversed \(fabric.reversesPFC) --gpu-jobs \
+            \(jobs.joined(separator: ","))\(faults.map { " --fault \($0)" }.joined())
             """
-        let traits = [isCluster ? "cluster" : "server", topology == nil ? "discovery" : "configured topology", "loss \(loss)"]
-        return command + "\n" + (traits + collectorEvents.map { "\($0.kind) \(Int($0.start))..\(Int($0.end))" }).joined(separator: ", ")
+        let traits = [
+            isCluster ? "cluster" : "server", topology == nil ? "discovery" : "configured topology", "loss \(loss)",
+        ]
+        return command + "\n"
+            + (traits + collectorEvents.map { "\($0.kind) \(Int($0.start))..\(Int($0.end))" }).joined(separator: ", ")
     }
 }

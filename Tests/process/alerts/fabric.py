@@ -7,7 +7,12 @@ SPINES = {"spine1": "10.9.0.1", "spine2": "10.9.0.2"}
 LEAVES = {"leaf1": "10.9.1.1", "leaf2": "10.9.1.2", "leaf3": "10.9.1.3"}
 AGENTS = SPINES | LEAVES
 # The port N of a leaf leads to spine N, and the reverse. Port 3 of a leaf is an edge port.
-PEERS = {(near, int(far[-1])): (far, int(near[-1])) for leaf in LEAVES for spine in SPINES for near, far in [(leaf, spine), (spine, leaf)]}
+PEERS = {
+    (near, int(far[-1])): (far, int(near[-1]))
+    for leaf in LEAVES
+    for spine in SPINES
+    for near, far in [(leaf, spine), (spine, leaf)]
+}
 PORTS = [(switch, port) for switch in AGENTS for port in [1, 2, 3]]
 # Packets per second at 1 % utilization.
 PERCENT = 125_000
@@ -37,9 +42,16 @@ class Fabric(threading.Thread):
             for switch in AGENTS.keys() - self.dead:
                 self._sequences[switch] += 1
                 now, sequence = time.monotonic(), self._sequences[switch]
-                samples = [sample for port in [1, 2, 3] for sample in self._samples((switch, port), sequence, now - self._polled[switch])]
+                samples = [
+                    sample
+                    for port in [1, 2, 3]
+                    for sample in self._samples((switch, port), sequence, now - self._polled[switch])
+                ]
                 host = counters_sample(sequence, 2, 1, host_description(switch))
-                send_udp(self.ports.get(switch, self.port), [datagram(AGENTS[switch], sequence, host, *samples, uptime=int(1000 * now))])
+                send_udp(
+                    self.ports.get(switch, self.port),
+                    [datagram(AGENTS[switch], sequence, host, *samples, uptime=int(1000 * now))],
+                )
                 self._polled[switch] = now
             self.rounds += 1
 
@@ -51,9 +63,17 @@ class Fabric(threading.Thread):
             counters["packets"] += received
             counters["errors"] += seconds * self.errors.get(end, 0)
         packets = int(counters["packets"])
-        yield counters_sample(sequence, 0, port, interface(port, packets, packets, 3 if is_up else 1, int(counters["errors"])), port_name(f"swp{port}"))
+        yield counters_sample(
+            sequence,
+            0,
+            port,
+            interface(port, packets, packets, 3 if is_up else 1, int(counters["errors"])),
+            port_name(f"swp{port}"),
+        )
         if is_up and peer:
-            header = framed(1, struct.pack(">III", 1, 1018, 4) + opaque(frame(PORTS.index(peer) + 1, PORTS.index(end) + 1)))
+            header = framed(
+                1, struct.pack(">III", 1, 1018, 4) + opaque(frame(PORTS.index(peer) + 1, PORTS.index(end) + 1))
+            )
             # The sample stands for all of them, so that it agrees with the counters.
             yield framed(1, struct.pack(">8I", sequence, port, int(received), 0, 0, port, 0, 1) + header)
 
@@ -71,4 +91,9 @@ class Fabric(threading.Thread):
 
 
 def wait_links(server):
-    wait_equal("all links are discovered", lambda: len(server.json("/topology/discovered/json").get("links", {})), len(PEERS) // 2, 40)
+    wait_equal(
+        "all links are discovered",
+        lambda: len(server.json("/topology/discovered/json").get("links", {})),
+        len(PEERS) // 2,
+        40,
+    )

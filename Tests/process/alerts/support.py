@@ -1,4 +1,5 @@
-"""A switch whose ports exceed a threshold on request, receivers that check what Slack and PagerDuty document, and a real Alertmanager."""
+"""A switch whose ports exceed a threshold on request, receivers that check what Slack and PagerDuty document, and a
+real Alertmanager."""
 
 import http.server
 import shutil
@@ -29,8 +30,16 @@ class Switch(threading.Thread):
             for first in range(1, self.ports + 1, 10):
                 sequence += 1
                 samples = [counters_sample(sequence, 2, 1, host_description("leaf7"))] if first == 1 else []
-                samples += [counters_sample(sequence, 0, index, generic_interface(index, 9 * 10**9 if index in fast else 10**9), port_name(f"swp{index}"))
-                            for index in range(first, min(first + 10, self.ports + 1))]
+                samples += [
+                    counters_sample(
+                        sequence,
+                        0,
+                        index,
+                        generic_interface(index, 9 * 10**9 if index in fast else 10**9),
+                        port_name(f"swp{index}"),
+                    )
+                    for index in range(first, min(first + 10, self.ports + 1))
+                ]
                 datagrams.append(datagram("10.9.0.7", sequence, *samples, uptime=int(1000 * time.monotonic())))
             send_udp(self.port, datagrams)
 
@@ -53,15 +62,25 @@ def threshold(server, *notify, name="fast", **members):
 
 def is_pagerduty_event(event):
     payload = event.get("payload", {})
-    return event.get("routing_key") == SECRET and 0 < len(event.get("dedup_key", "")) <= 255 and (
-        event.get("event_action") == "resolve" or event.get("event_action") == "trigger" and 0 < len(payload.get("summary", "")) <= 1024
-        and payload.get("source") and payload.get("severity") in ["critical", "error", "warning", "info"])
+    return (
+        event.get("routing_key") == SECRET
+        and 0 < len(event.get("dedup_key", "")) <= 255
+        and (
+            event.get("event_action") == "resolve"
+            or event.get("event_action") == "trigger"
+            and 0 < len(payload.get("summary", "")) <= 1024
+            and payload.get("source")
+            and payload.get("severity") in ["critical", "error", "warning", "info"]
+        )
+    )
 
 
 class Hook(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         name, body = self.path.split("/")[1], json.loads(self.rfile.read(int(self.headers["content-length"])))
-        is_valid = {"slack": lambda: body.get("text"), "pagerduty": lambda: is_pagerduty_event(body)}.get(name, lambda: True)()
+        is_valid = {"slack": lambda: body.get("text"), "pagerduty": lambda: is_pagerduty_event(body)}.get(
+            name, lambda: True
+        )()
         status = self.server.statuses.get(name, 202) if is_valid else 400
         if status == 202:
             self.server.received.setdefault(name, []).append(body)
@@ -80,7 +99,8 @@ def hooks():
         server.received, server.statuses = {}, {}
         server.url = lambda name: f"http://127.0.0.1:{server.server_port}/{name}/{SECRET}"
         server.wait = lambda name, count: wait_until(
-            f"{name} has {count} messages", lambda: len(bodies := server.received.get(name, [])) >= count and bodies, 40)
+            f"{name} has {count} messages", lambda: len(bodies := server.received.get(name, [])) >= count and bodies, 40
+        )
         threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
         try:
             yield server
@@ -92,7 +112,9 @@ def hooks():
 def daemon(port, *command):
     with subprocess.Popen(command, stderr=subprocess.DEVNULL, **QUIET) as process:
         try:
-            wait_until(f"{command[0]} listens", lambda: socket.create_connection(("127.0.0.1", port)).close() is None, 30)
+            wait_until(
+                f"{command[0]} listens", lambda: socket.create_connection(("127.0.0.1", port)).close() is None, 30
+            )
             yield
         finally:
             process.kill()
@@ -105,21 +127,42 @@ def alertmanager(directory, hook, port):
         pytest.skip("no prometheus-alertmanager on the path (Debian package of that name)")
     # Debian's build reads its templates from /usr/share, so the unpacked package needs a mount namespace.
     share = pathlib.Path(program).parents[1] / "share"
-    wrapper = [] if share == pathlib.Path("/usr/share") else ["unshare", "-rm", "sh", "-c", 'mount --bind "$0" /usr/share && exec "$@"', share]
+    wrapper = (
+        []
+        if share == pathlib.Path("/usr/share")
+        else ["unshare", "-rm", "sh", "-c", 'mount --bind "$0" /usr/share && exec "$@"', share]
+    )
     if subprocess.run([*wrapper, "true"], capture_output=True, check=False).returncode:
         pytest.skip("the unpacked Alertmanager needs a mount namespace, which is not permitted here")
-    (directory / "config.yml").write_text(json.dumps({
-        "route": {"receiver": "hook", "group_by": ["..."], "group_wait": "0s", "group_interval": "1s"},
-        "receivers": [{"name": "hook", "webhook_configs": [{"url": hook.url("alertmanager"), "send_resolved": True}]}]}))
-    with daemon(port, *wrapper, program, f"--config.file={directory}/config.yml", f"--storage.path={directory}",
-                f"--web.listen-address=127.0.0.1:{port}", "--cluster.listen-address="):
+    (directory / "config.yml").write_text(
+        json.dumps(
+            {
+                "route": {"receiver": "hook", "group_by": ["..."], "group_wait": "0s", "group_interval": "1s"},
+                "receivers": [
+                    {"name": "hook", "webhook_configs": [{"url": hook.url("alertmanager"), "send_resolved": True}]}
+                ],
+            }
+        )
+    )
+    with daemon(
+        port,
+        *wrapper,
+        program,
+        f"--config.file={directory}/config.yml",
+        f"--storage.path={directory}",
+        f"--web.listen-address=127.0.0.1:{port}",
+        "--cluster.listen-address=",
+    ):
         yield f"http://127.0.0.1:{port}"
 
 
 def routed(hook):
     """What Alertmanager has passed on."""
-    return [(alert["status"], alert["labels"]["alertname"], alert["labels"].get("severity"))
-            for body in hook.received.get("alertmanager", []) for alert in body["alerts"]]
+    return [
+        (alert["status"], alert["labels"]["alertname"], alert["labels"].get("severity"))
+        for body in hook.received.get("alertmanager", [])
+        for alert in body["alerts"]
+    ]
 
 
 def pages(hook, name="noc"):
@@ -128,8 +171,13 @@ def pages(hook, name="noc"):
 
 
 def wait_page(hook, status, name, seconds=40):
-    return wait_until(f"{name} is {status}", lambda: next(
-        (body for body in hook.received.get("noc", []) if (body["status"], body["name"]) == (status, name)), None), seconds)
+    return wait_until(
+        f"{name} is {status}",
+        lambda: next(
+            (body for body in hook.received.get("noc", []) if (body["status"], body["name"]) == (status, name)), None
+        ),
+        seconds,
+    )
 
 
 def incidents(server, **members):
@@ -142,6 +190,7 @@ def open_states(server):
 
 def wait_idle(server, firing):
     """Until this many alerts fire and everything is delivered."""
+
     def state():
         answer = server.json("/alerts/json")
         return len(answer["alerts"]), sum(one["queued"] for one in answer["destinations"].values())

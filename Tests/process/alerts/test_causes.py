@@ -15,28 +15,47 @@ def notifying(capture, directory, definitions, **destination):
     name = destination.get("format", "noc")
     with hooks() as hook:
         file = directory / "definitions.json"
-        file.write_text(json.dumps(definitions | {"notifications": {name: {"url": hook.url(name), "problems": "warning", **destination}}}))
+        file.write_text(
+            json.dumps(
+                definitions | {"notifications": {name: {"url": hook.url(name), "problems": "warning", **destination}}}
+            )
+        )
         with serving(*replay(capture, "--define", file), **QUIET) as server:
             server.wait_line("replayed ", 100)
-            wait_equal("everything is delivered", lambda: sum(one["queued"] for one in server.json("/alerts/json")["destinations"].values()), 0)
+            wait_equal(
+                "everything is delivered",
+                lambda: sum(one["queued"] for one in server.json("/alerts/json")["destinations"].values()),
+                0,
+            )
             yield server, hook.received.get(name, [])
 
 
 def cause(message):
-    return " ".join([message["name"], *(message["labels"][name] for name in ["node", "port"] if name in message["labels"])])
+    return " ".join(
+        [message["name"], *(message["labels"][name] for name in ["node", "port"] if name in message["labels"])]
+    )
 
 
 LAB = {
-    "healthy": [], "agent-restart": [], "shutdown": [], "switch-returns": ["switch_silent spine1"], "switch-off-names": ["switch_silent spine1"],
-    "cut": ["link_down spine1 swp1"], "flap": ["link_down spine2 swp3"],
-    # The overload fills two links in a row. The receiving end of the first, spine2 swp1, is polled later and must not page.
+    "healthy": [],
+    "agent-restart": [],
+    "shutdown": [],
+    "switch-returns": ["switch_silent spine1"],
+    "switch-off-names": ["switch_silent spine1"],
+    "cut": ["link_down spine1 swp1"],
+    "flap": ["link_down spine2 swp3"],
+    # The overload fills two links in a row. The receiving end of the first, spine2 swp1, is polled later and must not
+    # page.
     "overload-ended": ["saturation spine2 swp2", "discards leaf1 swp50"],
 }
 
 
 @pytest.mark.parametrize("name", LAB)
 def test_real_network(directory, name):
-    with notifying(input_file(f"lab/{name}.pcap"), directory, json.loads(input_file("lab/clos.json").read_text())) as (server, messages):
+    with notifying(input_file(f"lab/{name}.pcap"), directory, json.loads(input_file("lab/clos.json").read_text())) as (
+        server,
+        messages,
+    ):
         first = {message["id"]: message for message in reversed(messages)}
         equal("the pages", [cause(message) for message in first.values()], LAB[name])
         equal("the cabling is correct", incidents(server, kind="miscabling"), [])
@@ -47,17 +66,57 @@ def test_real_network(directory, name):
 
 def test_cut_lag_member(directory):
     [fault] = simulate_faults(
-        directory / "fabric.pcap", "--duration", 150, "--polling", 5, "--rate", 20_000, "--lag", 2, "--leaves", 2, "--fault", "link-down:start=60:duration=40")
+        directory / "fabric.pcap",
+        "--duration",
+        150,
+        "--polling",
+        5,
+        "--rate",
+        20_000,
+        "--lag",
+        2,
+        "--leaves",
+        2,
+        "--fault",
+        "link-down:start=60:duration=40",
+    )
     with notifying(directory / "fabric.pcap", directory, {}) as (_, messages):
-        equal("one page", [(message["status"], message["name"]) for message in messages], [("firing", "link_down"), ("resolved", "link_down")])
-        check("for the member", cause(messages[0]) in [f"link_down {fault['node']} {fault['port']}", f"link_down {fault['peer']} {fault['peerPort']}"], (fault, messages))
+        equal(
+            "one page",
+            [(message["status"], message["name"]) for message in messages],
+            [("firing", "link_down"), ("resolved", "link_down")],
+        )
+        check(
+            "for the member",
+            cause(messages[0])
+            in [f"link_down {fault['node']} {fault['port']}", f"link_down {fault['peer']} {fault['peerPort']}"],
+            (fault, messages),
+        )
 
 
 def test_a_mute_of_a_lag_covers_its_members(directory):
     simulate_faults(
-        directory / "fabric.pcap", "--duration", 120, "--polling", 5, "--rate", 20_000, "--lag", 2, "--leaves", 2, "--fault", "link-down:start=60:duration=40")
+        directory / "fabric.pcap",
+        "--duration",
+        120,
+        "--polling",
+        5,
+        "--rate",
+        20_000,
+        "--lag",
+        2,
+        "--leaves",
+        2,
+        "--fault",
+        "link-down:start=60:duration=40",
+    )
     with notifying(directory / "fabric.pcap", directory, {}) as (server, _):
-        lags = [f"{end['agent']}:{end['ifindex']}" for link in server.json("/inventory/json")["links"] for end in link["ends"] if int(end["ifindex"]) > 1000]
+        lags = [
+            f"{end['agent']}:{end['ifindex']}"
+            for link in server.json("/inventory/json")["links"]
+            for end in link["ends"]
+            if int(end["ifindex"]) > 1000
+        ]
     with notifying(directory / "fabric.pcap", directory, {"mutes": {"lags": {"ports": lags}}}) as (server, messages):
         equal("no page", messages, [])
         equal("the cut is recorded", [one["muted"] for one in incidents(server, kind="link_down")], [True])
@@ -67,6 +126,14 @@ def test_errors_get_worse(directory):
     with notifying(input_file("devices/worse.pcap"), directory, {}, format="pagerduty", key=SECRET) as (server, events):
         [incident] = incidents(server)
         equal("the severities", [one["severity"] for one in incident["severities"]], ["warning", "critical"])
-        equal("one alert", {(event["event_action"], event["dedup_key"]) for event in events}, {("trigger", incident["id"])})
+        equal(
+            "one alert",
+            {(event["event_action"], event["dedup_key"]) for event in events},
+            {("trigger", incident["id"])},
+        )
         payload = events[-1]["payload"]
-        check("which is critical, with the current rate", payload["severity"] == "critical" and "has 0.5 " not in payload["summary"], payload)
+        check(
+            "which is critical, with the current rate",
+            payload["severity"] == "critical" and "has 0.5 " not in payload["summary"],
+            payload,
+        )

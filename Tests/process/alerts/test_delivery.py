@@ -16,7 +16,11 @@ def test_a_storm_is_one_message():
         put(server, "/notification/noc/json", url=hook.url("noc"))
         threshold(server, "noc")
         switch.fast = set(range(1, 501))
-        check("it names the switch", hook.wait("noc", 1)[0]["summary"].startswith("500 occurrences on leaf7"), hook.received)
+        check(
+            "it names the switch",
+            hook.wait("noc", 1)[0]["summary"].startswith("500 occurrences on leaf7"),
+            hook.received,
+        )
         equal("the threshold is deleted", server.ask("/threshold/fast/json", "DELETE").status, 204)
         equal("which resolves its alert", hook.wait("noc", 2)[1]["reason"], "the rule was removed")
         wait_idle(server, 0)
@@ -24,17 +28,48 @@ def test_a_storm_is_one_message():
 
 
 def test_minor_alerts_do_not_hold_back_an_attack(directory):
-    rules = {f"minor-{number}": {"metric": "ifspeed", "value": 5e9, "severity": "info", "notify": ["log"]} for number in range(520)}
+    rules = {
+        f"minor-{number}": {"metric": "ifspeed", "value": 5e9, "severity": "info", "notify": ["log"]}
+        for number in range(520)
+    }
     with hooks() as hook:
-        (directory / "definitions.json").write_text(json.dumps({
-            "thresholds": rules, "notifications": {"log": {"url": hook.url("log")}, "noc": {"url": hook.url("noc"), "attacks": True}}}))
-        with serving(*LOOPBACK, "--protect", "192.0.2.0/24", "--define", directory / "definitions.json", "--data-dir", directory / "data",
-                     **QUIET) as server, Switch(server.sflow) as switch:
+        (directory / "definitions.json").write_text(
+            json.dumps(
+                {
+                    "thresholds": rules,
+                    "notifications": {
+                        "log": {"url": hook.url("log")},
+                        "noc": {"url": hook.url("noc"), "attacks": True},
+                    },
+                }
+            )
+        )
+        with (
+            serving(
+                *LOOPBACK,
+                "--protect",
+                "192.0.2.0/24",
+                "--define",
+                directory / "definitions.json",
+                "--data-dir",
+                directory / "data",
+                **QUIET,
+            ) as server,
+            Switch(server.sflow) as switch,
+        ):
             switch.fast = {1}
             hook.wait("log", 500)
             with border(server.sflow, Flood("ntp", "192.0.2.7", 500_000)):
-                equal("the attack pages", [hook.wait("noc", 1)[0][name] for name in ["status", "source", "severity"]], ["firing", "attack", "critical"])
-            equal("each rule has alerted once", sorted(body["name"] for body in hook.wait("log", len(rules))), sorted(rules))
+                equal(
+                    "the attack pages",
+                    [hook.wait("noc", 1)[0][name] for name in ["status", "source", "severity"]],
+                    ["firing", "attack", "critical"],
+                )
+            equal(
+                "each rule has alerted once",
+                sorted(body["name"] for body in hook.wait("log", len(rules))),
+                sorted(rules),
+            )
             written = int(pathlib.Path(f"/proc/{server.process.pid}/io").read_text().partition("wchar:")[2].split()[0])
             figure("megabytes_written", round(written / 1e6, 1))
             check("a write costs only what has changed", written < 30e6, written)
@@ -52,19 +87,34 @@ def test_a_timeout_does_not_count_as_duration():
 
 
 def test_failures_and_secrets(directory):
-    with hooks() as hook, serving(*LOOPBACK, "--data-dir", directory, "--http-log", **QUIET) as server, Switch(server.sflow) as switch:
+    with (
+        hooks() as hook,
+        serving(*LOOPBACK, "--data-dir", directory, "--http-log", **QUIET) as server,
+        Switch(server.sflow) as switch,
+    ):
         hook.statuses = {"broken": 500, "late": 503, "moved": 302}
         for name in ["noc", "broken", "late", "moved"]:
             put(server, f"/notification/{name}/json", url=hook.url(name), key=SECRET)
         put(server, "/notification/closed/json", url=f"http://user:{SECRET}@127.0.0.1:{free_port()}/{SECRET}")
         shown = [server.ask(f"/notification/{name}/test/json", "POST") for name in ["broken", "closed", "absent"]]
         equal("test messages report failures", [answer.status for answer in shown], [502, 502, 404])
-        for body in [{"url": f"ftp://h/{SECRET}"}, {"url": f"http://h/{SECRET} x"}, {"url": f"http:///{SECRET}"}, {"url": f"udp://h:{SECRET}"}, {},
-                     {"url": f"http://h/{SECRET}", "format": "syslog"}, {"url": f"http://h/{SECRET}", "format": "pagerduty"}]:
+        for body in [
+            {"url": f"ftp://h/{SECRET}"},
+            {"url": f"http://h/{SECRET} x"},
+            {"url": f"http:///{SECRET}"},
+            {"url": f"udp://h:{SECRET}"},
+            {},
+            {"url": f"http://h/{SECRET}", "format": "syslog"},
+            {"url": f"http://h/{SECRET}", "format": "pagerduty"},
+        ]:
             shown.append(server.ask("/notification/bad/json", "PUT", body=json.dumps(body)))
             equal(f"{body} is rejected", shown[-1].status, 400)
         answer = server.ask("/threshold/typo/json", "PUT", body='{"metric":"ifspeed","value":1e12,"notify":"nocc"}')
-        check("an unknown destination is reported", "unknown destination" in answer.headers.get("warning", ""), answer.headers)
+        check(
+            "an unknown destination is reported",
+            "unknown destination" in answer.headers.get("warning", ""),
+            answer.headers,
+        )
         threshold(server, "noc", "broken", "late", "moved")
         switch.fast = {1}
         hook.wait("noc", 1)
@@ -73,23 +123,61 @@ def test_failures_and_secrets(directory):
         wait_until("an attempt has failed", lambda: server.json("/notification/late/json")["state"]["retries"])
         del hook.statuses["late"]
         hook.wait("late", 2)
-        equal("an alert that ended while its receiver was away", statuses(hook, "late"), [("firing", "fast", 1), ("resolved", "fast", 1)])
+        equal(
+            "an alert that ended while its receiver was away",
+            statuses(hook, "late"),
+            [("firing", "fast", 1), ("resolved", "fast", 1)],
+        )
         for name, error in [("broken", "HTTP status 500"), ("moved", "HTTP status 302: redirects are not followed")]:
-            state = wait_until(f"{name} has failed", lambda: (found := server.json("/notification/json")[name]["state"])["retries"] and found)
-            check(f"{name} is still due", state["sent"] == 0 and state["queued"] > 0 and error in state["lastError"], state)
+            state = wait_until(
+                f"{name} has failed",
+                lambda: (found := server.json("/notification/json")[name]["state"])["retries"] and found,
+            )
+            check(
+                f"{name} is still due",
+                state["sent"] == 0 and state["queued"] > 0 and error in state["lastError"],
+                state,
+            )
         put(server, "/notification/noc/json", url=hook.url("other"))
         audit = [entry for entry in server.json("/audit/json") if entry["path"] == "/notification/noc/json"]
         equal("a new URL is audited", len(audit), 2)
-        shown += [server.get(path) for path in ["/notification/json", "/alerts/json", "/incidents/json", "/audit/json", "/prometheus/analyzer/txt"]]
-        equal("nothing shows a secret", [text for text in [answer.text for answer in shown] + server.errors if SECRET in text], [])
-        equal("only a private file has them", {file.name: file.stat().st_mode & 0o777 for file in directory.glob("*.json") if SECRET in file.read_text()},
-              {"notifications.json": 0o600})
+        shown += [
+            server.get(path)
+            for path in [
+                "/notification/json",
+                "/alerts/json",
+                "/incidents/json",
+                "/audit/json",
+                "/prometheus/analyzer/txt",
+            ]
+        ]
+        equal(
+            "nothing shows a secret",
+            [text for text in [answer.text for answer in shown] + server.errors if SECRET in text],
+            [],
+        )
+        equal(
+            "only a private file has them",
+            {file.name: file.stat().st_mode & 0o777 for file in directory.glob("*.json") if SECRET in file.read_text()},
+            {"notifications.json": 0o600},
+        )
 
 
 def test_restart(directory):
     with hooks() as hook, Switch(free_port()) as switch:
+
         def start():
-            return serving("--http-hostname", "127.0.0.1", "--sflow-address", "127.0.0.1", "--sflow-port", switch.port, "--data-dir", directory, **QUIET)
+            return serving(
+                "--http-hostname",
+                "127.0.0.1",
+                "--sflow-address",
+                "127.0.0.1",
+                "--sflow-port",
+                switch.port,
+                "--data-dir",
+                directory,
+                **QUIET,
+            )
 
         switch.fast = {1}
         with start() as server:
@@ -105,7 +193,11 @@ def test_restart(directory):
             switch.fast = set()
             hook.wait("noc", 4)
             wait_idle(server, 0)
-        equal("each once", sorted(statuses(hook)), [("firing", "fast", 1), ("firing", "later", 1), ("resolved", "fast", 1), ("resolved", "later", 1)])
+        equal(
+            "each once",
+            sorted(statuses(hook)),
+            [("firing", "fast", 1), ("firing", "later", 1), ("resolved", "fast", 1), ("resolved", "later", 1)],
+        )
 
 
 def test_failover():
@@ -120,7 +212,9 @@ def test_failover():
         with Switch(int(ingest.ready["sflow"])) as switch:
             switch.fast = {1}
             first = hook.wait("noc", 1)[0]
-            wait_until("a retry follows the delivery", lambda: follower.json("/notification/late/json")["state"]["retries"] > 1)
+            wait_until(
+                "a retry follows the delivery", lambda: follower.json("/notification/late/json")["state"]["retries"] > 1
+            )
             equal("it is acknowledged", follower.ask(f"/incidents/{first['id']}/acknowledge/json", "POST").status, 204)
             leader.kill()
             del hook.statuses["late"]
@@ -129,7 +223,14 @@ def test_failover():
             hook.wait("noc", 2)
             hook.wait("late", 2)
             wait_idle(follower, 0)
-        equal("the incident has survived", [(one["id"], one["start"], one["acknowledged"]) for one in incidents(follower, kind="threshold")],
-              [(first["id"], first["start"], True)])
+        equal(
+            "the incident has survived",
+            [(one["id"], one["start"], one["acknowledged"]) for one in incidents(follower, kind="threshold")],
+            [(first["id"], first["start"], True)],
+        )
         for name in ["noc", "late"]:
-            equal(f"{name} has each once", [(body["status"], body["id"]) for body in hook.received[name]], [("firing", first["id"]), ("resolved", first["id"])])
+            equal(
+                f"{name} has each once",
+                [(body["status"], body["id"]) for body in hook.received[name]],
+                [("firing", first["id"]), ("resolved", first["id"])],
+            )

@@ -22,7 +22,11 @@ def attempt(server, url, **members):
 def test_a_redirect_is_a_failure(status):
     with web_server() as receiver, serving(*LOOPBACK, **QUIET) as server:
         answer = attempt(server, f"{receiver.url}/{status}?/{SECRET}", format="slack")
-        check("it fails, and says why", answer.status == 502 and f"{status}: redirects are not followed" in answer.text, answer.text)
+        check(
+            "it fails, and says why",
+            answer.status == 502 and f"{status}: redirects are not followed" in answer.text,
+            answer.text,
+        )
         equal("one request, and no secret", (len(receiver.requests), SECRET in answer.text), (1, False))
 
 
@@ -33,9 +37,16 @@ class Echo(http.server.BaseHTTPRequestHandler):
 
     def do_POST(self):
         key = json.loads(self.rfile.read(int(self.headers["content-length"]))).get("routing_key", "")
-        quoted = [self.headers["host"], self.path, urllib.parse.unquote(self.path), self.headers["authorization"], key, urllib.parse.quote(key)]
+        quoted = [
+            self.headers["host"],
+            self.path,
+            urllib.parse.unquote(self.path),
+            self.headers["authorization"],
+            key,
+            urllib.parse.quote(key),
+        ]
         text = f"invalid_token\r\n\x1b\u202e {' '.join(quoted)} end {'x' * 100_000}".encode()
-        chunks = [text[start:start + 7] for start in range(0, 700, 7)] + [text[700:], b""]
+        chunks = [text[start : start + 7] for start in range(0, 700, 7)] + [text[700:], b""]
         self.send_response(400)
         self.send_header("Transfer-Encoding", "chunked")
         self.end_headers()
@@ -52,11 +63,26 @@ def test_the_reason_is_shown_without_secrets():
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Echo) as receiver, serving(*LOOPBACK, **QUIET) as server:
         threading.Thread(target=receiver.serve_forever, args=(0.05,), daemon=True).start()
         host = f"127.0.0.1:{receiver.server_port}"
-        for url, members in [(f"http://{host}/T01/{SECRET}?sig=a%2Db", {}), (f"http://me:pass@{host}/{SECRET}", {"format": "pagerduty"})]:
+        for url, members in [
+            (f"http://{host}/T01/{SECRET}?sig=a%2Db", {}),
+            (f"http://me:pass@{host}/{SECRET}", {"format": "pagerduty"}),
+        ]:
             text = attempt(server, url, key="routing99+key12345", **members).json["error"]["message"]
             reason = text.partition("HTTP status 400: ")[2].partition("…")[0]
-            check("200 printable bytes", reason.startswith("invalid_token ??? ***") and "*** end xxx" in reason and len(reason) == 200, text)
-            equal("no secret", [word for word in ["127.0.0.1", "T01", "s3cr3t", "T0KEN", "a%2Db", "a-b", "routing99", "key12345", "bWU6"] if word in text], [])
+            check(
+                "200 printable bytes",
+                reason.startswith("invalid_token ??? ***") and "*** end xxx" in reason and len(reason) == 200,
+                text,
+            )
+            equal(
+                "no secret",
+                [
+                    word
+                    for word in ["127.0.0.1", "T01", "s3cr3t", "T0KEN", "a%2Db", "a-b", "routing99", "key12345", "bWU6"]
+                    if word in text
+                ],
+                [],
+            )
         receiver.shutdown()
 
 
@@ -94,7 +120,8 @@ def test_a_syslog_server_that_refuses_after_the_handshake(directory):
         received.append(connection.recv(4096))
 
     def refuse_at_once(_):
-        """Only closes. After shutdown(), which acknowledges a message that has already arrived, the reset might come too late."""
+        """Only closes. After shutdown(), which acknowledges a message that has already arrived, the reset might come
+        too late."""
 
     def refuse_late(connection):
         select.select([connection], [], [])
@@ -103,10 +130,16 @@ def test_a_syslog_server_that_refuses_after_the_handshake(directory):
 
     def serve(listener):
         for behavior in behaviors:
-            with contextlib.suppress(OSError), context.wrap_socket(listener.accept()[0], server_side=True) as connection:
+            with (
+                contextlib.suppress(OSError),
+                context.wrap_socket(listener.accept()[0], server_side=True) as connection,
+            ):
                 behavior(connection)
 
-    with socket.create_server(("127.0.0.1", 0)) as listener, serving(*LOOPBACK, "--notify-ca", certificate[0], **QUIET) as server:
+    with (
+        socket.create_server(("127.0.0.1", 0)) as listener,
+        serving(*LOOPBACK, "--notify-ca", certificate[0], **QUIET) as server,
+    ):
         threading.Thread(target=serve, args=(listener,), daemon=True).start()
         for behavior in behaviors:
             began = time.monotonic()
@@ -114,11 +147,17 @@ def test_a_syslog_server_that_refuses_after_the_handshake(directory):
             accepts = behavior in (read_all, read_one)
             # Syslog has no acknowledgements, so Weir goes by what the receiver does within 0.3 seconds.
             if accepts != (response.status < 300) and time.monotonic() - began > 0.3:
-                raise Late(f"{behavior.__name__} may not have closed the connection in time: {response.status} {response.text}")
+                raise Late(
+                    f"{behavior.__name__} may not have closed the connection in time: {response.status} {response.text}"
+                )
             if accepts:
                 check(f"{behavior.__name__} succeeds", response.status < 300, response.text)
             else:
-                check(f"{behavior.__name__} fails", response.status == 502 and "after the TLS handshake" in response.text, response.text)
+                check(
+                    f"{behavior.__name__} fails",
+                    response.status == 502 and "after the TLS handshake" in response.text,
+                    response.text,
+                )
         wait_equal("the other messages have arrived", lambda: sum(b" weir " in message for message in received), 4)
 
 
@@ -128,8 +167,12 @@ def test_notify_ca_adds_to_the_system_roots_and_is_reloaded(directory, scheme):
     file = directory / "ca.pem"
     file.write_text(certificates["old"][0].read_text())
     with contextlib.ExitStack() as stack:
-        server = stack.enter_context(serving(*LOOPBACK, "--notify-ca", file, env=environment(SSL_CERT_FILE=certificates["public"][0])))
-        urls = {name: stack.enter_context(tls_server(scheme, certificate)) for name, certificate in certificates.items()}
+        server = stack.enter_context(
+            serving(*LOOPBACK, "--notify-ca", file, env=environment(SSL_CERT_FILE=certificates["public"][0]))
+        )
+        urls = {
+            name: stack.enter_context(tls_server(scheme, certificate)) for name, certificate in certificates.items()
+        }
 
         def trusted():
             return [name for name, url in urls.items() if attempt(server, url).status < 300]

@@ -1,8 +1,8 @@
-"""Runs every `curl` command of the Markdown pages unchanged with the simulated fabric: it must be answered, not with nothing, and
-where the page shows the answer, with the same members.
+"""Runs every `curl` command of the Markdown pages unchanged with the simulated fabric: it must be answered, not with
+nothing, and where the page shows the answer, with the same members.
 
-No data leaves the machine: commands for other hosts are only counted, and flow records and forwarded datagrams are sent to a socket
-of this test, whichever collectors a page names.
+No data leaves the machine: commands for other hosts are only counted, and flow records and forwarded datagrams are sent
+to a socket of this test, whichever collectors a page names.
 """
 
 from __future__ import annotations
@@ -48,13 +48,17 @@ class Request(NamedTuple):
 def pages() -> list[pathlib.Path]:
     """The pages that are in git or could be added, without those of packages in build folders."""
     listing = subprocess.run(
-        ["git", "-C", ROOT, "ls-files", "--cached", "--others", "--exclude-standard", "*.md"], capture_output=True, text=True, check=False)
+        ["git", "-C", ROOT, "ls-files", "--cached", "--others", "--exclude-standard", "*.md"],
+        capture_output=True,
+        text=True,
+        check=False,
+    )
     return [ROOT / name for name in sorted(listing.stdout.split()) if (ROOT / name).exists()]
 
 
 def requests(page: pathlib.Path) -> Iterator[Request]:
-    """The commands in a page's code blocks, with or without a prompt. An answer is in a JSON block right after that of its
-    command."""
+    """The commands in a page's code blocks, with or without a prompt. An answer is in a JSON block right after that of
+    its command."""
     text = page.read_text()
     blocks = list(re.finditer(r"^```(\w*)\n(.*?)^```\n", text, re.MULTILINE | re.DOTALL))
     for block, following in zip(blocks, [*blocks[1:], None]):
@@ -121,13 +125,20 @@ def try_all(port: int, collector: int) -> None:
                 continue
             status, output = patiently(request, port, collector)
             check(
-                f"{request.page}:{request.line}: {request.command.splitlines()[0][:100]}", is_as_documented(request, status, output),
-                f"status {status}, {output[:500]!r}")
+                f"{request.page}:{request.line}: {request.command.splitlines()[0][:100]}",
+                is_as_documented(request, status, output),
+                f"status {status}, {output[:500]!r}",
+            )
     figure("requests_for_other_hosts", elsewhere)
 
 
 def test_documented_requests() -> None:
-    with serving("--demo", "--http-hostname", "127.0.0.1") as server, socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as collector:
+    with (
+        serving("--demo", "--http-hostname", "127.0.0.1") as server,
+        socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as collector,
+    ):
         collector.bind(("127.0.0.1", 0))
-        wait_until("the fabric is there", lambda: server.json("/metric/ALL/max:ifinutilization/json")[0]["metricN"] > 20, 60)
+        wait_until(
+            "the fabric is there", lambda: server.json("/metric/ALL/max:ifinutilization/json")[0]["metricN"] > 20, 60
+        )
         try_all(server.http, collector.getsockname()[1])

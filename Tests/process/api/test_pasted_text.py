@@ -11,9 +11,12 @@ TOPOLOGY = '{"links": {\n' + LINK % (1, 1) + ",\n" + LINK % (2, 2) + "}}"
 def test_duplicate_names(directory):
     (directory / "define.json").write_text('{"topology": ' + TOPOLOGY + "}")
     with serving(*LOOPBACK, "--define", directory / "define.json") as server:
-        wait_until("a warning for the file", lambda: any('define.json: line 3, column 1: duplicate name "l1"' in line for line in server.errors))
+        wait_until(
+            "a warning for the file",
+            lambda: any('define.json: line 3, column 1: duplicate name "l1"' in line for line in server.errors),
+        )
         warning = server.ask("/topology/json", "PUT", body=TOPOLOGY).headers["warning"] or ""
-        check("a warning for the request", r'line 3, column 1: duplicate name \"l1\"' in warning, warning)
+        check("a warning for the request", r"line 3, column 1: duplicate name \"l1\"" in warning, warning)
 
 
 def test_tokens_and_settings(directory):
@@ -22,8 +25,15 @@ def test_tokens_and_settings(directory):
     for encoding in ["utf-8-sig", "utf-16"]:
         token.write_bytes(f"{TOKEN}\u00a0\r\n".encode(encoding))
         with serving(*LOOPBACK, "--config", settings) as server:
-            statuses = [server.ask("/protection/json", "PUT", {"Authorization": f"Bearer {text}"}, "{}").status for text in [TOKEN, TOKEN[::-1]]]
+            statuses = [
+                server.ask("/protection/json", "PUT", {"Authorization": f"Bearer {text}"}, "{}").status
+                for text in [TOKEN, TOKEN[::-1]]
+            ]
             equal(encoding, statuses, [204, 401])
     token.write_text(f"{TOKEN}\u200b\n")
     with running("serve", *LOOPBACK, "--http-port", "0", "--config", settings) as program:
-        check("an invisible character is named", program.wait_exit() == 1 and r"line 1 contains the character \u{200B}" in program.errors[-1], program.errors)
+        check(
+            "an invisible character is named",
+            program.wait_exit() == 1 and r"line 1 contains the character \u{200B}" in program.errors[-1],
+            program.errors,
+        )

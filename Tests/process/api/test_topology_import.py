@@ -11,8 +11,16 @@ leaf1,swp51,spine1,Ethernet1/3,planned
 leaf1,swp52,,,connected
 leaf1,swp1,server1,eth1,connected
 """
-LLDP = json.dumps({"lldp": {"interface": {
-    port: {"chassis": {system: {}}, "port": {"id": {"type": "ifname", "value": remote}}} for _, port, system, remote in sorted(LINKS)}}})
+LLDP = json.dumps(
+    {
+        "lldp": {
+            "interface": {
+                port: {"chassis": {system: {}}, "port": {"id": {"type": "ifname", "value": remote}}}
+                for _, port, system, remote in sorted(LINKS)
+            }
+        }
+    }
+)
 
 
 def send(server, body, query=""):
@@ -35,38 +43,73 @@ def test_merge(server):
     server.ask("/topology/json", "PUT", body='{"nodes":{"spine1":{"agent":"10.0.0.1"}}}')
     send(server, LLDP, "node=leaf1&merge=true")
     moved = send(server, "node1,port1,node2,port2\nleaf1,swp50,spine2,swp1", "merge=true").json
-    equal("a cable is moved", (links(moved), moved["nodes"]), (
-        {("leaf1", "swp49", "spine1", "Ethernet1/1"), ("leaf1", "swp50", "spine2", "swp1")}, {"spine1": {"agent": "10.0.0.1"}}))
+    equal(
+        "a cable is moved",
+        (links(moved), moved["nodes"]),
+        (
+            {("leaf1", "swp49", "spine1", "Ethernet1/1"), ("leaf1", "swp50", "spine2", "swp1")},
+            {"spine1": {"agent": "10.0.0.1"}},
+        ),
+    )
 
 
 def test_errors(server):
     for body, query, expected in [
-            (CSV + "leaf2,swp49,spine1,Ethernet1/1\n", "", "line 7: port"), ("", "", "line 1: expected DOT"), (LLDP, "", "add node=NAME"),
-            (CSV, "format=xls", "format: expected one of"), (CSV, "dryRun=yes", "expected true or false")]:
+        (CSV + "leaf2,swp49,spine1,Ethernet1/1\n", "", "line 7: port"),
+        ("", "", "line 1: expected DOT"),
+        (LLDP, "", "add node=NAME"),
+        (CSV, "format=xls", "format: expected one of"),
+        (CSV, "dryRun=yes", "expected true or false"),
+    ]:
         response = send(server, body, query)
         check(expected, response.status == 400 and expected in response.text, response.text)
     equal("nothing was changed", server.json("/topology/json"), {})
 
 
 def test_one_cable_with_two_port_names(server):
-    """The leaf knows the spine's port by its ifIndex. Only the spine's agent shows that both describe the same cable."""
+    """The leaf knows the spine's port by its ifIndex. Only the spine's agent shows that both describe the same
+    cable."""
+
     def neighbor(port, system, kind, remote):
-        return {"lldp": {"interface": {port: {"chassis": {system: {}}, "port": {"id": {"type": kind, "value": remote}}}}}}
+        return {
+            "lldp": {"interface": {port: {"chassis": {system: {}}, "port": {"id": {"type": kind, "value": remote}}}}}
+        }
 
     def both_sides(ifindex):
-        return json.dumps({"leaf1": neighbor("swp1", "spine1", "local", ifindex), "spine1": neighbor("et-0/0/0", "leaf1", "ifname", "swp1")})
+        return json.dumps(
+            {
+                "leaf1": neighbor("swp1", "spine1", "local", ifindex),
+                "spine1": neighbor("et-0/0/0", "leaf1", "ifname", "swp1"),
+            }
+        )
 
-    ports = [counters_sample(1, 0, 513 + number, generic_interface(513 + number), port_name(f"et-0/0/{number}")) for number in (0, 1)]
+    ports = [
+        counters_sample(1, 0, 513 + number, generic_interface(513 + number), port_name(f"et-0/0/{number}"))
+        for number in (0, 1)
+    ]
     send_udp(server.sflow, [datagram("192.0.2.1", 1, counters_sample(1, 2, 1, host_description("spine1")), *ports)])
     wait_until("the spine is known", lambda: server.json("/dump/ALL/ifname/json"))
     response = send(server, both_sides("514"))
-    check("two cables at one port are an error", response.status == 400 and "already connected" in response.text, response.text)
-    equal("one cable is one link", links(send(server, both_sides("513")).json), {("leaf1", "swp1", "spine1", "et-0/0/0")})
+    check(
+        "two cables at one port are an error",
+        response.status == 400 and "already connected" in response.text,
+        response.text,
+    )
+    equal(
+        "one cable is one link", links(send(server, both_sides("513")).json), {("leaf1", "swp1", "spine1", "et-0/0/0")}
+    )
 
 
 def test_port_ids_of_junos(server):
     file = input_file("devices/lldpctl.same.json")
     document = send(server, file.read_bytes(), "node=leaf1").json
-    equal("no description is a name", links(document), {
-        ("leaf1", "swp1", "spine1", "513"), ("leaf1", "swp2", "spine1", "518"), ("leaf1", "swp3", "spine2", "swp7")})
-    equal("the numbers are ifIndexes", document["nodes"]["spine1"]["ports"], {"513": {"ifindex": "513"}, "518": {"ifindex": "518"}})
+    equal(
+        "no description is a name",
+        links(document),
+        {("leaf1", "swp1", "spine1", "513"), ("leaf1", "swp2", "spine1", "518"), ("leaf1", "swp3", "spine2", "swp7")},
+    )
+    equal(
+        "the numbers are ifIndexes",
+        document["nodes"]["spine1"]["ports"],
+        {"513": {"ifindex": "513"}, "518": {"ifindex": "518"}},
+    )

@@ -1,5 +1,5 @@
-"""Input in the form in which users type it and programs save it: definitions and settings in UTF-16 with any line ends, misspelt
-words, unknown names. What an earlier start accepted remains active, even if it would be refused now."""
+"""Input in the form in which users type it and programs save it: definitions and settings in UTF-16 with any line ends,
+misspelt words, unknown names. What an earlier start accepted remains active, even if it would be refused now."""
 
 from __future__ import annotations
 
@@ -12,10 +12,17 @@ from weirtest import *
 
 # The files as an earlier version of the server has written them.
 KEPT = {
-    "flows.json": {"version": 3, "flows": {
-        "typo": {"keys": "ipsorce", "value": "byte", "n": 5, "t": 2, "fs": ",", "activeTimeout": 60},
-        "good": {"keys": "ipsource", "value": "bytes", "n": 5, "t": 2, "fs": ",", "activeTimeout": 60}}},
-    "thresholds.json": {"version": 3, "thresholds": {"high": {"metric": "ifinutilisation", "value": 80, "byFlow": False, "timeout": 0}}},
+    "flows.json": {
+        "version": 3,
+        "flows": {
+            "typo": {"keys": "ipsorce", "value": "byte", "n": 5, "t": 2, "fs": ",", "activeTimeout": 60},
+            "good": {"keys": "ipsource", "value": "bytes", "n": 5, "t": 2, "fs": ",", "activeTimeout": 60},
+        },
+    },
+    "thresholds.json": {
+        "version": 3,
+        "thresholds": {"high": {"metric": "ifinutilisation", "value": 80, "byFlow": False, "timeout": 0}},
+    },
     "topology.json": {"version": 3, "topology": {"version": 2, "links": None, "node": {}}},
 }
 
@@ -23,7 +30,9 @@ KEPT = {
 def custom_flow(sequence: int) -> bytes:
     """Sample 4300:1003 with two fields that an application has named: user="ann", status=200."""
     fields = opaque("user") + struct.pack(">I", 0) + opaque("ann") + opaque("status") + struct.pack(">II", 4, 200)
-    return datagram("192.0.2.9", sequence, framed(4300 << 12 | 1003, opaque("app") + struct.pack(">III", 1, sequence, 2) + fields))
+    return datagram(
+        "192.0.2.9", sequence, framed(4300 << 12 | 1003, opaque("app") + struct.pack(">III", 1, sequence, 2) + fields)
+    )
 
 
 def test_earlier_definitions(directory: pathlib.Path) -> None:
@@ -33,7 +42,7 @@ def test_earlier_definitions(directory: pathlib.Path) -> None:
         (data / name).write_text(json.dumps(content, indent=1) + "\n")
     before = {path.name: path.read_bytes() for path in data.iterdir()}
     config = directory / "weir.conf"
-    config.write_bytes("# Größe\rplugins.mailFrom = a@example.com\rflows.max = \"77\"\r".encode("utf-16"))
+    config.write_bytes('# Größe\rplugins.mailFrom = a@example.com\rflows.max = "77"\r'.encode("utf-16"))
     define = directory / "more.json"
     define.write_bytes("{ // aus dem Editor\r\n flows: {more: {keys: 'vlna', value: 'bytes'}}}\r\n".encode("utf-16"))
     with serving("--sflow-port", "0", "--data-dir", data, "--config", config, "--define", define) as server:
@@ -42,13 +51,26 @@ def test_earlier_definitions(directory: pathlib.Path) -> None:
         equal("the threshold is there", server.json("/threshold/high/json")["metric"], "ifinutilisation")
         equal("the topology is there", server.json("/topology/json"), {"version": 2, "links": None, "node": {}})
         log = "\n".join(server.errors)
-        for word in ["did you mean ipsource?", "did you mean bytes?", "did you mean vlan?", "links: must not be null", "plugins.mailFrom"]:
+        for word in [
+            "did you mean ipsource?",
+            "did you mean bytes?",
+            "did you mean vlan?",
+            "links: must not be null",
+            "plugins.mailFrom",
+        ]:
             check(f"the log says: {word}", word in log, log)
-        equal("the same definition can be put no more", server.ask("/flow/again/json", "PUT", body=json.dumps(
-            KEPT["flows.json"]["flows"]["typo"])).status, 400)
+        equal(
+            "the same definition can be put no more",
+            server.ask("/flow/again/json", "PUT", body=json.dumps(KEPT["flows.json"]["flows"]["typo"])).status,
+            400,
+        )
         equal("the server ends", server.terminate(), 0)
     after = {name: (data / name).read_bytes() for name in before}
-    equal("files with nothing new are as they were", [name for name in before if before[name] != after[name]], ["flows.json"])
+    equal(
+        "files with nothing new are as they were",
+        [name for name in before if before[name] != after[name]],
+        ["flows.json"],
+    )
 
 
 def answers(server: Server) -> None:

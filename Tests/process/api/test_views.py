@@ -9,7 +9,9 @@ from weirtest.scripts import LOOPBACK
 
 
 def save(server, name, **members):
-    return server.ask(f"/view/{name}/json", "PUT", body=json.dumps({"page": "flows", "query": "keys=source"} | members)).status
+    return server.ask(
+        f"/view/{name}/json", "PUT", body=json.dumps({"page": "flows", "query": "keys=source"} | members)
+    ).status
 
 
 def names(server):
@@ -21,13 +23,22 @@ def test_restart(directory):
         equal("saved", [save(server, name) for name in ("Rack%207%2F%C3%A4", "old")], [204, 204])
         equal("deleted once", [server.ask("/view/old/json", "DELETE").status for _ in range(2)], [204, 404])
     with serving(*LOOPBACK, "--data-dir", directory) as server:
-        equal("after a restart", (names(server), server.json("/view/Rack%207%2F%C3%A4/json")["query"]), (["Rack 7/ä"], "keys=source"))
+        equal(
+            "after a restart",
+            (names(server), server.json("/view/Rack%207%2F%C3%A4/json")["query"]),
+            (["Rack 7/ä"], "keys=source"),
+        )
 
 
 def test_limits():
     with serving(*LOOPBACK) as server:
         invalid = [{"page": "../x"}, {"page": ""}, {"page": 1}, {"query": "x" * 4097}, {"qery": ""}]
-        equal("invalid views", {save(server, "a", **members) for members in invalid} | {save(server, name) for name in ("a%0A", "%20", "a" * 101)}, {400})
+        equal(
+            "invalid views",
+            {save(server, "a", **members) for members in invalid}
+            | {save(server, name) for name in ("a%0A", "%20", "a" * 101)},
+            {400},
+        )
         equal("their number", [save(server, number) for number in [*range(201), 0]], [204] * 200 + [409, 204])
 
 

@@ -1,5 +1,5 @@
-"""In a cluster the scripts of applications run beside the leading coordinator. When it is killed they go on beside the next one, with what
-they have stored; all coordinators answer for them."""
+"""In a cluster the scripts of applications run beside the leading coordinator. When it is killed they go on beside the
+next one, with what they have stored; all coordinators answer for them."""
 
 import pytest
 from weirtest.clusters import *
@@ -27,7 +27,9 @@ def test_cluster():
                 answer = coordinator.ask(PATH)
                 return answer.json if answer.status == 200 else {"count": 0, "sources": 0}
 
-            wait_until("the script counts, over all workers", lambda: answers(cluster.coordinators[0])["sources"] > 5, 60.0)
+            wait_until(
+                "the script counts, over all workers", lambda: answers(cluster.coordinators[0])["sources"] > 5, 60.0
+            )
             leader = next(coordinator for coordinator in cluster.coordinators if coordinator.leads)
             other = next(coordinator for coordinator in cluster.coordinators if coordinator is not leader)
             wait_until("the other coordinator passes requests on", lambda: answers(other)["count"] > 5, 20.0)
@@ -41,4 +43,8 @@ def test_cluster():
 
 
 def children(program):
-    return [child for task in pathlib.Path(f"/proc/{program.process.pid}/task").iterdir() for child in (task / "children").read_text().split()]
+    return [
+        child
+        for task in pathlib.Path(f"/proc/{program.process.pid}/task").iterdir()
+        for child in (task / "children").read_text().split()
+    ]

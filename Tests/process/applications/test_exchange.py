@@ -1,6 +1,6 @@
-"""The application exchange, with simulated traffic of three members at two switches, first among thousands whose export is read from an
-address: what goes from one switch to the other is seen twice and counts once, and what should not be there is found. Its dashboard has
-something to show."""
+"""The application exchange, with simulated traffic of three members at two switches, first among thousands whose export
+is read from an address: what goes from one switch to the other is seen twice and counts once, and what should not be
+there is found. Its dashboard has something to show."""
 
 import http.server
 
@@ -23,18 +23,52 @@ TOPOLOGY = {
     "links": {"core": {"node1": "sw1", "port1": "trunk", "node2": "sw2", "port2": "trunk"}},
 }
 MEMBERS = {
-    "version": "1.0", "ixp_list": [{"ixp_id": 1, "shortname": "Test-IX"}],
-    "member_list": [{
-        "asnum": number, "name": f"Network {number}", "connection_list": [{
-            "if_list": [{"if_speed": 10000}],
-            "vlan_list": [{"vlan_id": 1, "ipv4": {"address": PEERING[number], "mac_addresses": [":".join(mac[i:i + 2] for i in range(0, 12, 2)).lower()]}}],
-        }]} for number, mac in MACS.items()],
+    "version": "1.0",
+    "ixp_list": [{"ixp_id": 1, "shortname": "Test-IX"}],
+    "member_list": [
+        {
+            "asnum": number,
+            "name": f"Network {number}",
+            "connection_list": [
+                {
+                    "if_list": [{"if_speed": 10000}],
+                    "vlan_list": [
+                        {
+                            "vlan_id": 1,
+                            "ipv4": {
+                                "address": PEERING[number],
+                                "mac_addresses": [":".join(mac[i : i + 2] for i in range(0, 12, 2)).lower()],
+                            },
+                        }
+                    ],
+                }
+            ],
+        }
+        for number, mac in MACS.items()
+    ],
 }
-SILENT = [{
-    "asnum": 100000 + number, "name": f"Silent {number}", "url": "https://example.com", "contact_email": ["noc@example.com"], "connection_list": [{
-        "if_list": [{"if_speed": 1000}],
-        "vlan_list": [{"ipv4": {"address": f"11.{number // 250}.{number % 250}.1", "mac_addresses": [f"02:00:00:01:{number // 250:02x}:{number % 250:02x}"]}}],
-    }]} for number in range(3000)]
+SILENT = [
+    {
+        "asnum": 100000 + number,
+        "name": f"Silent {number}",
+        "url": "https://example.com",
+        "contact_email": ["noc@example.com"],
+        "connection_list": [
+            {
+                "if_list": [{"if_speed": 1000}],
+                "vlan_list": [
+                    {
+                        "ipv4": {
+                            "address": f"11.{number // 250}.{number % 250}.1",
+                            "mac_addresses": [f"02:00:00:01:{number // 250:02x}:{number % 250:02x}"],
+                        }
+                    }
+                ],
+            }
+        ],
+    }
+    for number in range(3000)
+]
 
 
 def ethernet(source, destination, kind, payload):
@@ -43,18 +77,48 @@ def ethernet(source, destination, kind, payload):
 
 def ipv4(source, destination, ports=(1024, 443)):
     tcp = struct.pack(">HHIIBBHHH", *ports, 0, 0, 0x50, 0x10, 1024, 0, 0)
-    return struct.pack(">BBHHHBBH4s4s", 0x45, 0, FRAME_BYTES - 18, 0, 0, 64, 6, 0, socket.inet_aton(source), socket.inet_aton(destination)) + tcp
+    return (
+        struct.pack(
+            ">BBHHHBBH4s4s",
+            0x45,
+            0,
+            FRAME_BYTES - 18,
+            0,
+            0,
+            64,
+            6,
+            0,
+            socket.inet_aton(source),
+            socket.inet_aton(destination),
+        )
+        + tcp
+    )
 
 
 def ipv6(source, destination):
     tcp = struct.pack(">HHIIBBHHH", 1024, 443, 0, 0, 0x50, 0x10, 1024, 0, 0)
-    return struct.pack(">IHBB", 6 << 28, FRAME_BYTES - 58, 6, 64) + b"".join(socket.inet_pton(socket.AF_INET6, text) for text in (source, destination)) + tcp
+    return (
+        struct.pack(">IHBB", 6 << 28, FRAME_BYTES - 58, 6, 64)
+        + b"".join(socket.inet_pton(socket.AF_INET6, text) for text in (source, destination))
+        + tcp
+    )
 
 
 def frames():
     """(frame, ports where it is seen coming in) of each tenth of a second."""
     a, b, c = MACS.values()
-    arp = struct.pack(">HHBBH6s4s6s4s", 1, 0x0800, 6, 4, 1, bytes.fromhex(b), socket.inet_aton(PEERING[64502]), bytes(6), socket.inet_aton(PEERING[64501]))
+    arp = struct.pack(
+        ">HHBBH6s4s6s4s",
+        1,
+        0x0800,
+        6,
+        4,
+        1,
+        bytes.fromhex(b),
+        socket.inet_aton(PEERING[64502]),
+        bytes(6),
+        socket.inet_aton(PEERING[64501]),
+    )
     return [
         (ethernet(a, c, 0x0800, ipv4("9.9.9.9", "8.8.8.8")), [("sw1", 1), ("sw2", TRUNK)]),
         (ethernet(c, a, 0x86DD, ipv6("2620:fe::fe", "2001:4860::1")), [("sw2", 1), ("sw1", TRUNK)]),
@@ -81,7 +145,23 @@ def trading(server):
                 for name, port in places:
                     pools[name, port] = pools.get((name, port), 0) + SAMPLING
                     header = framed(1, struct.pack(">III", 1, FRAME_BYTES, 4) + opaque(frame))
-                    samples[name].append(framed(1, struct.pack(">IIIIIIII", pools[name, port] // SAMPLING, port, SAMPLING, pools[name, port], 0, port, 99, 1) + header))
+                    samples[name].append(
+                        framed(
+                            1,
+                            struct.pack(
+                                ">IIIIIIII",
+                                pools[name, port] // SAMPLING,
+                                port,
+                                SAMPLING,
+                                pools[name, port],
+                                0,
+                                port,
+                                99,
+                                1,
+                            )
+                            + header,
+                        )
+                    )
             send_udp(server.sflow, [datagram(SWITCHES[name], number, *some) for name, some in samples.items()])
 
     thread = threading.Thread(target=send)
@@ -117,9 +197,21 @@ def publishing(document):
 
 
 def thousands(server):
-    first = wait_until("traffic among thousands", lambda: (
-        found := server.json(f"{SCRIPT}members/json")) and len(found) == 3003 and found[2]["partners"] == 2 and found[:4], 60)
-    equal("those with traffic come first", {member["as"]: member["partners"] for member in first[:3]}, dict.fromkeys(MACS, 2))
+    first = wait_until(
+        "traffic among thousands",
+        lambda: (
+            (found := server.json(f"{SCRIPT}members/json"))
+            and len(found) == 3003
+            and found[2]["partners"] == 2
+            and found[:4]
+        ),
+        60,
+    )
+    equal(
+        "those with traffic come first",
+        {member["as"]: member["partners"] for member in first[:3]},
+        dict.fromkeys(MACS, 2),
+    )
     began = time.monotonic()
     check("Prometheus gets all", server.get(f"{SCRIPT}metrics/txt").text.count("exchange_member_partners{") == 3003)
     figure("metrics_of_3003_members_ms", round(1000 * (time.monotonic() - began)))
@@ -144,7 +236,10 @@ scrape_configs:
 def problems(ask):
     """What the script finds wrong, without the rates; each kind must have something."""
     found = ask("problems/json")
-    return all(found.values()) and {kind: [{name: text for name, text in row.items() if name != "rate"} for row in rows] for kind, rows in found.items()}
+    return all(found.values()) and {
+        kind: [{name: text for name, text in row.items() if name != "rate"} for row in rows]
+        for kind, rows in found.items()
+    }
 
 
 def figures(server):
@@ -158,21 +253,41 @@ def figures(server):
         return answer["rates"][numbers.index(sender)][numbers.index(receiver)]
 
     wait_until("traffic between members", lambda: rate(64501, 64503) and rate(64502, 64501), 60)
-    # Both are sent equally often, and only one of them crosses both switches. Rates need some seconds until they are steady.
-    wait_until("a frame that two switches see counts once", lambda: 0.8 < rate(64501, 64503) / rate(64502, 64501) < 1.25, 60)
+    # Both are sent equally often, and only one of them crosses both switches. Rates need some seconds until they are
+    # steady.
+    wait_until(
+        "a frame that two switches see counts once", lambda: 0.8 < rate(64501, 64503) / rate(64502, 64501) < 1.25, 60
+    )
     check("a frame that two switches see counts once", True)
     summary = ask("summary/json")
-    equal("the export's names", [summary[name] for name in ("name", "members", "doubts", "topology")], ["Test-IX", 3, [], True])
-    equal("each member has two partners", {member["as"]: member["partners"] for member in ask("members/json")}, {64501: 2, 64502: 2, 64503: 2})
-    sessions = wait_until("a BGP session is seen", lambda: [one["as"] for one in ask("partners/64501/json") if one["session"]], 60)
+    equal(
+        "the export's names",
+        [summary[name] for name in ("name", "members", "doubts", "topology")],
+        ["Test-IX", 3, [], True],
+    )
+    equal(
+        "each member has two partners",
+        {member["as"]: member["partners"] for member in ask("members/json")},
+        {64501: 2, 64502: 2, 64503: 2},
+    )
+    sessions = wait_until(
+        "a BGP session is seen", lambda: [one["as"] for one in ask("partners/64501/json") if one["session"]], 60
+    )
     equal("a BGP session is seen, between those two", sessions, [64502])
-    wait_equal("protocols", lambda: sorted(ask("trend/json")["trend"]["trends"]["kinds"][-1]), ["ARP", "IPv4", "IPv6"], 30)
-    equal("what should not be there", wait_until("problems of each kind", lambda: problems(ask), 60), {
-        "strangers": [{"mac": STRANGER, "vendor": "unknown"}],
-        "lost": [{"mac": STRANGER, "from": "64501"}],
-        "impostors": [{"from": "64502", "owner": "64501"}],
-        "flood": [{"from": "64502", "protocol": "ARP"}],
-        "bogons": [{"from": "64503", "network": "private", "address": "10.1.1.1"}]})
+    wait_equal(
+        "protocols", lambda: sorted(ask("trend/json")["trend"]["trends"]["kinds"][-1]), ["ARP", "IPv4", "IPv6"], 30
+    )
+    equal(
+        "what should not be there",
+        wait_until("problems of each kind", lambda: problems(ask), 60),
+        {
+            "strangers": [{"mac": STRANGER, "vendor": "unknown"}],
+            "lost": [{"mac": STRANGER, "from": "64501"}],
+            "impostors": [{"from": "64502", "owner": "64501"}],
+            "flood": [{"from": "64502", "protocol": "ARP"}],
+            "bogons": [{"from": "64503", "network": "private", "address": "10.1.1.1"}],
+        },
+    )
     text = ask("metrics/txt")
     for line in ["exchange_members 3", 'exchange_member_partners{as="64502",name="Network 64502"} 2']:
         check(f"Prometheus gets {line}", f"\n{line}\n" in f"\n{text}", text)
@@ -186,10 +301,20 @@ def page(server):
     with browsing() as browser:
         tab = browser.page(1280, 1250)
         tab.go(f"http://127.0.0.1:{server.http}/app/exchange/html/")
-        tab.wait("both charts are drawn", "document.querySelectorAll('#kinds canvas, #sizes canvas').length === 2 && document.querySelectorAll('#kinds tbody tr').length === 3", 60)
+        tab.wait(
+            "both charts are drawn",
+            "document.querySelectorAll('#kinds canvas, #sizes canvas').length === 2 && document.querySelectorAll('#kinds tbody tr').length === 3",
+            60,
+        )
         tab.wait("who sends to whom", "document.querySelectorAll('#matrix td').length === 9", 60)
-        tab.value("[...document.querySelectorAll('#members button')].find(e => e.textContent === 'Network 64503').click()")
-        tab.wait("a member's partners", "document.getElementById('partners-title').textContent === 'Peers of Network 64503' && document.querySelectorAll('#partners tbody tr').length === 2", 30)
+        tab.value(
+            "[...document.querySelectorAll('#members button')].find(e => e.textContent === 'Network 64503').click()"
+        )
+        tab.wait(
+            "a member's partners",
+            "document.getElementById('partners-title').textContent === 'Peers of Network 64503' && document.querySelectorAll('#partners tbody tr').length === 2",
+            30,
+        )
         check("the page shows charts, the matrix and a member's partners", True)
         if pictures := os.environ.get("SCREENSHOTS"):
             tab.pump(60)
@@ -198,8 +323,19 @@ def page(server):
 
 
 def test_exchange():
-    with publishing({**MEMBERS, "member_list": MEMBERS["member_list"] + SILENT}) as address, serving(
-            "--sflow-port", "0", "--http-hostname", "127.0.0.1", "--apps-dir", ROOT / "deploy/apps", f"-Dexchange.members={address}") as server:
+    with (
+        publishing({**MEMBERS, "member_list": MEMBERS["member_list"] + SILENT}) as address,
+        serving(
+            "--sflow-port",
+            "0",
+            "--http-hostname",
+            "127.0.0.1",
+            "--apps-dir",
+            ROOT / "deploy/apps",
+            f"-Dexchange.members={address}",
+        ) as server,
+    ):
+
         def put(path, document):
             return server.ask(path, "PUT", {}, json.dumps(document)).status
 
@@ -207,7 +343,9 @@ def test_exchange():
         wait_until("the script runs", lambda: server.ask(f"{SCRIPT}summary/json").status == 200, 60)
         equal("something else than a member export is refused", put(f"{SCRIPT}members/json", {}), 400)
         # Frames that come before are those of strangers.
-        wait_equal("the export is read from its address", lambda: server.json(f"{SCRIPT}summary/json")["members"], 3003, 60)
+        wait_equal(
+            "the export is read from its address", lambda: server.json(f"{SCRIPT}summary/json")["members"], 3003, 60
+        )
         with trading(server):
             thousands(server)
             equal("a member export is taken", put(f"{SCRIPT}members/json", MEMBERS), 204)

@@ -1,5 +1,5 @@
-"""Faults of scripts harm nobody else: one that loops, one that takes memory without end, exceptions while loading, in a handler and in
-a callback, and processes that are killed. Datagrams are taken in and queries answered meanwhile."""
+"""Faults of scripts harm nobody else: one that loops, one that takes memory without end, exceptions while loading, in a
+handler and in a callback, and processes that are killed. Datagrams are taken in and queries answered meanwhile."""
 
 import shutil
 
@@ -18,23 +18,41 @@ def test_faults():
         for name in ["faults", "shared"]:
             shutil.copytree(pathlib.Path(__file__).parent / "apps" / name, apps / name)
         with serving("--demo", "--apps-dir", apps, *LIMITS) as server:
+
             def state(script="faults~calls.js"):
                 return server.json("/scripts/json").get(script, {})
 
             wait_until("the scripts run", lambda: server.ask(CALLS + "/json").status == 200, 30.0)
 
-            wait_equal("a script that fails while it is loaded has ended", lambda: state("faults~load.js").get("alive"), False, 20.0)
+            wait_equal(
+                "a script that fails while it is loaded has ended",
+                lambda: state("faults~load.js").get("alive"),
+                False,
+                20.0,
+            )
             error = state("faults~load.js")["error"]
             check("with file and line", error.startswith("scripts/load.js:3: ReferenceError"), error)
-            wait_equal("one without handlers is done", lambda: [state("faults~once.js").get(name) for name in ["alive", "gracefulExit", "error"]],
-                       [False, True, None], 20.0)
-            equal("and the server says so", [server.ask(path).status for path in ["/status", "/app/faults/status", "/app/shared/status"]], [503, 503, 200])
+            wait_equal(
+                "one without handlers is done",
+                lambda: [state("faults~once.js").get(name) for name in ["alive", "gracefulExit", "error"]],
+                [False, True, None],
+                20.0,
+            )
+            equal(
+                "and the server says so",
+                [server.ask(path).status for path in ["/status", "/app/faults/status", "/app/shared/status"]],
+                [503, 503, 200],
+            )
 
             for where in ["tick", "callback"]:
                 before = state()["faults"]
                 server.ask(f"{CALLS}/plan/{where}/json")
                 wait_until(f"an exception in a {where} is noted", lambda: state()["faults"] > before, 20.0)
-                check("and the script goes on", f"a {where} fails" in state()["fault"] and state()["alive"], state()["fault"])
+                check(
+                    "and the script goes on",
+                    f"a {where} fails" in state()["fault"] and state()["alive"],
+                    state()["fault"],
+                )
             ticks = server.ask(CALLS + "/json").json
             wait_until("its ticks go on", lambda: server.ask(CALLS + "/json").json > ticks)
 
@@ -49,7 +67,9 @@ def test_faults():
             while looping.is_alive():
                 began = fairtime.now()
                 server.json("/metric/ALL/max:ifinutilization/json")
-                equal("another script answers", server.ask("/app/shared/scripts/first.js/json").text, '"first"') if not times else None
+                equal(
+                    "another script answers", server.ask("/app/shared/scripts/first.js/json").text, '"first"'
+                ) if not times else None
                 times.append(fairtime.now() - began)
                 time.sleep(0.05)
             equal("a loop without an end is ended", results[0].status, 500)
@@ -63,12 +83,24 @@ def test_faults():
             wait_until("and the script is started again", lambda: server.ask(CALLS + "/json").status == 200, 30.0)
             equal("once", state()["restarts"], 1)
 
-            process = next(int(child) for child in children(server.process.pid) if "calls.js" in pathlib.Path(f"/proc/{child}/cmdline").read_text())
+            process = next(
+                int(child)
+                for child in children(server.process.pid)
+                if "calls.js" in pathlib.Path(f"/proc/{child}/cmdline").read_text()
+            )
             os.kill(process, signal.SIGKILL)
             wait_until("a killed script is noticed", lambda: state()["restarts"] == 2, 20.0)
             wait_until("and started again", lambda: server.ask(CALLS + "/json").status == 200, 30.0)
-            check("the server has not grown by it", server.resident_megabytes() < resident + 30, server.resident_megabytes())
+            check(
+                "the server has not grown by it",
+                server.resident_megabytes() < resident + 30,
+                server.resident_megabytes(),
+            )
 
 
 def children(process):
-    return [child for task in pathlib.Path(f"/proc/{process}/task").iterdir() for child in (task / "children").read_text().split()]
+    return [
+        child
+        for task in pathlib.Path(f"/proc/{process}/task").iterdir()
+        for child in (task / "children").read_text().split()
+    ]

@@ -1,12 +1,15 @@
-"""What ten applications that poll each second cost a server that takes sFlow in: processor time for each datagram, with and without them.
-ROUNDS=5 SECONDS=20 RATE=10000 measures for long, alternating, and gives medians; a short run only shows that it works."""
+"""What ten applications that poll each second cost a server that takes sFlow in: processor time for each datagram, with
+and without them. ROUNDS=5 SECONDS=20 RATE=10000 measures for long, alternating, and gives medians; a short run only
+shows that it works."""
 
 import statistics
 
 import pytest
 from weirtest import *
 
-ROUNDS, SECONDS, RATE = (int(os.environ.get(name, short)) for name, short in [("ROUNDS", 1), ("SECONDS", 3), ("RATE", 2000)])
+ROUNDS, SECONDS, RATE = (
+    int(os.environ.get(name, short)) for name, short in [("ROUNDS", 1), ("SECONDS", 3), ("RATE", 2000)]
+)
 
 pytestmark = pytest.mark.timeout(240 if SECONDS * ROUNDS < 30 else 36000)
 FABRIC = ["--leaves", "40", "--spines", "8", "--rate", "100"]
@@ -28,9 +31,9 @@ def payloads(path):
     data, found, place = path.read_bytes(), [], 24
     begin = {1: 14, 101: 0}[struct.unpack_from(">I", data, 20)[0]]
     while place < len(data):
-        size, = struct.unpack_from(">I", data, place + 8)
-        packet = data[place + 16 + begin:place + 16 + size]
-        found.append(packet[(20 if packet[0] >> 4 == 4 else 40) + 8:])
+        (size,) = struct.unpack_from(">I", data, place + 8)
+        packet = data[place + 16 + begin : place + 16 + size]
+        found.append(packet[(20 if packet[0] >> 4 == 4 else 40) + 8 :])
         place += 16 + size
     return found
 
@@ -39,7 +42,11 @@ def cost(datagrams, define, apps):
     """Microseconds of the server's processor time for each datagram that it took in, and the share that was lost."""
     with serving("--sflow-port", "0", "--define", define, "--apps-dir", apps) as server:
         names = [path.name for path in apps.iterdir()]
-        wait_until("all applications poll", lambda: all(server.ask(f"/app/{name}/scripts/poll.js/txt").text.strip("0").isdigit() for name in names), 60)
+        wait_until(
+            "all applications poll",
+            lambda: all(server.ask(f"/app/{name}/scripts/poll.js/txt").text.strip("0").isdigit() for name in names),
+            60,
+        )
         with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as sender:
             sender.connect(("127.0.0.1", server.sflow))
             began, used = time.monotonic(), server.processor_seconds()
@@ -62,8 +69,20 @@ def test_figures():
             (scripts / "poll.js").write_text(POLLING)
         (folder / "none").mkdir()
         # The fabric sends some 670 datagrams a second.
-        subprocess.run([weir(), "simulate", "--write", folder / "load.pcap", *FABRIC, "--duration", str(1.6 * SECONDS * RATE / 1000)], check=True, stdout=subprocess.DEVNULL)
-        datagrams = payloads(folder / "load.pcap")[:SECONDS * RATE]
+        subprocess.run(
+            [
+                weir(),
+                "simulate",
+                "--write",
+                folder / "load.pcap",
+                *FABRIC,
+                "--duration",
+                str(1.6 * SECONDS * RATE / 1000),
+            ],
+            check=True,
+            stdout=subprocess.DEVNULL,
+        )
+        datagrams = payloads(folder / "load.pcap")[: SECONDS * RATE]
         figures = {"none": [], "ten": []}
         for _ in range(ROUNDS):
             for apps, found in figures.items():

@@ -1,4 +1,5 @@
-"""Single scripts: requests during loading, functions with real-world arguments, and limits that the engine alone cannot enforce."""
+"""Single scripts: requests during loading, functions with real-world arguments, and limits that the engine alone cannot
+enforce."""
 
 from weirtest import *
 from weirtest.scripts import SCRIPT, scripted
@@ -22,7 +23,11 @@ def test_requests_wait_for_loading(directory):
         wait_until("the script has called itself", lambda: state(server).get("requestsReceived"), 30)
         server.ask("/flow/go/json", "PUT", body='{"value": "bytes"}')
         response = connection.getresponse()
-        equal("the client waits, but the script does not wait for itself", (response.status, response.read().strip()), (200, b"503"))
+        equal(
+            "the client waits, but the script does not wait for itself",
+            (response.status, response.read().strip()),
+            (200, b"503"),
+        )
         equal("an unknown script", server.ask("/script/other.js/json").status, 404)
 
 
@@ -36,8 +41,11 @@ def test_functions(directory):
           return [states, baselineStatistics('b').mean, accepted, getGroups('list'), body];
         });"""
     with scripted(directory, source.encode("utf-16")) as server:
-        equal("a script and a body in UTF-16", server.ask(SCRIPT + "json", "PUT", body='"é"'.encode("utf-16")).json,
-              [["learning"] * 3, 20, True, {"bad": ["192.0.2.0/24", "198.51.100.0/24"]}, "é"])
+        equal(
+            "a script and a body in UTF-16",
+            server.ask(SCRIPT + "json", "PUT", body='"é"'.encode("utf-16")).json,
+            [["learning"] * 3, 20, True, {"bad": ["192.0.2.0/24", "198.51.100.0/24"]}, "é"],
+        )
         response = server.ask(SCRIPT + "reject/json")
         check("a status with a reason", response.status == 400 and "not today" in response.text, response.text)
 
@@ -49,7 +57,9 @@ def test_text_stays_on_one_line(directory):
         source = rf"const text = 'a\nforged\r\x1b[2J\u2028é'; logWarning(text); syslog('127.0.0.1', {collector.getsockname()[1]}, 16, 5, text);"
         with scripted(directory, source) as server:
             equal("syslog", collector.recv(1000).decode().partition(" - - - ")[2], r"a\nforged\u000d\u001b[2J\u2028é")
-            line = wait_until("the message is logged", lambda: next((line for line in server.errors if "forged" in line), None))
+            line = wait_until(
+                "the message is logged", lambda: next((line for line in server.errors if "forged" in line), None)
+            )
             check("the log", line.endswith(r"] a\nforged\r\u{1B}[2J\u{2028}é"), line)
 
 
@@ -80,7 +90,9 @@ def test_endless_promises(directory):
 
 
 def test_busy_script_ends_with_killed_server(directory):
-    with scripted(directory, "logInfo('spinning'); (async () => { for (;;) await 0; })();", "--apps-seconds-max", "600") as server:
+    with scripted(
+        directory, "logInfo('spinning'); (async () => { for (;;) await 0; })();", "--apps-seconds-max", "600"
+    ) as server:
         wait_until("the script runs", lambda: any("spinning" in line for line in server.errors), 30)
         (script,) = children(server.process.pid)
     wait_equal("the script has ended", lambda: is_running(script), False)

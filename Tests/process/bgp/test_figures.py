@@ -1,5 +1,6 @@
-"""How much processor time and memory a table of the internet's kind costs, beside GoBGP and BIRD, which take in the same one in the same run;
-and how fast rules reach many neighbours. TABLE=1000000 makes it as large as the internet's (with a fifth as many IPv6 prefixes)."""
+"""How much processor time and memory a table of the internet's kind costs, beside GoBGP and BIRD, which take in the
+same one in the same run; and how fast rules reach many neighbours. TABLE=1000000 makes it as large as the internet's
+(with a fifth as many IPv6 prefixes)."""
 
 import http.client
 import re
@@ -13,7 +14,17 @@ pytestmark = pytest.mark.timeout(900 if "TABLE" in os.environ else 300)
 
 COUNT = int(os.environ.get("TABLE", "50000"))
 NEIGHBORS, RULES = 50, 1000
-SERVER = ["--http-hostname", "127.0.0.1", "--bgp-start", "--bgp-address", "127.0.0.1", "--bgp-port", "0", "--sflow-port", "0"]
+SERVER = [
+    "--http-hostname",
+    "127.0.0.1",
+    "--bgp-start",
+    "--bgp-address",
+    "127.0.0.1",
+    "--bgp-port",
+    "0",
+    "--sflow-port",
+    "0",
+]
 
 
 def cost(process):
@@ -37,7 +48,10 @@ def measure(name, process, peer, updates, count):
 
 def weir_takes(updates):
     with serving(*SERVER) as server:
-        for path, body in [("neighbor/peer", {"address": "127.0.0.8", "as": 65010, "localAs": WEIR_AS}), ("source/all", {"neighbor": "peer"})]:
+        for path, body in [
+            ("neighbor/peer", {"address": "127.0.0.8", "as": 65010, "localAs": WEIR_AS}),
+            ("source/all", {"neighbor": "peer"}),
+        ]:
             equal(f"PUT {path}", server.ask(f"/bgp/{path}/json", "PUT", body=json.dumps(body)).status, 204)
         peer = Peer(int(server.ready["bgp"]), 65010, "127.0.0.8")
         state = lambda: server.json("/bgp/neighbor/peer/json")["state"]["prefixes"]
@@ -83,7 +97,9 @@ def connect(router):
 def gobgp_count(router):
     # Looking costs time that is not the table's.
     time.sleep(1)
-    return sum(router.ask("global", "rib", "summary", "-a", family).get("num_destination", 0) for family in ("ipv4", "ipv6"))
+    return sum(
+        router.ask("global", "rib", "summary", "-a", family).get("num_destination", 0) for family in ("ipv4", "ipv6")
+    )
 
 
 def bird_count(router):
@@ -97,9 +113,16 @@ def rules_to_many():
         for number in range(NEIGHBORS):
             body = {"address": f"127.0.1.{number + 1}", "as": 65010, "localAs": WEIR_AS, "maxRules": 3 * RULES}
             server.ask(f"/bgp/neighbor/n{number}/json", "PUT", body=json.dumps(body))
-        peers = [Peer(int(server.ready["bgp"]), 65010, f"127.0.1.{number + 1}", flowspec=True) for number in range(NEIGHBORS)]
-        wait_until("all sessions are there", lambda: all(
-            neighbor["state"]["session"] == "established" for neighbor in server.json("/bgp/neighbor/json").values()), 30)
+        peers = [
+            Peer(int(server.ready["bgp"]), 65010, f"127.0.1.{number + 1}", flowspec=True) for number in range(NEIGHBORS)
+        ]
+        wait_until(
+            "all sessions are there",
+            lambda: all(
+                neighbor["state"]["session"] == "established" for neighbor in server.json("/bgp/neighbor/json").values()
+            ),
+            30,
+        )
         times = []
         for number in range(20):
             before, started = [peer.received for peer in peers], time.monotonic()
@@ -113,16 +136,27 @@ def rules_to_many():
             count = len(server.json("/bgp/flow/json")) + RULES
             seconds, started = cost(server.process.pid)[0], time.monotonic()
             put(server, {f"{way}{number}": rule(count + number) for number in range(RULES)})
-            wait_until("all rules are sent", lambda count=count: all(
-                neighbor["state"]["rulesSent"] == count for neighbor in server.json("/bgp/neighbor/json").values()), 60)
+            wait_until(
+                "all rules are sent",
+                lambda count=count: all(
+                    neighbor["state"]["rulesSent"] == count for neighbor in server.json("/bgp/neighbor/json").values()
+                ),
+                60,
+            )
             figure(f"seconds_for_{RULES}_rules_to_{NEIGHBORS}_neighbours_{way}", round(time.monotonic() - started, 2))
-            figure(f"cpu_seconds_for_{RULES}_rules_to_{NEIGHBORS}_neighbours_{way}", round(cost(server.process.pid)[0] - seconds, 2))
+            figure(
+                f"cpu_seconds_for_{RULES}_rules_to_{NEIGHBORS}_neighbours_{way}",
+                round(cost(server.process.pid)[0] - seconds, 2),
+            )
         for peer in peers:
             peer.close()
 
 
 def rule(number):
-    return {"match": {"destination": f"10.{number >> 8}.{number & 255}.1", "protocol": "=17"}, "then": {"traffic-rate": "0"}}
+    return {
+        "match": {"destination": f"10.{number >> 8}.{number & 255}.1", "protocol": "=17"},
+        "then": {"traffic-rate": "0"},
+    }
 
 
 def put_at_once(server, rules):
@@ -138,7 +172,11 @@ def put_one_by_one(server, rules):
 
 
 def put_rule(server, number):
-    equal("PUT a rule", server.ask(f"/bgp/flow/one{number}/json", "PUT", body=json.dumps(rule(60_000 + number))).status, 204)
+    equal(
+        "PUT a rule",
+        server.ask(f"/bgp/flow/one{number}/json", "PUT", body=json.dumps(rule(60_000 + number))).status,
+        204,
+    )
 
 
 def test_figures():

@@ -1,5 +1,5 @@
-"""Neighbours that send nonsense, flood, take nothing, connect again and again, or are none at all: the others notice nothing of it, and the log
-says each thing once."""
+"""Neighbours that send nonsense, flood, take nothing, connect again and again, or are none at all: the others notice
+nothing of it, and the log says each thing once."""
 
 import collections
 import random
@@ -11,7 +11,17 @@ from weirtest.tables import Peer, Route, internet, message, update
 
 pytestmark = pytest.mark.timeout(200)
 
-SERVER = ["--http-hostname", "127.0.0.1", "--bgp-start", "--bgp-address", "127.0.0.1", "--bgp-port", "0", "--sflow-port", "0"]
+SERVER = [
+    "--http-hostname",
+    "127.0.0.1",
+    "--bgp-start",
+    "--bgp-address",
+    "127.0.0.1",
+    "--bgp-port",
+    "0",
+    "--sflow-port",
+    "0",
+]
 SYSTEM = 65010
 GOOD, BAD, STRANGER = "127.0.0.8", "127.0.0.9", "127.0.0.10"
 
@@ -36,7 +46,9 @@ def nonsense(port):
     chance = random.Random(5)
     wrong_system = message(1, struct.pack(">BHH4sB", 4, 65011, 90, b"\x0a\0\0\x09", 0))
     for number in range(60):
-        garbage = [chance.randbytes(200), b"\xff" * 16 + b"\xff\xff\x02", wrong_system, message(2, b"\xff\xff"), b""][number % 5]
+        garbage = [chance.randbytes(200), b"\xff" * 16 + b"\xff\xff\x02", wrong_system, message(2, b"\xff\xff"), b""][
+            number % 5
+        ]
         attempt(port, BAD, garbage)
         if number % 10 == 0:
             attempt(port, STRANGER, garbage)
@@ -57,13 +69,21 @@ def announce_without_end(peer, ends):
 def arrives(server, peer, number):
     """Whether a rule comes to a neighbour."""
     before = peer.received
-    put(server, f"/bgp/flow/rule{number}/json", {"match": {"destination": f"203.0.113.{number}"}, "then": {"traffic-rate": "0"}})
+    put(
+        server,
+        f"/bgp/flow/rule{number}/json",
+        {"match": {"destination": f"203.0.113.{number}"}, "then": {"traffic-rate": "0"}},
+    )
     wait_until("the rule comes", lambda: peer.received > before, 20)
 
 
 def log_lines(server):
     """How often each message about a neighbour was logged."""
-    lines = [re.sub(r"^\S+ ", "", line) for line in server.errors if "BGP session" in line or "BGP UPDATE" in line or "unconfigured neighbor" in line]
+    lines = [
+        re.sub(r"^\S+ ", "", line)
+        for line in server.errors
+        if "BGP session" in line or "BGP UPDATE" in line or "unconfigured neighbor" in line
+    ]
     return collections.Counter(lines)
 
 

@@ -1,5 +1,5 @@
-"""Routers keep their rules: while Weir is killed and started again, and while the leading coordinator of a cluster dies. The tables of GoBGP,
-FRR and BIRD are read all the time."""
+"""Routers keep their rules: while Weir is killed and started again, and while the leading coordinator of a cluster
+dies. The tables of GoBGP, FRR and BIRD are read all the time."""
 
 import json
 import threading
@@ -56,7 +56,10 @@ def define(server, routers):
 
 def established(server):
     def all_up():
-        return all(neighbor["state"]["session"] == "established" for neighbor in server.json("/bgp/neighbor/json").values())
+        return all(
+            neighbor["state"]["session"] == "established" for neighbor in server.json("/bgp/neighbor/json").values()
+        )
+
     wait_until("there are sessions", all_up, 60)
 
 
@@ -69,8 +72,18 @@ def one_process():
     with temporary_directory() as directory:
         port = free_port()
         arguments = [
-            "--http-hostname", "127.0.0.1", "--bgp-start", "--bgp-address", "127.0.0.1", "--bgp-port", port, "--sflow-port", "0", "--data-dir",
-            f"{directory}/data"]
+            "--http-hostname",
+            "127.0.0.1",
+            "--bgp-start",
+            "--bgp-address",
+            "127.0.0.1",
+            "--bgp-port",
+            port,
+            "--sflow-port",
+            "0",
+            "--data-dir",
+            f"{directory}/data",
+        ]
         with contextlib.ExitStack() as stack:
             server = stack.enter_context(serving(*arguments))
             routers = started(stack, directory, port)
@@ -91,8 +104,18 @@ def cluster():
     with temporary_directory() as directory, contextlib.ExitStack() as stack:
         coordinators = []
         for address in ["127.0.0.1", "127.0.0.6"]:
-            coordinators.append(Coordinator(
-                f"file:{directory}/store", "--http-hostname", "127.0.0.1", "--bgp-start", "--bgp-address", address, "--bgp-port", "0"))
+            coordinators.append(
+                Coordinator(
+                    f"file:{directory}/store",
+                    "--http-hostname",
+                    "127.0.0.1",
+                    "--bgp-start",
+                    "--bgp-address",
+                    address,
+                    "--bgp-port",
+                    "0",
+                )
+            )
             stack.callback(coordinators[-1].kill)
         first, second = coordinators
         wait_until("one leads", lambda: any(coordinator.leads for coordinator in coordinators), 30)
@@ -103,8 +126,10 @@ def cluster():
         for coordinator in coordinators:
             established(coordinator)
             wait_equal(
-                "both coordinators announce the rule", lambda coordinator=coordinator: coordinator.json("/bgp/flow/udp/json")["state"],
-                {router.name: "sent" for router in routers})
+                "both coordinators announce the rule",
+                lambda coordinator=coordinator: coordinator.json("/bgp/flow/udp/json")["state"],
+                {router.name: "sent" for router in routers},
+            )
         know_both(routers)
         watches = [Watch(router) for router in routers]
         leader.kill()

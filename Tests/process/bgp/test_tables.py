@@ -1,5 +1,5 @@
-"""Routes that a neighbour announces: the keys of samples that do not say how their packets are routed come out of its table, as an obvious
-lookup finds them, and follow each change; and the prefixes with the most traffic."""
+"""Routes that a neighbour announces: the keys of samples that do not say how their packets are routed come out of its
+table, as an obvious lookup finds them, and follow each change; and the prefixes with the most traffic."""
 
 import ipaddress
 import itertools
@@ -12,10 +12,30 @@ from weirtest.tables import Peer, Route, packed, update
 
 pytestmark = pytest.mark.timeout(200)
 
-KEYS = ["ipsource", "ipdestination", "bgpas", "bgpsourceas", "bgpdestinationas", "bgpdestinationpeeras", "bgpdestinationaspath", "bgpnexthop",
-        "bgpcommunities", "bgplocalpref"]
+KEYS = [
+    "ipsource",
+    "ipdestination",
+    "bgpas",
+    "bgpsourceas",
+    "bgpdestinationas",
+    "bgpdestinationpeeras",
+    "bgpdestinationaspath",
+    "bgpnexthop",
+    "bgpcommunities",
+    "bgplocalpref",
+]
 SYSTEM = 65010
-SERVER = ["--http-hostname", "127.0.0.1", "--bgp-start", "--bgp-address", "127.0.0.1", "--bgp-port", "0", "--sflow-port", "0"]
+SERVER = [
+    "--http-hostname",
+    "127.0.0.1",
+    "--bgp-start",
+    "--bgp-address",
+    "127.0.0.1",
+    "--bgp-port",
+    "0",
+    "--sflow-port",
+    "0",
+]
 Network = ipaddress.IPv4Network
 
 
@@ -23,8 +43,8 @@ def payloads(path):
     """The datagrams of a capture that the simulator has written: each after 42 bytes of headers."""
     content, place = path.read_bytes(), 24
     while place < len(content):
-        byte_count, = struct.unpack_from(">I", content, place + 8)
-        yield content[place + 58:place + 16 + byte_count]
+        (byte_count,) = struct.unpack_from(">I", content, place + 8)
+        yield content[place + 58 : place + 16 + byte_count]
         place += 16 + byte_count
 
 
@@ -35,16 +55,27 @@ def table(addresses):
     for address in sorted(addresses):
         for length in chance.sample(range(9, 33), 3):
             number = len(found) + 1
-            found.setdefault(ipaddress.ip_network(f"{address}/{length}", strict=False), Route(
-                tuple(chance.randrange(1, 1 << 32) for _ in range(number % 4)), tuple(chance.randrange(1 << 32) for _ in range(number % 3)),
-                f"198.51.100.{number % 250 + 1}", 100 + number))
+            found.setdefault(
+                ipaddress.ip_network(f"{address}/{length}", strict=False),
+                Route(
+                    tuple(chance.randrange(1, 1 << 32) for _ in range(number % 4)),
+                    tuple(chance.randrange(1 << 32) for _ in range(number % 3)),
+                    f"198.51.100.{number % 250 + 1}",
+                    100 + number,
+                ),
+            )
     return found
 
 
 def expected(routes, source, destination):
     """The flow's key, or None where a part of it is not known."""
+
     def longest(address):
-        return max((prefix for prefix in routes if ipaddress.ip_address(address) in prefix), key=lambda prefix: prefix.prefixlen, default=None)
+        return max(
+            (prefix for prefix in routes if ipaddress.ip_address(address) in prefix),
+            key=lambda prefix: prefix.prefixlen,
+            default=None,
+        )
 
     origin, target = longest(source), longest(destination)
     if origin is None or target is None:
@@ -52,9 +83,23 @@ def expected(routes, source, destination):
     path, communities, hop, preference, _ = routes[target]
     if not path or not communities:
         return None
-    return ",".join(map(str, [
-        source, destination, SYSTEM, (routes[origin].path or (SYSTEM,))[-1], path[-1], path[0], "-".join(map(str, path)), hop,
-        "-".join(f"{community >> 16}:{community & 0xFFFF}" for community in communities), preference]))
+    return ",".join(
+        map(
+            str,
+            [
+                source,
+                destination,
+                SYSTEM,
+                (routes[origin].path or (SYSTEM,))[-1],
+                path[-1],
+                path[0],
+                "-".join(map(str, path)),
+                hop,
+                "-".join(f"{community >> 16}:{community & 0xFFFF}" for community in communities),
+                preference,
+            ],
+        )
+    )
 
 
 def define(server, path, body):
@@ -92,14 +137,18 @@ def keys_of_a_capture(server, port, folder):
             moved = list(routes)[1::3]
             peer.announce(update(routes[moved[0]], b"", withdrawn=packed(prefix)) for prefix in gone)
             peer.announce(update(Route((1, 2, 3), (5,), "192.0.2.77", 7), packed(prefix)) for prefix in moved)
-            routes = {prefix: Route((1, 2, 3), (5,), "192.0.2.77", 7) if prefix in moved else route
-                      for prefix, route in routes.items() if prefix not in gone}
+            routes = {
+                prefix: Route((1, 2, 3), (5,), "192.0.2.77", 7) if prefix in moved else route
+                for prefix, route in routes.items()
+                if prefix not in gone
+            }
     top_prefixes(server, port, datagrams, routes)
     peer.close()
 
 
 def look_up(server, port, datagrams, routes, what):
     """Sends the capture again until its keys are those of the reference."""
+
     def wanted():
         # Asked each time: the first pairs are there before the last datagrams have been taken in.
         return {key for pair in flows(server, "pairs") if (key := expected(routes, *pair.split(",")))}
@@ -107,7 +156,9 @@ def look_up(server, port, datagrams, routes, what):
     for _ in range(20):
         # Each time anew, so that nothing is left of the table before. In a cluster all of this takes its time.
         server.ask("/flow/routed/json", "DELETE")
-        server.ask("/flow/routed/json", "PUT", body=json.dumps({"keys": ",".join(KEYS), "value": "bytes", "n": 1000, "t": 600}))
+        server.ask(
+            "/flow/routed/json", "PUT", body=json.dumps({"keys": ",".join(KEYS), "value": "bytes", "n": 1000, "t": 600})
+        )
         send_udp(port, renumbered(datagrams))
         try:
             wait_until("the keys are those of the table", lambda: flows(server, "routed") == wanted(), 2)
@@ -123,11 +174,12 @@ ROUND = itertools.count(1)
 
 
 def renumbered(datagrams):
-    """The same datagrams with later sequence numbers: others would be duplicates. (Version, type and address come before.)"""
+    """The same datagrams with later sequence numbers: others would be duplicates. (Version, type and address come
+    before.)"""
     offset = next(ROUND) * 100_000
     for data in datagrams:
         changed = bytearray(data)
-        number, = struct.unpack_from(">I", changed, 16)
+        (number,) = struct.unpack_from(">I", changed, 16)
         struct.pack_into(">I", changed, 16, number + offset)
         yield bytes(changed)
 
@@ -139,19 +191,31 @@ def top_prefixes(server, port, datagrams, routes):
         answer = server.json(path)
         send_udp(port, renumbered(datagrams[:200]))
         return answer if len(answer["topPrefixes"]) > 2 else None
+
     answer = wait_until("there are prefixes", counted, 20)
     equal("the session's state", (answer["state"], answer["nPrefixes"]), ("established", len(routes)))
     values = [row["value"] for row in answer["topPrefixes"]]
     equal("the largest first", values, sorted(values, reverse=True))
-    check("their share of the traffic", abs(sum(values) / answer["valueTotal"] * 100 - answer["valuePercentCoverage"]) < 0.01, answer)
+    check(
+        "their share of the traffic",
+        abs(sum(values) / answer["valueTotal"] * 100 - answer["valuePercentCoverage"]) < 0.01,
+        answer,
+    )
     for row in answer["topPrefixes"]:
         network = Network(row["prefix"])
         around = [str(other) for other in routes if other != network and network.subnet_of(other)]
-        equal(f"{network}: next larger", row.get("parentprefix"), max(around, key=lambda other: int(other.split("/")[1]), default=None))
+        equal(
+            f"{network}: next larger",
+            row.get("parentprefix"),
+            max(around, key=lambda other: int(other.split("/")[1]), default=None),
+        )
         equal(f"{network}: next hop", row["nexthop"], routes[network].next_hop)
     first = answer["topPrefixes"][0]
-    equal("the route to an address", server.json(f"/bgp/prefix/peer/json?address={first['prefix'].split('/')[0]}")["prefix"].split("/")[0],
-          first["prefix"].split("/")[0])
+    equal(
+        "the route to an address",
+        server.json(f"/bgp/prefix/peer/json?address={first['prefix'].split('/')[0]}")["prefix"].split("/")[0],
+        first["prefix"].split("/")[0],
+    )
     define(server, "/bgp/route/again/json", first)
 
 

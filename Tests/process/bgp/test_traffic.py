@@ -1,5 +1,5 @@
-"""Traffic by the routes of a neighbour: each packet counts once, though agents sample it when it comes in and when it goes out; covered
-prefixes; networks and paths; and which of several routes to a prefix a packet takes."""
+"""Traffic by the routes of a neighbour: each packet counts once, though agents sample it when it comes in and when it
+goes out; covered prefixes; networks and paths; and which of several routes to a prefix a packet takes."""
 
 import ipaddress
 import itertools
@@ -11,16 +11,33 @@ from weirtest.traffic import packet_sample
 
 pytestmark = pytest.mark.timeout(200)
 
-SERVER = ["--http-hostname", "127.0.0.1", "--bgp-start", "--bgp-address", "127.0.0.1", "--bgp-port", "0", "--sflow-port", "0"]
+SERVER = [
+    "--http-hostname",
+    "127.0.0.1",
+    "--bgp-start",
+    "--bgp-address",
+    "127.0.0.1",
+    "--bgp-port",
+    "0",
+    "--sflow-port",
+    "0",
+]
 SYSTEM = 65010
 # Two agents on the way of all packets, which come in at port 1 and go out at port 2.
 AGENTS = ["10.0.0.1", "10.0.0.2"]
 TOPOLOGY = {
-    "nodes": {"a": {"agent": AGENTS[0], "ports": {"out": {"ifindex": "2"}}}, "b": {"agent": AGENTS[1], "ports": {"in": {"ifindex": "1"}}}},
-    "links": {"ab": {"node1": "a", "port1": "out", "node2": "b", "port2": "in"}}}
+    "nodes": {
+        "a": {"agent": AGENTS[0], "ports": {"out": {"ifindex": "2"}}},
+        "b": {"agent": AGENTS[1], "ports": {"in": {"ifindex": "1"}}},
+    },
+    "links": {"ab": {"node1": "a", "port1": "out", "node2": "b", "port2": "in"}},
+}
 ROUTES = {
-    "198.51.0.0/16": Route((1, 2), next_hop="192.0.2.1"), "198.51.100.0/24": Route((1, 3), next_hop="192.0.2.1"),
-    "198.51.100.128/25": Route((4, 5), next_hop="192.0.2.2"), "203.0.113.0/24": Route((4,), next_hop="192.0.2.2")}
+    "198.51.0.0/16": Route((1, 2), next_hop="192.0.2.1"),
+    "198.51.100.0/24": Route((1, 3), next_hop="192.0.2.1"),
+    "198.51.100.128/25": Route((4, 5), next_hop="192.0.2.2"),
+    "203.0.113.0/24": Route((4,), next_hop="192.0.2.2"),
+}
 # Packets of 1000 bytes.
 PACKETS = {"198.51.100.7": 60, "198.51.7.7": 30, "203.0.113.7": 10}
 # So slow that little fades while the test runs.
@@ -42,7 +59,9 @@ def samples(agent):
             number += 1
             pair = socket.inet_aton("192.0.2.99"), socket.inet_aton(destination)
             # At both ports.
-            yield datagram(agent, number, *(packet_sample(2 * number + port, *pair, rate=1, at=port) for port in (1, 2)))
+            yield datagram(
+                agent, number, *(packet_sample(2 * number + port, *pair, rate=1, at=port) for port in (1, 2))
+            )
 
 
 def table(server):
@@ -61,6 +80,7 @@ def table(server):
             sample = packet_sample(sequence, socket.inet_aton("192.0.2.99"), socket.inet_aton(destination), rate=1)
             send_udp(server.sflow, [datagram("10.0.0.3", sequence, sample)])
         return found == {"198.51.100.0/24", "198.51.0.0/16", "203.0.113.0/24"}
+
     wait_until("samples belong to the routes", known, 60)
     return peer
 
@@ -81,6 +101,7 @@ def each_packet_once(server):
         """With what came in at the first agent; both fade, so they are asked for one after the other."""
         seen, one = total(server, agents), server.json(f"/activeflows/{AGENTS[0]}/in/json?aggMode=sum")[0]["value"]
         check(f"{what}: {seen / one:.2f}", abs(seen / one - expected) < 0.2, (seen, one))
+
     compare("a packet that is sampled twice counts once", [AGENTS[0]], 1)
     compare("at each agent", AGENTS, 2)
     define(server, "/topology/json", TOPOLOGY)
@@ -96,8 +117,13 @@ def prefixes(server):
     def shown(parameters):
         answer = top(server, parameters)
         return {row["prefix"]: round(100 * row["value"] / answer["valueTotal"]) for row in answer["topPrefixes"]}
+
     equal("the most traffic", shown(""), {"198.51.100.0/24": 60, "198.51.0.0/16": 30, "203.0.113.0/24": 10})
-    equal("with what is covered", shown("includeCovered=true"), {"198.51.100.0/24": 60, "198.51.100.128/25": 0, "198.51.0.0/16": 30, "203.0.113.0/24": 10})
+    equal(
+        "with what is covered",
+        shown("includeCovered=true"),
+        {"198.51.100.0/24": 60, "198.51.100.128/25": 0, "198.51.0.0/16": 30, "203.0.113.0/24": 10},
+    )
     equal("as much as has room", shown("includeCovered=true&maxPrefixes=1"), {"203.0.113.0/24": 10})
     equal("without what makes no difference", shown("pruneCovered=true"), {"198.51.0.0/16": 30, "203.0.113.0/24": 10})
     answer = top(server, "maxNetworks=2", "topnetworks")
@@ -113,7 +139,9 @@ def several_routes(server):
     define(server, "/bgp/source/all/json", {"neighbor": "peer"})
     peer = Peer(int(server.ready["bgp"]), SYSTEM, "127.0.0.8", paths=True)
     prefix = packed(ipaddress.ip_network("198.51.100.0/24"))
-    for path, route in enumerate([Route((1, 2), next_hop="192.0.2.1"), Route((3, 4), next_hop="192.0.2.2"), Route((5,), next_hop="192.0.2.3")]):
+    for path, route in enumerate(
+        [Route((1, 2), next_hop="192.0.2.1"), Route((3, 4), next_hop="192.0.2.2"), Route((5,), next_hop="192.0.2.3")]
+    ):
         peer.announce([update(route, struct.pack(">I", path) + prefix)])
     peer.end()
     wait_until("one prefix is there", lambda: top(server)["nPrefixes"] == 1)
@@ -127,7 +155,12 @@ def several_routes(server):
             sample = packet_sample(sequence, b"\x0a\0\0\x01", socket.inet_aton("198.51.100.7"), to=mac)
             send_udp(server.sflow, [datagram(AGENTS[0], sequence, sample)])
         return {flow["key"] for flow in server.json("/activeflows/ALL/way/json")}
-    wait_until("packets take the route over their next hop", lambda: ways() >= {"02000000AA01,2,192.0.2.1", "02000000AA02,4,192.0.2.2"}, 30)
+
+    wait_until(
+        "packets take the route over their next hop",
+        lambda: ways() >= {"02000000AA01,2,192.0.2.1", "02000000AA02,4,192.0.2.2"},
+        30,
+    )
     check("and no other", not any(key.endswith("192.0.2.3") for key in ways()))
     peer.close()
 
@@ -143,14 +176,21 @@ def test_traffic():
         several_routes(server)
 
 
-@pytest.mark.parametrize(("options", "count", "expected"), [(["--history-memory", "0"], 1500, (1000, 67)), ([], 12_000, (12_000, 100))])
+@pytest.mark.parametrize(
+    ("options", "count", "expected"), [(["--history-memory", "0"], 1500, (1000, 67)), ([], 12_000, (12_000, 100))]
+)
 def test_coverage_and_own_prefixes(options, count, expected):
-    """Prefixes of the router's own AS have equal traffic at one port. Its flow table has the largest 1,000, and the history has all."""
+    """Prefixes of the router's own AS have equal traffic at one port. Its flow table has the largest 1,000, and the
+    history has all."""
     networks = [ipaddress.ip_network(f"10.{100 + number // 256}.{number % 256}.0/24") for number in range(count)]
     with serving(*SERVER, *options) as server:
         define(server, "/bgp/neighbor/peer/json", {"address": "127.0.0.8", "as": SYSTEM})
         define(server, "/bgp/source/all/json", {"neighbor": "peer", **SLOWLY})
-        define(server, "/flow/own/json", {"keys": "bgpdestinationas", "value": "bytes", "filter": f"bgpdestinationas={SYSTEM}", **SLOWLY})
+        define(
+            server,
+            "/flow/own/json",
+            {"keys": "bgpdestinationas", "value": "bytes", "filter": f"bgpdestinationas={SYSTEM}", **SLOWLY},
+        )
         peer = Peer(int(server.ready["bgp"]), SYSTEM, "127.0.0.8")
         peer.announce(update(Route(()), packed(network)) for network in networks)
         sequence = itertools.count(1)
@@ -159,7 +199,11 @@ def test_coverage_and_own_prefixes(options, count, expected):
             samples = [packet_sample(next(sequence), b"\xc0\0\2\x63", network[9].packed, rate=1) for network in some]
             send_udp(server.sflow, [datagram(AGENTS[0], next(sequence), *samples)])
 
-        wait_until("an empty AS path is the router's own AS", lambda: send(networks[-1:]) or server.json("/activeflows/ALL/own/json"), 60)
+        wait_until(
+            "an empty AS path is the router's own AS",
+            lambda: send(networks[-1:]) or server.json("/activeflows/ALL/own/json"),
+            60,
+        )
         top(server)
 
         def received():
@@ -167,7 +211,7 @@ def test_coverage_and_own_prefixes(options, count, expected):
 
         before = received()
         for first in range(0, len(networks), 50):
-            send(networks[first:first + 50])
+            send(networks[first : first + 50])
             # So that the socket's buffer does not overflow.
             if first % 1000 == 0:
                 wait_until("the samples have arrived", lambda: received() >= before + first + 50, 30)
@@ -175,6 +219,7 @@ def test_coverage_and_own_prefixes(options, count, expected):
         def coverage():
             answer = top(server, "maxPrefixes=20000")
             return len(answer["topPrefixes"]), round(answer["valuePercentCoverage"])
+
         wait_equal("the coverage counts the prefixes that are left out", coverage, expected, 30)
         peer.close()
 
@@ -184,10 +229,19 @@ def test_best_path_and_origin():
     with serving(*SERVER) as server:
         define(server, "/bgp/neighbor/peer/json", {"address": "127.0.0.8", "as": SYSTEM, "multipath": True})
         define(server, "/bgp/source/all/json", {"neighbor": "peer"})
-        define(server, "/flow/origin/json", {"keys": "ipdestination,null:bgpdestinationas:none", "value": "bytes", **SLOWLY})
+        define(
+            server,
+            "/flow/origin/json",
+            {"keys": "ipdestination,null:bgpdestinationas:none", "value": "bytes", **SLOWLY},
+        )
         peer = Peer(int(server.ready["bgp"]), SYSTEM, "127.0.0.8", paths=True)
         best, worse = Route((1, 2, 3), local_preference=200), Route((4,), local_preference=50)
-        table = {"198.51.100": [best, worse], "198.51.101": [worse, best], "198.51.102": [Route((5, 6)), Route((7,))], "198.51.103": [Route((8,), as_set=(9, 10))]}
+        table = {
+            "198.51.100": [best, worse],
+            "198.51.101": [worse, best],
+            "198.51.102": [Route((5, 6)), Route((7,))],
+            "198.51.103": [Route((8,), as_set=(9, 10))],
+        }
         for network, routes in table.items():
             prefix = packed(ipaddress.ip_network(f"{network}.0/24"))
             peer.announce(update(route, struct.pack(">I", path) + prefix) for path, route in enumerate(routes))
@@ -199,8 +253,20 @@ def test_best_path_and_origin():
             nonlocal sequence
             for network in table:
                 sequence += 1
-                send_udp(server.sflow, [datagram(AGENTS[0], sequence, packet_sample(sequence, b"\x0a\0\0\x01", socket.inet_aton(f"{network}.7")))])
-            return {flow["key"] for flow in server.json("/activeflows/ALL/origin/json") if not flow["key"].endswith("none")}
+                send_udp(
+                    server.sflow,
+                    [
+                        datagram(
+                            AGENTS[0],
+                            sequence,
+                            packet_sample(sequence, b"\x0a\0\0\x01", socket.inet_aton(f"{network}.7")),
+                        )
+                    ],
+                )
+            return {
+                flow["key"] for flow in server.json("/activeflows/ALL/origin/json") if not flow["key"].endswith("none")
+            }
+
         wait_equal("origins", origins, {"198.51.100.7,3", "198.51.101.7,3", "198.51.102.7,7"}, 30)
         equal("and still none for the set", origins(), {"198.51.100.7,3", "198.51.101.7,3", "198.51.102.7,7"})
         peer.close()

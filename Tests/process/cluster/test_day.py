@@ -1,4 +1,5 @@
-"""Two minutes of `cluster/day.py`: faults one after the other, and a single process that says what a cluster must say."""
+"""Two minutes of `cluster/day.py`: faults one after the other, and a single process that says what a cluster must
+say."""
 
 import pytest
 from weirtest import *

@@ -1,5 +1,5 @@
-"""Secrets on Kubernetes: the upgrade from a release that stores them in clear text, sessions, and a downgrade. The coordinators find the
-service account of `fake_kubernetes.py` in a mount namespace."""
+"""Secrets on Kubernetes: the upgrade from a release that stores them in clear text, sessions, and a downgrade. The
+coordinators find the service account of `fake_kubernetes.py` in a mount namespace."""
 
 import base64
 import ctypes
@@ -13,7 +13,11 @@ from weirtest.clusters import *
 from weirtest.releases import each_of, needs_releases, release_of, releases_since
 
 CLONE_NEWNS = 0x20000
-SECRET = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "weir-weir-encryption-key", "labels": {"owner": "helm"}}}
+SECRET = {
+    "apiVersion": "v1",
+    "kind": "Secret",
+    "metadata": {"name": "weir-weir-encryption-key", "labels": {"owner": "helm"}},
+}
 
 
 class FakeKubernetes:
@@ -28,7 +32,10 @@ class FakeKubernetes:
         for name, text in {"token": "token", "namespace": "weir", "ca.crt": authority.read_text()}.items():
             (account / name).write_text(text)
         self.process = subprocess.Popen(
-            [sys.executable, ROOT / "Tests/ClusterStoreTests/fake_kubernetes.py", authority, key], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+            [sys.executable, ROOT / "Tests/ClusterStoreTests/fake_kubernetes.py", authority, key],
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+        )
         self.port = int(self.process.stdout.readline())
         self.tls = ssl.create_default_context(cafile=authority)
 
@@ -36,12 +43,18 @@ class FakeKubernetes:
         self.process.communicate()
 
     def call(self, path, body=None):
-        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=self.tls))
+        opener = urllib.request.build_opener(
+            urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=self.tls)
+        )
         with opener.open(f"https://127.0.0.1:{self.port}{path}", body and json.dumps(body).encode()) as response:
             return json.load(response)
 
     def reveals_secrets(self):
-        values = [base64.b64decode(item["binaryData"]["value.gz"]) for item in self.call("/objects") if item["kind"] == "ConfigMap"]
+        values = [
+            base64.b64decode(item["binaryData"]["value.gz"])
+            for item in self.call("/objects")
+            if item["kind"] == "ConfigMap"
+        ]
         return any(b"s3cret" in decompressed(value) for value in values)
 
 
@@ -57,7 +70,9 @@ def test_upgrade_and_downgrade(directory, monkeypatch):
     admin = bearer(add_token(users, "admin", "admin"))
     add_user(users, "alice", "admin")
     # Large enough for chunks, which outlive the manifest that refers to them.
-    destinations = {f"d{number}": {"url": f"http://127.0.0.1:1/s3cret{'x' * 4000}", "key": "s3cret"} for number in range(20)}
+    destinations = {
+        f"d{number}": {"url": f"http://127.0.0.1:1/s3cret{'x' * 4000}", "key": "s3cret"} for number in range(20)
+    }
 
     def add_old(name):
         with monkeypatch.context() as patch:
@@ -65,7 +80,9 @@ def test_upgrade_and_downgrade(directory, monkeypatch):
             return cluster.add_coordinator(name)
 
     def put(node, path, body):
-        wait_equal(f"{path} is stored", lambda: node.ask(f"/{path}/json", "PUT", admin, json.dumps(body)).status, 204, 30)
+        wait_equal(
+            f"{path} is stored", lambda: node.ask(f"/{path}/json", "PUT", admin, json.dumps(body)).status, 204, 30
+        )
 
     def has(node, name):
         wait_until(f"{node.name} has {name}", lambda: name in node.ask("/notification/json", headers=admin).json, 30)
@@ -74,8 +91,10 @@ def test_upgrade_and_downgrade(directory, monkeypatch):
         response = node.ask("/login", "POST", body=json.dumps({"user": "alice", "password": PASSWORD}))
         return {"Cookie": response.headers["set-cookie"].split(";")[0]}
 
-    with contextlib.closing(FakeKubernetes(directory)) as api, clustered(
-            workers=0, coordinators=0, store="kubernetes", options=[*BGP, "--users-file", users]) as cluster:
+    with (
+        contextlib.closing(FakeKubernetes(directory)) as api,
+        clustered(workers=0, coordinators=0, store="kubernetes", options=[*BGP, "--users-file", users]) as cluster,
+    ):
         monkeypatch.setenv("KUBERNETES_SERVICE_HOST", "127.0.0.1")
         monkeypatch.setenv("KUBERNETES_SERVICE_PORT", str(api.port))
         old = add_old("old-1")
@@ -89,9 +108,14 @@ def test_upgrade_and_downgrade(directory, monkeypatch):
         new = cluster.add_coordinator("new-1")
         has(new, "d19")
         old.terminate()
-        wait_until("no ConfigMap has a secret, although no definition has changed", lambda: not api.reveals_secrets(), 40)
-        equal("the Secret retains its labels", [item["metadata"]["labels"] for item in api.call("/objects") if item["kind"] == "Secret"],
-              [SECRET["metadata"]["labels"]])
+        wait_until(
+            "no ConfigMap has a secret, although no definition has changed", lambda: not api.reveals_secrets(), 40
+        )
+        equal(
+            "the Secret retains its labels",
+            [item["metadata"]["labels"] for item in api.call("/objects") if item["kind"] == "Secret"],
+            [SECRET["metadata"]["labels"]],
+        )
         wait_equal("there is no warning", lambda: new.ask("/warnings/json", headers=admin).json, [])
         follower = cluster.add_coordinator("new-2")
         has(follower, "d19")
@@ -104,9 +128,22 @@ def test_upgrade_and_downgrade(directory, monkeypatch):
         has(old, "later")
         new.terminate()
         put(old, "flow/f", {"value": "bytes"})
-        backup = json.loads(subprocess.run([program, "coordinator", "--store", "kubernetes", "--export-definitions"], capture_output=True, check=True).stdout)
+        backup = json.loads(
+            subprocess.run(
+                [program, "coordinator", "--store", "kubernetes", "--export-definitions"],
+                capture_output=True,
+                check=True,
+            ).stdout
+        )
         equal("the release has the password after a downgrade", backup["neighbors"]["edge"]["password"], "s3cret")
-        equal("and the destinations", {name: {member: backup["notifications"][name][member] for member in ("url", "key")} for name in destinations}, destinations)
+        equal(
+            "and the destinations",
+            {
+                name: {member: backup["notifications"][name][member] for member in ("url", "key")}
+                for name in destinations
+            },
+            destinations,
+        )
 
 
 @each_of(releases_since((0, 3)))

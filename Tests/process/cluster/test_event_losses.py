@@ -11,7 +11,11 @@ AGENTS = 20
 
 
 def start_ingest(cluster):
-    wait_equal("the threshold is defined", lambda: cluster.front.ask("/threshold/busy/json", "PUT", body=json.dumps(THRESHOLD)).status, 204)
+    wait_equal(
+        "the threshold is defined",
+        lambda: cluster.front.ask("/threshold/busy/json", "PUT", body=json.dumps(THRESHOLD)).status,
+        204,
+    )
     ingest = cluster.add_ingest("ingest-1", "--sflow-port", "0")
     wait_until("the ingest node is ready", lambda: ingest.probe("/readyz") == 200)
     return int(ingest.ready["sflow"])
@@ -19,9 +23,19 @@ def start_ingest(cluster):
 
 def exceed_threshold(port, network):
     """Causes one event for each agent of 10.0.`network`.0/24."""
-    send_udp(port, [
-        datagram(f"10.0.{network}.{agent}", poll, counters_sample(poll, 0, 1, generic_interface(1, SPEED, poll * SPEED // 20)), uptime=1 + 500 * poll)
-        for poll in (1, 2) for agent in range(AGENTS)])
+    send_udp(
+        port,
+        [
+            datagram(
+                f"10.0.{network}.{agent}",
+                poll,
+                counters_sample(poll, 0, 1, generic_interface(1, SPEED, poll * SPEED // 20)),
+                uptime=1 + 500 * poll,
+            )
+            for poll in (1, 2)
+            for agent in range(AGENTS)
+        ],
+    )
 
 
 def events(node, after=-1):
@@ -44,7 +58,12 @@ def test_worker_that_lost_its_shards():
         cluster.wait_map(1)
         check("some events are only at the worker that is cut off", len(events(front)) < AGENTS)
         link.heal()
-        wait_equal("they are counted when it rejoins", lambda: len(events(front)) + front.json("/analyzer/json")["eventsLost"], AGENTS, 30)
+        wait_equal(
+            "they are counted when it rejoins",
+            lambda: len(events(front)) + front.json("/analyzer/json")["eventsLost"],
+            AGENTS,
+            30,
+        )
 
 
 @pytest.mark.skipif(not shutil.which("etcd"), reason="etcd is not installed")

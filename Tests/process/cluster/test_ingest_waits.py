@@ -1,5 +1,5 @@
-"""An ingest node that starts before there is a leader, as when both are upgraded: it opens its port and notifies the service
-manager at once, and keeps the agents' datagrams until a leader has answered."""
+"""An ingest node that starts before there is a leader, as when both are upgraded: it opens its port and notifies the
+service manager at once, and keeps the agents' datagrams until a leader has answered."""
 
 from weirtest.clusters import *
 
@@ -15,11 +15,26 @@ def test_ingest_waits() -> None:
         with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as probe:
             probe.bind(("127.0.0.1", 0))
             sflow_port = probe.getsockname()[1]
-        ingest = ends.enter_context(running(
-            "ingest", "--coordinator", f"127.0.0.1:{coordinator_port}", "--cluster-port", "0", "--sflow-port", sflow_port,
-            env={**os.environ, "NOTIFY_SOCKET": f"{folder}/notify"}))
+        ingest = ends.enter_context(
+            running(
+                "ingest",
+                "--coordinator",
+                f"127.0.0.1:{coordinator_port}",
+                "--cluster-port",
+                "0",
+                "--sflow-port",
+                sflow_port,
+                env={**os.environ, "NOTIFY_SOCKET": f"{folder}/notify"},
+            )
+        )
         equal("without a leader the service manager is told that the port is open", manager.recv(100), b"READY=1")
-        send_udp(sflow_port, [datagram(f"10.0.0.{number + 1}", 1, counters_sample(1, 0, 1, generic_interface(1))) for number in range(AGENTS)])
+        send_udp(
+            sflow_port,
+            [
+                datagram(f"10.0.0.{number + 1}", 1, counters_sample(1, 0, 1, generic_interface(1)))
+                for number in range(AGENTS)
+            ],
+        )
         equal("nothing says yet that datagrams are passed on", ingest.output, [])
 
         with clustered(options=["--cluster-port", coordinator_port]) as cluster:
@@ -27,5 +42,9 @@ def test_ingest_waits() -> None:
             wait_equal("the agents are there", lambda: len(cluster.front.json("/agents/json")), AGENTS, 30)
             check("what came before there was a leader has been taken in", True)
             members = {member["name"]: member for member in cluster.front.status()["members"]}
-            equal("and nothing was dropped", [m["load"]["dropped"] for m in members.values() if m["role"] == "ingest"], [0])
+            equal(
+                "and nothing was dropped",
+                [m["load"]["dropped"] for m in members.values() if m["role"] == "ingest"],
+                [0],
+            )
         ingest.terminate(30)

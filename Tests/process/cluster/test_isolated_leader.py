@@ -1,5 +1,5 @@
-"""The host of the leader and of one worker is cut off and returns, again and again. With two replicas, the cluster must count the same
-datagrams as a single process. The moments and durations of the partitions depend on the seed."""
+"""The host of the leader and of one worker is cut off and returns, again and again. With two replicas, the cluster must
+count the same datagrams as a single process. The moments and durations of the partitions depend on the seed."""
 
 import shutil
 
@@ -51,21 +51,28 @@ def coordinator_options(hosts):
 
 def counters(server):
     varying = {"sFlowDatagramSource", "firstSeen", "lastSeen"}
-    return {address: {name: value for name, value in agent.items() if name not in varying}
-            for address, agent in server.json("/agents/json").items()}
+    return {
+        address: {name: value for name, value in agent.items() if name not in varying}
+        for address, agent in server.json("/agents/json").items()
+    }
 
 
 def replicated_leader(cluster):
     """The leader, if all nodes have joined it and any one worker may fail."""
     for node in cluster.coordinators:
-        if node.leads and "sflow_cluster_shards_unreplicated 0" in node.get("/prometheus/cluster/txt").text.splitlines():
+        if (
+            node.leads
+            and "sflow_cluster_shards_unreplicated 0" in node.get("/prometheus/cluster/txt").text.splitlines()
+        ):
             joined = {member["name"] for member in node.status()["members"] if member["state"] == "up"}
             return node if joined >= {member.name for member in cluster.workers + cluster.ingests} else None
     return None
 
 
 def compare(what, cluster, single, traffic):
-    leader = wait_until("all nodes have joined, and each shard has two replicas", lambda: replicated_leader(cluster), 60)
+    leader = wait_until(
+        "all nodes have joined, and each shard has two replicas", lambda: replicated_leader(cluster), 60
+    )
     traffic.pause()
     with contextlib.suppress(Late):
         wait_until("the counters are equal", lambda: counters(leader) == counters(single), 40)
@@ -73,8 +80,11 @@ def compare(what, cluster, single, traffic):
     missing = traffic.sent - sum(agent["sFlowDatagramsReceived"] for agent in seen.values())
     traffic.go_on()
     differing = [(seen.get(address), agent) for address, agent in expected.items() if seen.get(address) != agent]
-    check(f"{what}: the counters equal those of a single process", len(expected) == AGENTS and seen == expected,
-          lambda: f"{len(differing)} agents differ, {missing} datagrams are missing: {differing[:1]}")
+    check(
+        f"{what}: the counters equal those of a single process",
+        len(expected) == AGENTS and seen == expected,
+        lambda: f"{len(differing)} agents differ, {missing} datagrams are missing: {differing[:1]}",
+    )
     return leader
 
 
@@ -84,11 +94,26 @@ def test_leader_and_worker_cut_off(directory):
         pytest.skip("no etcd on the path")
     choices = random.Random(SEED)
     stable, *exposed = hosts = bridged_hosts(3)
-    with BridgedEtcd(directory) as etcd, clustered(workers=0, coordinators=0) as cluster, serving("--sflow-port", "0") as single:
+    with (
+        BridgedEtcd(directory) as etcd,
+        clustered(workers=0, coordinators=0) as cluster,
+        serving("--sflow-port", "0") as single,
+    ):
         for number, host in enumerate(exposed, 1):
-            cluster.coordinators.append(HostedCoordinator(
-                host, f"etcd:http://{stable.address}:{etcd.ports[0]}", "--name", f"coordinator-{number}", "--replicas", 2,
-                "--min-workers", WORKERS, "--shards", 256))
+            cluster.coordinators.append(
+                HostedCoordinator(
+                    host,
+                    f"etcd:http://{stable.address}:{etcd.ports[0]}",
+                    "--name",
+                    f"coordinator-{number}",
+                    "--replicas",
+                    2,
+                    "--min-workers",
+                    WORKERS,
+                    "--shards",
+                    256,
+                )
+            )
             wait_until("the first coordinator leads", lambda: cluster.front.leads, 20)
 
         # A Kubernetes service sends each connection to a random coordinator, including one that is cut off.
@@ -98,7 +123,8 @@ def test_leader_and_worker_cut_off(directory):
         for number, host in enumerate(hosts + [stable] * (WORKERS - 3), 1):
             with host.entered():
                 cluster.add_worker(f"worker-{number}", "--executors", 1, addresses=service())
-        # In each partition, one ingest node knows only the coordinator that is cut off, and does not find the new leader.
+        # In each partition, one ingest node knows only the coordinator that is cut off, and does not find the new
+        # leader.
         for number, addresses in enumerate([service(), *(coordinator_options([host]) for host in exposed)], 1):
             cluster.ingests.append(Node("ingest", *addresses, "--name", f"ingest-{number}", "--sflow-port", "0"))
         traffic = TeeTraffic(single, cluster.ingests)
@@ -106,7 +132,8 @@ def test_leader_and_worker_cut_off(directory):
         try:
             leader = compare("at the start", cluster, single, traffic)
             for number in range(PARTITIONS):
-                # The durations are the input: the long ones outlast every timeout, the others end during the failover or the moves.
+                # The durations are the input: the long ones outlast every timeout, the others end during the failover
+                # or the moves.
                 duration = choices.uniform(1, 18) if number % 2 else choices.uniform(18, 22)
                 time.sleep(choices.uniform(0, 2))
                 print(time.strftime("%T"), "cut", leader.name)

@@ -44,7 +44,11 @@ def test_restarts():
             time.sleep(PAUSE_SECONDS)
             cluster.workers[0].signal(signal.SIGCONT)
             answers = [answer.result() for answer in asked]
-            silent = [answer for answer in answers if answer[0] == 200 and answer[1] < AGENTS and answer[2:] == ("1024/1024", None)]
+            silent = [
+                answer
+                for answer in answers
+                if answer[0] == 200 and answer[1] < AGENTS and answer[2:] == ("1024/1024", None)
+            ]
             equal("no answer lacks ports without a word", silent, [])
             wait_equal("all ports are seen again", lambda: ask(front, {})[1], AGENTS, 30)
         finally:

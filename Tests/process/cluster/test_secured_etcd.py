@@ -18,9 +18,30 @@ def openssl(directory, *arguments):
 
 def certificate(directory, name, subject, signer=None):
     """Writes NAME.pem and NAME.key."""
-    signing = ["-CA", f"{signer}.pem", "-CAkey", f"{signer}.key", "-addext", "basicConstraints=CA:FALSE"] if signer else []
-    openssl(directory, "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-days", "2", "-subj", subject,
-            "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", f"{name}.key", "-out", f"{name}.pem", *signing)
+    signing = (
+        ["-CA", f"{signer}.pem", "-CAkey", f"{signer}.key", "-addext", "basicConstraints=CA:FALSE"] if signer else []
+    )
+    openssl(
+        directory,
+        "req",
+        "-x509",
+        "-newkey",
+        "ec",
+        "-pkeyopt",
+        "ec_paramgen_curve:prime256v1",
+        "-nodes",
+        "-days",
+        "2",
+        "-subj",
+        subject,
+        "-addext",
+        "subjectAltName=IP:127.0.0.1",
+        "-keyout",
+        f"{name}.key",
+        "-out",
+        f"{name}.pem",
+        *signing,
+    )
     return f"{directory}/{name}.pem", f"{directory}/{name}.key"
 
 
@@ -29,11 +50,17 @@ def mutual_tls_etcd(directory):
     cert, key = certificate(directory, "etcd", "/O=etcd", "ca")
     context = ssl.create_default_context(cafile=ca)
     context.load_cert_chain(cert, key)
-    return Etcd(directory, "--cert-file", cert, "--key-file", key, "--trusted-ca-file", ca, "--client-cert-auth", tls=context), ca
+    return Etcd(
+        directory, "--cert-file", cert, "--key-file", key, "--trusted-ca-file", ca, "--client-cert-auth", tls=context
+    ), ca
 
 
 def enable_users(etcd, password):
-    prefix = {"permType": "READWRITE", "key": base64.b64encode(b"/weir/").decode(), "range_end": base64.b64encode(b"/weir0").decode()}
+    prefix = {
+        "permType": "READWRITE",
+        "key": base64.b64encode(b"/weir/").decode(),
+        "range_end": base64.b64encode(b"/weir0").decode(),
+    }
     for name in "root", "weir":
         etcd.call("/v3/auth/user/add", {"name": name, "password": password})
         etcd.call("/v3/auth/role/add", {"name": name})
@@ -51,7 +78,11 @@ def as_root(etcd, password, path, body):
 
 
 def stores(node, name):
-    wait_until(f"the flow {name} is stored", lambda: node.ask(f"/flow/{name}/json", "PUT", body=json.dumps(FLOW)).status == 204, 30)
+    wait_until(
+        f"the flow {name} is stored",
+        lambda: node.ask(f"/flow/{name}/json", "PUT", body=json.dumps(FLOW)).status == 204,
+        30,
+    )
     equal(f"the flow {name} is active", node.json(f"/flow/{name}/json")["keys"], "ipsource")
 
 
@@ -101,13 +132,18 @@ def test_users(directory, tokens):
             stores(cluster.front, "enabled")
             if tokens == "jwt":
                 later = etcd.call("/v3/auth/authenticate", {"name": "root", "password": "first, 100%"})["token"]
-                wait_until("a token newer than Weir's expires", lambda: "error" in etcd.call("/v3/kv/range", {"key": "YQ=="}, later))
+                wait_until(
+                    "a token newer than Weir's expires",
+                    lambda: "error" in etcd.call("/v3/kv/range", {"key": "YQ=="}, later),
+                )
                 stores(cluster.front, "expired")
             password.write_text("second, 100%\n")
             as_root(etcd, "first, 100%", "/v3/auth/user/changepw", {"name": "weir", "password": "second, 100%"})
             stores(cluster.front, "rotated")
             for node in cluster.coordinators:
-                wait_until(f"{node.name} has the last change", lambda node=node: node.ask("/flow/rotated/json").status == 200)
+                wait_until(
+                    f"{node.name} has the last change", lambda node=node: node.ask("/flow/rotated/json").status == 200
+                )
         with coordinator(etcd.store) as node:
             reports(node, "requires authentication")
         with coordinator(etcd.store.replace("://", "://weir:hunter2@")) as node:
@@ -124,5 +160,13 @@ def test_disabled_gateway(directory):
 
 def test_password_is_not_dumped():
     dump = subprocess.run(
-        [weir(), "coordinator", "--store", "etcd:http://weir:hunter2@127.0.0.1:1", "--dump"], capture_output=True, text=True, check=True)
-    check("the setting is listed without its value", "#store =" in dump.stdout and "hunter2" not in dump.stdout, dump.stdout)
+        [weir(), "coordinator", "--store", "etcd:http://weir:hunter2@127.0.0.1:1", "--dump"],
+        capture_output=True,
+        text=True,
+        check=True,
+    )
+    check(
+        "the setting is listed without its value",
+        "#store =" in dump.stdout and "hunter2" not in dump.stdout,
+        dump.stdout,
+    )

@@ -1,4 +1,5 @@
-"""Workers that fall silent together: the cluster waits for them for a limited time, says so, and goes on with those that are left."""
+"""Workers that fall silent together: the cluster waits for them for a limited time, says so, and goes on with those
+that are left."""
 
 import concurrent.futures
 
@@ -51,7 +52,11 @@ def test_the_living_take_over():
         check("shards of which both owners are dead are missing", status["missingShards"] > 0, status["missingShards"])
         held = front.ask(Asker.PATH).headers["weir-shards"]
         equal("answers say the same", held, f"{1024 - status['missingShards']}/1024")
-        check("the log names them", any("frozen" in line and " ".join(names) in line for line in front.errors), lambda: front.errors)
+        check(
+            "the log names them",
+            any("frozen" in line and " ".join(names) in line for line in front.errors),
+            lambda: front.errors,
+        )
         check("Prometheus gets it", "sflow_cluster_frozen 1" in front.get("/prometheus/cluster/txt").text)
         cluster.wait_map(WORKERS - 2, 30)
         equal("then the living have all shards", front.status()["frozen"], False)
@@ -84,11 +89,16 @@ def test_started_again():
 
 
 def test_a_leader_that_hangs():
-    """It keeps its lock in the store's folder, and loses the lead all the same. When it goes on, nobody gets old events from it."""
+    """It keeps its lock in the store's folder, and loses the lead all the same. When it goes on, nobody gets old events
+    from it."""
     with clustered(workers=1, coordinators=2) as cluster, concurrent.futures.ThreadPoolExecutor() as clients:
         leader = wait_until("one leads", lambda: next((node for node in cluster.coordinators if node.leads), None))
         other = next(node for node in cluster.coordinators if node is not leader)
-        equal("a threshold is set", leader.ask("/threshold/busy/json", "PUT", body=json.dumps(THRESHOLD), timeout=30).status, 204)
+        equal(
+            "a threshold is set",
+            leader.ask("/threshold/busy/json", "PUT", body=json.dumps(THRESHOLD), timeout=30).status,
+            204,
+        )
         traffic = Traffic(int(cluster.add_ingest("ingest-1", "--sflow-port", "0").ready["sflow"]), 10, 100)
         traffic.start()
         wait_until("events come", lambda: newest(leader) >= 10, 30)
@@ -100,13 +110,17 @@ def test_a_leader_that_hangs():
         wait_until("the other one leads", lambda: other.leads, 30)
         figure("from a pause of the leader to another one, s", f"{time.monotonic() - begin:.1f}")
         wait_until("the worker has joined it", lambda: other.status()["members"], 20)
-        equal("definitions can be put", other.ask("/flow/f/json", "PUT", body="{value:'bytes'}", timeout=30).status, 204)
+        equal(
+            "definitions can be put", other.ask("/flow/f/json", "PUT", body="{value:'bytes'}", timeout=30).status, 204
+        )
         traffic.go_on()
         wait_until("more events come", lambda: newest(other) > heard + 10, 30)
         last = newest(other)
         asking = clients.submit(poll, leader, last, 0)
         leader.signal(signal.SIGCONT)
-        old = [event for event in asking.result(60) if event <= last] + [event for event in waiting.result(90) if event <= heard]
+        old = [event for event in asking.result(60) if event <= last] + [
+            event for event in waiting.result(90) if event <= heard
+        ]
         equal("clients get no event again from the first one when it goes on", old, [])
         wait_until("it follows", lambda: "f" in (leader.ask("/flow/json").json or {}) and not leader.leads, 20)
         check("the other one still leads", other.leads)

@@ -1,4 +1,5 @@
-"""Definitions in the cluster store: large ones, the cost of a change, a store that fills up, and the format of released versions."""
+"""Definitions in the cluster store: large ones, the cost of a change, a store that fills up, and the format of released
+versions."""
 
 import base64
 import gzip
@@ -45,7 +46,9 @@ def has(node, path, body):
 
 
 def leader(cluster):
-    return wait_until("a coordinator leads", lambda: next((n for n in cluster.coordinators if n.is_running and n.leads), None), 30)
+    return wait_until(
+        "a coordinator leads", lambda: next((n for n in cluster.coordinators if n.is_running and n.leads), None), 30
+    )
 
 
 def metric(node, name):
@@ -60,9 +63,16 @@ def encoded(text):
 def stored_values(cluster, etcd=None):
     """The definitions and their chunks, by key."""
     if etcd:
-        pairs = etcd.call("/v3/kv/range", {"key": encoded("/weir/weir/definitions"), "range_end": encoded("/weir/weir/e")})["kvs"]
-        return {base64.b64decode(pair["key"]).decode().rpartition("/")[2]: base64.b64decode(pair["value"]) for pair in pairs}
-    return {path.stem: path.read_bytes().partition(b"\n")[2] for path in pathlib.Path(cluster.store[5:]).glob("definitions*.value")}
+        pairs = etcd.call(
+            "/v3/kv/range", {"key": encoded("/weir/weir/definitions"), "range_end": encoded("/weir/weir/e")}
+        )["kvs"]
+        return {
+            base64.b64decode(pair["key"]).decode().rpartition("/")[2]: base64.b64decode(pair["value"]) for pair in pairs
+        }
+    return {
+        path.stem: path.read_bytes().partition(b"\n")[2]
+        for path in pathlib.Path(cluster.store[5:]).glob("definitions*.value")
+    }
 
 
 def is_single_value(cluster):
@@ -93,10 +103,15 @@ def test_large_definitions(directory, bgp, kind):
         has(follower, "map/large", large)
         first.kill()
         define(follower, "flow/f", {"value": "bytes"})
-        export = subprocess.run([weir(), "coordinator", "--store", cluster.store, "--export-definitions"], capture_output=True, check=True)
+        export = subprocess.run(
+            [weir(), "coordinator", "--store", cluster.store, "--export-definitions"], capture_output=True, check=True
+        )
         (directory / "backup.json").write_bytes(export.stdout)
         with serving("--sflow-port", "0", "--define", directory / "backup.json") as server:
-            check("the backup has everything", server.json("/map/large/json") == large and "f" in server.json("/flow/json"))
+            check(
+                "the backup has everything",
+                server.json("/map/large/json") == large and "f" in server.json("/flow/json"),
+            )
 
         equal("the map is deleted", follower.ask("/map/large/json", "DELETE").status, 204)
         wait_equal("and its chunks too", lambda: list(stored_values(cluster, etcd)), ["definitions"], 30)
@@ -117,17 +132,39 @@ def test_a_dedicated_etcd_is_compacted(directory):
 
 @needs_etcd
 def test_a_shared_etcd_retains_its_history_and_room_for_mitigations(directory, bgp):
-    with Etcd(directory, "--quota-backend-bytes", str(QUOTA)) as etcd, clustered(workers=0, coordinators=2, store=etcd.store, options=bgp) as cluster:
+    with (
+        Etcd(directory, "--quota-backend-bytes", str(QUOTA)) as etcd,
+        clustered(workers=0, coordinators=2, store=etcd.store, options=bgp) as cluster,
+    ):
         revision = etcd.call("/v3/kv/put", {"key": encoded("/other"), "value": encoded("1")})["header"]["revision"]
         node, seeds = leader(cluster), iter(range(200))
         for kilobytes in 400, 30:
-            rejected = next(answer for seed in seeds if (answer := put(node, f"map/m{kilobytes}", incompressible(kilobytes, seed))).status != 204)
-            check("a change is rejected before etcd is full", rejected.status == 507 and "reserved" in rejected.text, rejected.text)
-        check("the other user's history is intact", "kvs" in etcd.call("/v3/kv/range", {"key": encoded("/other"), "revision": revision}))
+            rejected = next(
+                answer
+                for seed in seeds
+                if (answer := put(node, f"map/m{kilobytes}", incompressible(kilobytes, seed))).status != 204
+            )
+            check(
+                "a change is rejected before etcd is full",
+                rejected.status == 507 and "reserved" in rejected.text,
+                rejected.text,
+            )
+        check(
+            "the other user's history is intact",
+            "kvs" in etcd.call("/v3/kv/range", {"key": encoded("/other"), "revision": revision}),
+        )
         for text in "Not compacting etcd", "running out of space":
             check(f"the log says {text!r}", wait_until(text, lambda text=text: text in cluster.log()))
-        wait_until("the alert's condition holds", lambda: metric(node, "store_free_bytes") < 2 * metric(node, "store_reserved_bytes"), 30)
-        equal("mitigations are stored", [put(node, f"bgp/flow/r{number}", RULE).status for number in range(20)], [204] * 20)
+        wait_until(
+            "the alert's condition holds",
+            lambda: metric(node, "store_free_bytes") < 2 * metric(node, "store_reserved_bytes"),
+            30,
+        )
+        equal(
+            "mitigations are stored",
+            [put(node, f"bgp/flow/r{number}", RULE).status for number in range(20)],
+            [204] * 20,
+        )
         equal("a definition can be deleted", node.ask("/map/m400/json", "DELETE").status, 204)
 
         # Another user takes most of the reserve.
@@ -151,7 +188,11 @@ def test_a_shared_etcd_retains_its_history_and_room_for_mitigations(directory, b
         node = cluster.add_coordinator("coordinator-3")
         define(node, "map/again", incompressible(30, 0))
         rejected = put(node, "map/large", incompressible(600, 0))
-        check("a write that would raise the alarm is rejected", rejected.status == 507 and "quota; run" in rejected.text, rejected.text)
+        check(
+            "a write that would raise the alarm is rejected",
+            rejected.status == 507 and "quota; run" in rejected.text,
+            rejected.text,
+        )
         equal("etcd has raised no alarm", etcd.call("/v3/maintenance/alarm", {"action": "GET"}).get("alarms"), None)
 
 
@@ -176,7 +217,11 @@ def test_upgrade_and_downgrade(directory, monkeypatch, release):
 
     def change_until_chunked(node):
         versions = itertools.count(1)
-        wait_until("the new format is used", lambda: put(node, "flow/f", {"value": "bytes", "t": next(versions)}) and not is_single_value(cluster), 30)
+        wait_until(
+            "the new format is used",
+            lambda: put(node, "flow/f", {"value": "bytes", "t": next(versions)}) and not is_single_value(cluster),
+            30,
+        )
 
     with clustered(workers=0, coordinators=0) as cluster:
         first = add_old("old-1")

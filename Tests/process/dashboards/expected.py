@@ -32,8 +32,10 @@ def interfaces(truth, has_topology):
             bits[f"{port.host} ({port.agent})"] += 8 * counters[f"{direction}octets"][port]
         return Near(bits)
 
-    losses = {kind: {port: rate for port in ports if (rate := counters[f"in{kind}"][port] + counters[f"out{kind}"][port])}
-              for kind in ("errors", "discards")}
+    losses = {
+        kind: {port: rate for port in ports if (rate := counters[f"in{kind}"][port] + counters[f"out{kind}"][port])}
+        for kind in ("errors", "discards")
+    }
     return {
         "Traffic into the fabric": fabric("in"),
         "Traffic out of the fabric": fabric("out"),
@@ -46,18 +48,26 @@ def interfaces(truth, has_topology):
         "Outbound traffic by agent": by_agent("out"),
         "Errors and discards/s": Near(
             {f"all {kind}": sum(rates.values()) for kind, rates in losses.items()}
-            | {f"{legend(port)} {kind}": rate for kind, rates in losses.items() for port, rate in rates.items()}),
+            | {f"{legend(port)} {kind}": rate for kind, rates in losses.items() for port, rate in rates.items()}
+        ),
         "All interfaces: utilization (busier direction)": Near(
-            {f"{port.host} {port.name} {port.agent} {port.index}": utilization(port, "in", "out") for port in ports}),
+            {f"{port.host} {port.name} {port.agent} {port.index}": utilization(port, "in", "out") for port in ports}
+        ),
     }
 
 
 def aggregation(has_topology):
-    return {"": "Sum over the topology's edge ports" if has_topology else "Busiest port only: rates are lower bounds until Weir has a topology"}
+    return {
+        "": "Sum over the topology's edge ports"
+        if has_topology
+        else "Busiest port only: rates are lower bounds until Weir has a topology"
+    }
 
 
 def rates(truth, has_topology, key, share=1.0):
-    return Near({name: share * bits for name, bits in truth.flows(key, has_topology).items()}, negligible=NEGLIGIBLE_BITS)
+    return Near(
+        {name: share * bits for name, bits in truth.flows(key, has_topology).items()}, negligible=NEGLIGIBLE_BITS
+    )
 
 
 def flows(truth, has_topology):
@@ -73,6 +83,7 @@ def flows(truth, has_topology):
 
 def countries(truth, has_topology, has_databases, means):
     """`means` has the share of the scraped time in which the traffic flowed, without and with a topology."""
+
     def country(address):
         return COUNTRIES.get(network(address)) if has_databases else None
 
@@ -80,16 +91,23 @@ def countries(truth, has_topology, has_databases, means):
         return str(SYSTEMS.get(network(flow.source), "")) if has_databases else None
 
     def mean(key):
-        without, with_topology = (rates(truth, state, key, share).values for state, share in zip((False, True), means, strict=True))
+        without, with_topology = (
+            rates(truth, state, key, share).values for state, share in zip((False, True), means, strict=True)
+        )
         return Near({name: without[name] + with_topology[name] for name in without}, negligible=NEGLIGIBLE_BITS)
 
     return {
         "Aggregation": aggregation(has_topology),
         "Top country pairs": rates(
-            truth, has_topology, lambda flow: country(flow.source) and f"{country(flow.source)} → {country(flow.destination)}"),
+            truth,
+            has_topology,
+            lambda flow: country(flow.source) and f"{country(flow.source)} → {country(flow.destination)}",
+        ),
         "Traffic by source country": rates(truth, has_topology, lambda flow: country(flow.source)),
         "Traffic by source AS": rates(truth, has_topology, system),
-        "Top network pairs (/24 and /48)": rates(truth, has_topology, lambda flow: f"{network(flow.source)} → {network(flow.destination)}"),
+        "Top network pairs (/24 and /48)": rates(
+            truth, has_topology, lambda flow: f"{network(flow.source)} → {network(flow.destination)}"
+        ),
         "Source countries, one-hour mean": mean(lambda flow: country(flow.source)),
         "Source networks, one-hour mean": mean(lambda flow: network(flow.source)),
     }
@@ -99,11 +117,17 @@ def fabric(faults, started, now, links):
     """`faults` are the simulator's; `links` are the names by (switch, port)."""
     problems = [(one["kind"], one["node"], one["port"], one["agent"], one["ifindex"]) for one in faults]
     # The server behind the saturated port is an agent too.
-    problems += [(one["kind"], one["peer"], one["peerPort"], one["peerAgent"], one["peerIfindex"]) for one in faults if one["kind"] == "saturation"]
+    problems += [
+        (one["kind"], one["peer"], one["peerPort"], one["peerAgent"], one["peerIfindex"])
+        for one in faults
+        if one["kind"] == "saturation"
+    ]
     kinds = collections.Counter(kind for kind, *_ in problems)
     severities = collections.Counter(FAULTS[kind] for kind in kinds.elements())
-    rows = [" ".join(filter(None, [FAULTS[kind], kind, node, port, links.get((node, port)), agent, index]))
-            for kind, node, port, agent, index in problems]
+    rows = [
+        " ".join(filter(None, [FAULTS[kind], kind, node, port, links.get((node, port)), agent, index]))
+        for kind, node, port, agent, index in problems
+    ]
     return {
         "Checks": {"": "Active"},
         "Critical problems": {"": severities["critical"]},
@@ -116,7 +140,10 @@ def fabric(faults, started, now, links):
 
 def protection(truth):
     """The tunnel's packets exceed the threshold for UDP."""
-    bits, packets = (sum(rate for (port, flow), rate in one.items() if port.is_edge and flow.stack == TUNNEL) for one in (truth.bits, truth.packets))
+    bits, packets = (
+        sum(rate for (port, flow), rate in one.items() if port.is_edge and flow.stack == TUNNEL)
+        for one in (truth.bits, truth.packets)
+    )
     return {
         "Detection": {"": "Active"},
         "Ongoing attacks": {"": 1},
@@ -133,6 +160,7 @@ def protection(truth):
 
 def routing(instance):
     """Of two neighbors, one connects. There are three routes, and a rule beside the mitigation."""
+
     def series(**values):
         return {f"{name.replace('_', ' ')} ({instance})": value for name, value in values.items()}
 
@@ -189,9 +217,11 @@ def cluster(truth, status):
         "Shard map epoch": {"": status["epoch"]},
         "Datagrams/s by ingest node": Near({"ingest-1": truth.datagrams}),
         "Datagrams/s by worker": Near(dict.fromkeys(workers, truth.datagrams)),
-        "Dropped and shed datagrams/s": {f"{member.split()[1]} dropped": 0 for member in members} | {"ingest-1 shed": 0},
+        "Dropped and shed datagrams/s": {f"{member.split()[1]} dropped": 0 for member in members}
+        | {"ingest-1 shed": 0},
         "Queue depth": Between(members, 0, truth.datagrams),
-        "Shards": primaries | {f"{name} replicas": sum(primaries.values()) - count for name, count in primaries.items()},
+        "Shards": primaries
+        | {f"{name} replicas": sum(primaries.values()) - count for name, count in primaries.items()},
         "Agents": dict.fromkeys(workers, len({port.agent for port in truth.speeds})),
         "Time since the last heartbeat": Between(members, 0, 1.5),
     }

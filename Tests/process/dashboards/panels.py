@@ -1,4 +1,5 @@
-"""What the panels of deploy/grafana show, computed from their queries and options without Grafana, and how to compare that."""
+"""What the panels of deploy/grafana show, computed from their queries and options without Grafana, and how to compare
+that."""
 
 import dataclasses
 import json
@@ -22,7 +23,11 @@ class Panel:
 
     @property
     def mappings(self) -> dict[float, dict[str, str]]:
-        return {float(value): result for one in self.defaults.get("mappings", []) for value, result in one["options"].items()}
+        return {
+            float(value): result
+            for one in self.defaults.get("mappings", [])
+            for value, result in one["options"].items()
+        }
 
     def read(self, port: int, time: float, rate_interval: str, **variables: str) -> Shown:
         """Variables that are not given select everything."""
@@ -54,8 +59,11 @@ class Panel:
         base, *steps = self.defaults["thresholds"]["steps"]
         mapped = {result["text"]: result["color"] for result in self.mappings.values()}
         return {
-            mapped[value] if isinstance(value, str) else [base, *(step for step in steps if value >= step["value"])][-1]["color"]
-            for value in shown.values()} or {base["color"]}
+            mapped[value]
+            if isinstance(value, str)
+            else [base, *(step for step in steps if value >= step["value"])][-1]["color"]
+            for value in shown.values()
+        } or {base["color"]}
 
 
 BOARDS = {path.stem: json.loads(path.read_text()) for path in sorted((ROOT / "deploy/grafana").glob("*.json"))}
@@ -78,7 +86,9 @@ class Near:
         def margin(value: float) -> float:
             return self.tolerance * value + self.negligible
 
-        if not all(abs(value - self.values.get(name, 0)) <= margin(self.values.get(name, 0)) for name, value in shown.items()):
+        if not all(
+            abs(value - self.values.get(name, 0)) <= margin(self.values.get(name, 0)) for name, value in shown.items()
+        ):
             return False
         missing = [value for name, value in self.values.items() if name not in shown]
         if self.top is None or len(self.values) <= self.top:

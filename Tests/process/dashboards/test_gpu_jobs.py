@@ -28,13 +28,22 @@ def test_panels(directory):
                 return values
 
             for title, values in {
-                "Slowed": {"": 1}, "Running": {"": 2},
+                "Slowed": {"": 1},
+                "Running": {"": 2},
                 "Jobs": {f"{job['id']} {job['status']} inferred": len(job["addresses"]) for job in jobs},
                 "Step time": known("stepSeconds") | known("baselineSeconds", suffix=" baseline"),
-                "Traffic": known("bitsPerSecond"), "Storage traffic": known("storageBitsPerSecond"), "ECN marks": known("ecnPercent", 0.01),
-                "CNPs/s": known("cnpPerSecond"), "GPU load": known("gpuUtilization", 0.01), "GPU power": known("gpuWatts"),
+                "Traffic": known("bitsPerSecond"),
+                "Storage traffic": known("storageBitsPerSecond"),
+                "ECN marks": known("ecnPercent", 0.01),
+                "CNPs/s": known("cnpPerSecond"),
+                "GPU load": known("gpuUtilization", 0.01),
+                "GPU power": known("gpuWatts"),
             }.items():
                 equal(title, shown(title), Near(values, 0.01))
-            equal("the selected job's slowdown", shown("Step time relative to the baseline", gpu_job=slowed["id"]), Near({slowed["id"]: 1.4}, 0.05))
+            equal(
+                "the selected job's slowdown",
+                shown("Step time relative to the baseline", gpu_job=slowed["id"]),
+                Near({slowed["id"]: 1.4}, 0.05),
+            )
             pauses = shown("PFC frames/s")
             check("it has the most pauses", pauses[slowed["id"]] == max(pauses.values()) > 0, pauses)

@@ -11,11 +11,36 @@ LEAVES, SPINES, HOSTS_PER_LEAF, POLLING_SECONDS = 3, 2, 3, 2
 # Without large and small flows and bursts, only permanent flows and those of the faults remain.
 FAULTS = {"errors": "critical", "discards": "critical", "saturation": "warning"}
 OPTIONS = [
-    "--leaves", LEAVES, "--spines", SPINES, "--hosts", HOSTS_PER_LEAF, "--elephants", 0, "--mice", 0, "--drops=no", "--rate", 100,
-    "--polling", POLLING_SECONDS, "--fault", ",".join(f"{kind}:start=0" for kind in FAULTS)]
-TOPOLOGY = {"links": {
-    f"L{leaf}{spine}": {"node1": f"leaf{leaf}", "port1": f"swp{48 + spine}", "node2": f"spine{spine}", "port2": f"swp{leaf}"}
-    for leaf in range(1, LEAVES + 1) for spine in range(1, SPINES + 1)}}
+    "--leaves",
+    LEAVES,
+    "--spines",
+    SPINES,
+    "--hosts",
+    HOSTS_PER_LEAF,
+    "--elephants",
+    0,
+    "--mice",
+    0,
+    "--drops=no",
+    "--rate",
+    100,
+    "--polling",
+    POLLING_SECONDS,
+    "--fault",
+    ",".join(f"{kind}:start=0" for kind in FAULTS),
+]
+TOPOLOGY = {
+    "links": {
+        f"L{leaf}{spine}": {
+            "node1": f"leaf{leaf}",
+            "port1": f"swp{48 + spine}",
+            "node2": f"spine{spine}",
+            "port2": f"swp{leaf}",
+        }
+        for leaf in range(1, LEAVES + 1)
+        for spine in range(1, SPINES + 1)
+    }
+}
 # The first two racks share a country, and the last two an AS.
 COUNTRIES = {"10.1.1.0/24": "DE", "10.1.2.0/24": "DE", "10.1.3.0/24": "JP"}
 SYSTEMS = {"10.1.1.0/24": 64501, "10.1.2.0/24": 64502, "10.1.3.0/24": 64502}
@@ -30,7 +55,9 @@ class Port:
     @property
     def host(self) -> str:
         _, tier, group, number = map(int, self.agent.split("."))
-        return f"host{(group - 1) * HOSTS_PER_LEAF + number}" if tier else f"leaf{number}" if group else f"spine{number}"
+        return (
+            f"host{(group - 1) * HOSTS_PER_LEAF + number}" if tier else f"leaf{number}" if group else f"spine{number}"
+        )
 
     @property
     def name(self) -> str:
@@ -50,7 +77,7 @@ class Flow:
     @classmethod
     def of(cls, frame: bytes) -> "Flow":
         is_tagged = frame[12:14] == b"\x81\x00"
-        packet = frame[18 if is_tagged else 14:]
+        packet = frame[18 if is_tagged else 14 :]
         is_ipv6 = packet[0] >> 4 == 6
         source, destination = (packet[8:24], packet[24:40]) if is_ipv6 else (packet[12:16], packet[16:20])
         transport = {1: "icmp", 6: "tcp", 17: "udp", 58: "icmp6"}[packet[6 if is_ipv6 else 9]]
@@ -58,7 +85,9 @@ class Flow:
         if transport == "udp":
             ports = struct.unpack_from(">HH", packet, 20)
             stack += ["vxlan", "eth", "ip", "tcp"] if 4789 in ports else ["dns"] * (53 in ports)
-        return cls(str(ipaddress.ip_address(source)).upper(), str(ipaddress.ip_address(destination)).upper(), ".".join(stack))
+        return cls(
+            str(ipaddress.ip_address(source)).upper(), str(ipaddress.ip_address(destination)).upper(), ".".join(stack)
+        )
 
 
 def network(address: str) -> str:
@@ -70,7 +99,7 @@ def structures(data: bytes, offset: int) -> Iterator[tuple[int, bytes]]:
     [count], offset = struct.unpack_from(">I", data, offset), offset + 4
     for _ in range(count):
         tag, length = struct.unpack_from(">II", data, offset)
-        yield tag, data[offset + 8:offset + 8 + length]
+        yield tag, data[offset + 8 : offset + 8 + length]
         offset += 8 + length
 
 
@@ -79,7 +108,7 @@ def datagrams(path: pathlib.Path) -> Iterator[bytes]:
     data, offset = path.read_bytes(), 24
     while offset < len(data):
         [length] = struct.unpack_from(">I", data, offset + 8)
-        yield data[offset + 16 + 42:offset + 16 + length]
+        yield data[offset + 16 + 42 : offset + 16 + length]
         offset += 16 + length
 
 
@@ -97,12 +126,18 @@ class Truth:
             self.datagrams += 1 / seconds
             agent = str(ipaddress.ip_address(data[8:12]))
             for tag, sample in structures(data, 24):
-                kind, words = {1: "flow", 2: "counter", 3: "flow", 4: "counter", 5: "notification"}[tag], struct.unpack_from(">4I", sample)
+                kind, words = (
+                    {1: "flow", 2: "counter", 3: "flow", 4: "counter", 5: "notification"}[tag],
+                    struct.unpack_from(">4I", sample),
+                )
                 self.samples[kind] += 1 / seconds
                 is_expanded = tag > 2
                 port = Port(agent, words[2] if is_expanded else words[1] & 0xFFFFFF)
                 if kind == "flow":
-                    header, rate = dict(structures(sample, 40 if is_expanded else 28))[1], words[3 if is_expanded else 2]
+                    header, rate = (
+                        dict(structures(sample, 40 if is_expanded else 28))[1],
+                        words[3 if is_expanded else 2],
+                    )
                     key = port, Flow.of(header[16:])
                     self.packets[key] += rate / seconds
                     self.bits[key] += 8 * struct.unpack_from(">I", header, 4)[0] * rate / seconds
@@ -110,8 +145,12 @@ class Truth:
                     polls[port].append(struct.unpack(">IIQIIQ6IQ6I", record))
         self.speeds: dict[Port, int] = {port: values[0][2] for port, values in polls.items()}
         self.counters: dict[str, dict[Port, float]] = {
-            name: {port: (values[-1][field] - values[0][field]) / (POLLING_SECONDS * (len(values) - 1)) for port, values in polls.items()}
-            for name, field in COUNTERS.items()}
+            name: {
+                port: (values[-1][field] - values[0][field]) / (POLLING_SECONDS * (len(values) - 1))
+                for port, values in polls.items()
+            }
+            for name, field in COUNTERS.items()
+        }
 
     def flows(self, key: Callable[[Flow], str | None], has_topology: bool) -> dict[str, float]:
         """Bits/s by key: all that the hosts send or, without a topology, the most at any one port."""
@@ -124,6 +163,7 @@ class Truth:
 
 def write_database(path: pathlib.Path) -> pathlib.Path:
     """COUNTRIES and SYSTEMS as an IPv4 database with 24-bit records (MaxMind DB File Format Specification 2.0)."""
+
     def encoded(value: object) -> bytes:
         match value:
             case str():
@@ -143,10 +183,28 @@ def write_database(path: pathlib.Path) -> pathlib.Path:
         leaves[f"{int(ipaddress.ip_network(prefix)[0]):032b}"[:24]] = len(data)
         data += encoded({"country": {"iso_code": country}, "autonomous_system_number": SYSTEMS[prefix]})
     nodes = sorted({bits[:length] for bits in leaves for length in range(24)})
-    records = {bits: number for number, bits in enumerate(nodes)} | {bits: len(nodes) + 16 + offset for bits, offset in leaves.items()}
+    records = {bits: number for number, bits in enumerate(nodes)} | {
+        bits: len(nodes) + 16 + offset for bits, offset in leaves.items()
+    }
     tree = b"".join(records.get(bits + bit, len(nodes)).to_bytes(3, "big") for bits in nodes for bit in "01")
     empty_array, one_as_uint64 = b"\x00\x04", b"\x01\x02\x01"
-    path.write_bytes(tree + bytes(16) + data + b"\xab\xcd\xefMaxMind.com" + encoded({
-        "node_count": len(nodes), "record_size": short(24), "ip_version": short(4), "database_type": "Test", "languages": empty_array,
-        "binary_format_major_version": short(2), "binary_format_minor_version": short(0), "build_epoch": one_as_uint64, "description": {}}))
+    path.write_bytes(
+        tree
+        + bytes(16)
+        + data
+        + b"\xab\xcd\xefMaxMind.com"
+        + encoded(
+            {
+                "node_count": len(nodes),
+                "record_size": short(24),
+                "ip_version": short(4),
+                "database_type": "Test",
+                "languages": empty_array,
+                "binary_format_major_version": short(2),
+                "binary_format_minor_version": short(0),
+                "build_epoch": one_as_uint64,
+                "description": {},
+            }
+        )
+    )
     return path

@@ -108,11 +108,13 @@ class Recording:
     def expect(self, pattern: str, firing: Sequence[str]) -> None:
         """Of the alerts that match the pattern, exactly these fire at the end of what has been recorded."""
         self.tested_alerts.update(firing)
-        self._expectations.append({
-            "expr": f'group by (alertname) (ALERTS{{alertstate="firing", alertname=~"{pattern}"}})',
-            "eval_time": f"{max(0, len(self._steps) - 1) * INTERVAL_SECONDS}s",
-            "exp_samples": [{"labels": f'{{alertname="{name}"}}', "value": 1} for name in firing],
-        })
+        self._expectations.append(
+            {
+                "expr": f'group by (alertname) (ALERTS{{alertstate="firing", alertname=~"{pattern}"}})',
+                "eval_time": f"{max(0, len(self._steps) - 1) * INTERVAL_SECONDS}s",
+                "exp_samples": [{"labels": f'{{alertname="{name}"}}', "value": 1} for name in firing],
+            }
+        )
 
     def evaluate(self, promtool: str) -> None:
         rules = RULES.read_text()
@@ -123,11 +125,15 @@ class Recording:
         ]
         test = {"interval": f"{INTERVAL_SECONDS}s", "input_series": inputs, "promql_expr_test": self._expectations}
         path = self.directory / "recording.json"
-        path.write_text(json.dumps({
-            "rule_files": [str(RULES)],
-            "evaluation_interval": CONFIGURATION["global"]["evaluation_interval"],
-            "group_eval_order": [group["name"] for group in yaml.safe_load(rules)["groups"]],
-            "tests": [test],
-        }))
+        path.write_text(
+            json.dumps(
+                {
+                    "rule_files": [str(RULES)],
+                    "evaluation_interval": CONFIGURATION["global"]["evaluation_interval"],
+                    "group_eval_order": [group["name"] for group in yaml.safe_load(rules)["groups"]],
+                    "tests": [test],
+                }
+            )
+        )
         done = subprocess.run([promtool, "test", "rules", path], capture_output=True, text=True, check=False)
         check("the rules fire as expected", done.returncode == 0, done.stdout + done.stderr)

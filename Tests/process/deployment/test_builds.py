@@ -1,5 +1,5 @@
-"""Clones share their builds (deploy/compile.sh): only what differs is compiled, and nothing of another clone gets into a program. The real
-compiler builds a package of a few lines."""
+"""Clones share their builds (deploy/compile.sh): only what differs is compiled, and nothing of another clone gets into
+a program. The real compiler builds a package of a few lines."""
 
 import shutil
 
@@ -31,7 +31,9 @@ def test_builds() -> None:
 
         def build(top: pathlib.Path) -> subprocess.CompletedProcess[str]:
             command = ["bash", str(top / "deploy/compile.sh"), "one"]
-            return subprocess.run(command, env=os.environ | {"SWIFT_SCRATCH": str(scratch)}, capture_output=True, text=True, check=False)
+            return subprocess.run(
+                command, env=os.environ | {"SWIFT_SCRATCH": str(scratch)}, capture_output=True, text=True, check=False
+            )
 
         done = build(clone(folder / "first", main="print(1)"))
         check("a first clone is compiled", done.returncode == 0 and "Compiling" in done.stdout, done)
@@ -40,7 +42,11 @@ def test_builds() -> None:
 
         broken = clone(folder / "broken", main="print(1)", wrong='let number: Int = ""')
         done = build(broken)
-        check("an error fails, and names the clone's file", done.returncode and f"{broken}/Sources/small/wrong.swift:1:" in done.stdout, done)
+        check(
+            "an error fails, and names the clone's file",
+            done.returncode and f"{broken}/Sources/small/wrong.swift:1:" in done.stdout,
+            done,
+        )
 
         # Of the same size as the first one's, and older.
         other = clone(folder / "other", main="print(2)")

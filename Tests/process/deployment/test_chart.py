@@ -16,8 +16,10 @@ from weirtest import ROOT, Server, serving
 from deployment import test_kubernetes as manifests
 
 SECURE = "secrets.users=weir-users,secrets.tls=weir-tls,secrets.cluster=weir-cluster"
-AGENTS = ("ingest.env[0].name=WEIR_SFLOW_ALLOW_AGENTS,ingest.env[0].valueFrom.configMapKeyRef.name=weir-sflow,"
-          "ingest.env[0].valueFrom.configMapKeyRef.key=agents")
+AGENTS = (
+    "ingest.env[0].name=WEIR_SFLOW_ALLOW_AGENTS,ingest.env[0].valueFrom.configMapKeyRef.name=weir-sflow,"
+    "ingest.env[0].valueFrom.configMapKeyRef.key=agents"
+)
 HOST_NETWORK = "sflow.hostNetwork=true,sflow.service.type=ClusterIP"
 VOLATILE = "persistence.enabled=false"
 OVERLAYS = {
@@ -25,13 +27,22 @@ OVERLAYS = {
     "secure": [VOLATILE, SECURE, AGENTS],
     "loadbalancer": [VOLATILE, SECURE, AGENTS, "http.service.type=LoadBalancer"],
     "hostnetwork": [VOLATILE, HOST_NETWORK],
-    "applications": [VOLATILE, HOST_NETWORK, "coordinator.imageRepository=weir-apps,coordinator.resources.limits.memory=2Gi"],
+    "applications": [
+        VOLATILE,
+        HOST_NETWORK,
+        "coordinator.imageRepository=weir-apps,coordinator.resources.limits.memory=2Gi",
+    ],
     "persistent": [HOST_NETWORK],
     "single": [VOLATILE, "mode=single"],
     "single-persistent": ["mode=single"],
 }
 # Kubernetes' defaults, and what only one of the tools needs.
-IGNORED = [("type", "ClusterIP"), ("externalTrafficPolicy", "Cluster"), ("namespace", "weir"), ("annotations", {"helm.sh/resource-policy": "keep"})]
+IGNORED = [
+    ("type", "ClusterIP"),
+    ("externalTrafficPolicy", "Cluster"),
+    ("namespace", "weir"),
+    ("annotations", {"helm.sh/resource-policy": "keep"}),
+]
 
 
 def tool(name: str) -> str:
@@ -40,13 +51,24 @@ def tool(name: str) -> str:
 
 def helm(*assignments: str, values: dict | str | None = None) -> subprocess.CompletedProcess:
     return manifests.run(
-        tool("helm"), "template", "weir", ROOT / "k8s/chart", "--namespace=weir", "--values=-", *(f"--set={one}" for one in assignments),
-        input=values if isinstance(values, str) else json.dumps(values or {}))
+        tool("helm"),
+        "template",
+        "weir",
+        ROOT / "k8s/chart",
+        "--namespace=weir",
+        "--values=-",
+        *(f"--set={one}" for one in assignments),
+        input=values if isinstance(values, str) else json.dumps(values or {}),
+    )
 
 
 def objects(done: subprocess.CompletedProcess) -> dict[str, Any]:
     assert done.returncode == 0, done.stderr
-    return {f"{one['kind']}/{one['metadata']['name']}": one for one in yaml.load_all(done.stdout, yaml.CSafeLoader) if one and one["kind"] != "Namespace"}
+    return {
+        f"{one['kind']}/{one['metadata']['name']}": one
+        for one in yaml.load_all(done.stdout, yaml.CSafeLoader)
+        if one and one["kind"] != "Namespace"
+    }
 
 
 def normalized(value: Any, name: str = "") -> Any:
@@ -65,23 +87,41 @@ def test_no_drift(overlay: str) -> None:
 
 def test_invalid_values() -> None:
     for assignment, message in {
-        "mode=both": "mode", "persistance.enabled=false": "persistance", "worker.replicas=3": "worker", "worker.minReplicas=1": "minReplicas",
-        "persistence.size=8Gi": "must exceed", "ingress.enabled=true": "ingress.host", "mode=single,sflow.hostNetwork=true": "requires mode",
-        "serviceMonitor.enabled=true,secrets.users=a": "tokenSecret", r"settings.http\.port=80": "sets http.port itself",
-        "settings.http-port=80": "sets http.port itself", "worker.minReplicas=20": "exceeds worker.maxReplicas",
-        r"settings.history\.disk\.max=50G": "overflow", rf"mode=single,{VOLATILE},settings.history\.disk\.max=1G": "overflow",
+        "mode=both": "mode",
+        "persistance.enabled=false": "persistance",
+        "worker.replicas=3": "worker",
+        "worker.minReplicas=1": "minReplicas",
+        "persistence.size=8Gi": "must exceed",
+        "ingress.enabled=true": "ingress.host",
+        "mode=single,sflow.hostNetwork=true": "requires mode",
+        "serviceMonitor.enabled=true,secrets.users=a": "tokenSecret",
+        r"settings.http\.port=80": "sets http.port itself",
+        "settings.http-port=80": "sets http.port itself",
+        "worker.minReplicas=20": "exceeds worker.maxReplicas",
+        r"settings.history\.disk\.max=50G": "overflow",
+        rf"mode=single,{VOLATILE},settings.history\.disk\.max=1G": "overflow",
     }.items():
         done = helm(assignment)
         assert done.returncode != 0 and message in done.stderr, (assignment, done.stderr)
 
 
 def test_settings_and_definitions(directory: pathlib.Path) -> None:
-    rendered = objects(helm("mode=single", VOLATILE, values={
-        "settings": {"agents.max": 1_000_000, "http.readonly": False}, "server": {"settings": {"http.readonly": True}},
-        "definitions": {"flows": {"web": {"keys": "ipsource", "value": "bytes", "filter": "tcpsourceport=80&ipttl=64"}}}}))
+    rendered = objects(
+        helm(
+            "mode=single",
+            VOLATILE,
+            values={
+                "settings": {"agents.max": 1_000_000, "http.readonly": False},
+                "server": {"settings": {"http.readonly": True}},
+                "definitions": {
+                    "flows": {"web": {"keys": "ipsource", "value": "bytes", "filter": "tcpsourceport=80&ipttl=64"}}
+                },
+            },
+        )
+    )
     (directory / "definitions.json").write_text(rendered["ConfigMap/weir-definitions"]["data"]["definitions.json"])
-    container, = rendered["Deployment/weir"]["spec"]["template"]["spec"]["containers"]
-    mount, = (one["mountPath"] for one in container["volumeMounts"] if one["name"] == "definitions")
+    (container,) = rendered["Deployment/weir"]["spec"]["template"]["spec"]["containers"]
+    (mount,) = (one["mountPath"] for one in container["volumeMounts"] if one["name"] == "definitions")
     variables = {one["name"]: one["value"].replace(mount, str(directory)) for one in container["env"]}
     with serving("--sflow-port", "0", env=os.environ | variables) as server:
         assert server.json("/flow/web/json")["filter"] == "tcpsourceport=80&ipttl=64"
@@ -149,24 +189,41 @@ def test_shipped_yaml_is_unambiguous() -> None:
 
 
 def test_overrides() -> None:
-    rendered = objects(helm(values={
-        "podSecurityContext": None, "properties": {"browse-flows.maxFlows": 1_000_000},
-        "settings": {"snmp.community": "a$$b$(POD_NAME)", "history.dir": "/disk", "history-disk-max": "50G"}}))
+    rendered = objects(
+        helm(
+            values={
+                "podSecurityContext": None,
+                "properties": {"browse-flows.maxFlows": 1_000_000},
+                "settings": {"snmp.community": "a$$b$(POD_NAME)", "history.dir": "/disk", "history-disk-max": "50G"},
+            }
+        )
+    )
     pod = rendered["Deployment/weir-coordinator"]["spec"]["template"]["spec"]
     assert pod["securityContext"] == {}
     assert pod["containers"][0]["args"][-1] == "-Dbrowse-flows.maxFlows=1000000"
     assert {"name": "WEIR_SNMP_COMMUNITY", "value": "a$$$$b$$(POD_NAME)"} in pod["containers"][0]["env"]
-    worker, = rendered["StatefulSet/weir-worker"]["spec"]["template"]["spec"]["containers"]
+    (worker,) = rendered["StatefulSet/weir-worker"]["spec"]["template"]["spec"]["containers"]
     assert [one["value"] for one in worker["env"] if "DISK" in one["name"]] == ["50G"]
 
 
 def test_options_match_the_kubernetes_schema(directory: pathlib.Path) -> None:
-    role = {"nodeSelector": {"a": "b"}, "tolerations": [{"operator": "Exists"}], "podAnnotations": {"a": "b"}, "podLabels": {"a": "b"}}
+    role = {
+        "nodeSelector": {"a": "b"},
+        "tolerations": [{"operator": "Exists"}],
+        "podAnnotations": {"a": "b"},
+        "podLabels": {"a": "b"},
+    }
     options = "ingress.enabled=true,ingress.host=weir.example,ingress.tlsSecret=a,sflow.service.type=LoadBalancer,persistence.storageClass=a"
-    rendered = objects(helm("mode=single,workloads.enabled=true,image.pullSecrets={a}", SECURE, options, values={"server": role}))
+    rendered = objects(
+        helm("mode=single,workloads.enabled=true,image.pullSecrets={a}", SECURE, options, values={"server": role})
+    )
     pod = rendered["Deployment/weir"]["spec"]["template"]["spec"]
-    subject, = rendered["ClusterRoleBinding/weir-workloads"]["subjects"]
-    assert pod["automountServiceAccountToken"] and pod["serviceAccountName"] == subject["name"] and f"ServiceAccount/{subject['name']}" in rendered
+    (subject,) = rendered["ClusterRoleBinding/weir-workloads"]["subjects"]
+    assert (
+        pod["automountServiceAccountToken"]
+        and pod["serviceAccountName"] == subject["name"]
+        and f"ServiceAccount/{subject['name']}" in rendered
+    )
     (directory / "all.yaml").write_text(yaml.dump_all(rendered.values()))
     done = manifests.run(tool("kubernetes-validate"), "--strict", "--quiet", directory / "all.yaml")
     assert done.returncode == 0, done.stdout + done.stderr
@@ -178,7 +235,9 @@ def test_monitoring(server: Server) -> None:
     endpoints = rendered["ServiceMonitor/weir"]["spec"]["endpoints"]
     jobs = set(re.findall(r"- job_name: (\S+)", (ROOT / "deploy/prometheus/prometheus.yml").read_text()))
     assert {one["relabelings"][0]["replacement"] for one in endpoints} == jobs - {"weir-cluster"}
-    assert [one["params"]["aggMode"] for one in endpoints if one["params"].get("metric") == ["weir_edge_pair_bits"]] == [["edge"]]
+    assert [
+        one["params"]["aggMode"] for one in endpoints if one["params"].get("metric") == ["weir_edge_pair_bits"]
+    ] == [["edge"]]
     for one in endpoints:
         server.get(f"{one['path']}?{urllib.parse.urlencode(one['params'], doseq=True)}")
     configuration = yaml.safe_load((ROOT / "deploy/prometheus/prometheus.yml").read_text())

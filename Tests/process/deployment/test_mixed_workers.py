@@ -13,7 +13,9 @@ from weirtest.releases import each_release
 from weirtest.traffic import Client, packet_sample
 
 BRIDGE = 2 << 24 | 1000
-CUSTOM_FLOW = framed(4300 << 12 | 1003, opaque("app") + struct.pack(">III", 1, 1, 1) + opaque("user") + bytes(4) + opaque("ann"))
+CUSTOM_FLOW = framed(
+    4300 << 12 | 1003, opaque("app") + struct.pack(">III", 1, 1, 1) + opaque("user") + bytes(4) + opaque("ann")
+)
 
 
 class Bridge(Client):
@@ -36,19 +38,27 @@ def test_mixed_workers(directory, release):
     released = release.unpack(directory)
     (directory / "define.json").write_text(json.dumps({"flows": {"all": {"value": "frames", "t": 60}}}))
     os.environ["WEIR"] = str(released)
-    with (clustered(workers=1, options=["--define", directory / "define.json", "--shards", 16]) as cluster,
-          socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as sender):
+    with (
+        clustered(workers=1, options=["--define", directory / "define.json", "--shards", 16]) as cluster,
+        socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as sender,
+    ):
         bridge = Bridge(sender, int(cluster.add_ingest("ingest-1", "--sflow-port", "0").ready["sflow"]))
         bridge.start()
         try:
             wait_until("samples arrive", lambda: cluster.front.json("/dump/ALL/all/json"))
-            for number, (what, program) in enumerate([("to this version", current), ("to the release", str(released))], 2):
+            for number, (what, program) in enumerate(
+                [("to this version", current), ("to the release", str(released))], 2
+            ):
                 os.environ["WEIR"] = program
                 cluster.add_worker(f"worker-{number}")
                 cluster.wait_map(2)
                 cluster.workers[-2].terminate(60)
                 cluster.wait_map(1)
                 equal(f"{what}: no shard is lost", cluster.front.status()["lostShards"], 0)
-                equal(f"{what}: no transfer is repeated", [line for line in cluster.workers[-1].errors if "shard=" in line], [])
+                equal(
+                    f"{what}: no transfer is repeated",
+                    [line for line in cluster.workers[-1].errors if "shard=" in line],
+                    [],
+                )
         finally:
             bridge.stop()

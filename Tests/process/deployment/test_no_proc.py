@@ -14,5 +14,11 @@ def test_no_proc() -> None:
         return skip("without /proc", "there are no mount namespaces here")
     # Without the arguments, the memory that is read instead differs between runs.
     for _ in range(5):
-        done = subprocess.run(["unshare", "-m", "sh", "-c", HIDDEN, "sh", weir(), "--version"], capture_output=True, text=True, timeout=20)
-        check("without /proc it says what is missing", done.returncode == 1 and "/proc is not mounted" in done.stderr, done)
+        done = subprocess.run(
+            ["unshare", "-m", "sh", "-c", HIDDEN, "sh", weir(), "--version"], capture_output=True, text=True, timeout=20
+        )
+        check(
+            "without /proc it says what is missing",
+            done.returncode == 1 and "/proc is not mounted" in done.stderr,
+            done,
+        )

@@ -1,5 +1,5 @@
-"""Installs, upgrades and removes the Debian package with the real dpkg below a separate folder. Only systemctl is simulated: it
-records its arguments, and knows which units run. Also tests the image where docker cannot build one."""
+"""Installs, upgrades and removes the Debian package with the real dpkg below a separate folder. Only systemctl is
+simulated: it records its arguments, and knows which units run. Also tests the image where docker cannot build one."""
 
 import shutil
 
@@ -36,21 +36,47 @@ class Machine:
 
     def __init__(self, folder: pathlib.Path) -> None:
         self.root, self.played = folder / "root", folder / "played"
-        for directory in [self.root / "run/systemd/system", self.root / "var/lib/dpkg/updates", self.root / "var/lib/dpkg/info",
-                          self.played / "active", self.played / "bin"]:
+        for directory in [
+            self.root / "run/systemd/system",
+            self.root / "var/lib/dpkg/updates",
+            self.root / "var/lib/dpkg/info",
+            self.played / "active",
+            self.played / "bin",
+        ]:
             directory.mkdir(parents=True)
         for name in ["status", "available"]:
             (self.root / "var/lib/dpkg" / name).touch()
-        for name, text in {"systemctl": SYSTEMCTL, "adduser": "#!/bin/sh\n", "deluser": "#!/bin/sh\n", "sysctl": "#!/bin/sh\n"}.items():
+        for name, text in {
+            "systemctl": SYSTEMCTL,
+            "adduser": "#!/bin/sh\n",
+            "deluser": "#!/bin/sh\n",
+            "sysctl": "#!/bin/sh\n",
+        }.items():
             (self.played / "bin" / name).write_text(text)
             (self.played / "bin" / name).chmod(0o755)
 
     def dpkg(self, *arguments: str) -> None:
         done = subprocess.run(
-            ["dpkg", f"--root={self.root}", "--force-script-chrootless", "--force-depends", "--force-not-root", *arguments],
-            capture_output=True, text=True, timeout=60,
-            env={**os.environ, "PATH": f"{self.played}/bin:{os.environ['PATH']}:/usr/sbin:/sbin", "PLAYED": str(self.played)})
-        check(f"dpkg {arguments[0]} {pathlib.Path(arguments[-1]).name}", done.returncode == 0, done.stdout + done.stderr)
+            [
+                "dpkg",
+                f"--root={self.root}",
+                "--force-script-chrootless",
+                "--force-depends",
+                "--force-not-root",
+                *arguments,
+            ],
+            capture_output=True,
+            text=True,
+            timeout=60,
+            env={
+                **os.environ,
+                "PATH": f"{self.played}/bin:{os.environ['PATH']}:/usr/sbin:/sbin",
+                "PLAYED": str(self.played),
+            },
+        )
+        check(
+            f"dpkg {arguments[0]} {pathlib.Path(arguments[-1]).name}", done.returncode == 0, done.stdout + done.stderr
+        )
 
     @property
     def running(self) -> list[str]:
@@ -67,10 +93,17 @@ class Machine:
 def build(folder: pathlib.Path, revision: int | str = "") -> str:
     program = folder / "program"
     if not program.exists():
-        done = subprocess.run(["cc", "-x", "c", "-", "-o", program, "-l:libnghttp2.so.14"], input=PROGRAM, capture_output=True, text=True)
+        done = subprocess.run(
+            ["cc", "-x", "c", "-", "-o", program, "-l:libnghttp2.so.14"], input=PROGRAM, capture_output=True, text=True
+        )
         check("a program to pack is compiled", done.returncode == 0, done.stderr)
-    done = subprocess.run(["bash", ROOT / "deploy/deb.sh", folder], capture_output=True, text=True, timeout=120,
-                          env={**os.environ, "WEIR_BINARY": str(program), "WEIR_REVISION": str(revision), "COMPRESSION_LEVEL": "0"})
+    done = subprocess.run(
+        ["bash", ROOT / "deploy/deb.sh", folder],
+        capture_output=True,
+        text=True,
+        timeout=120,
+        env={**os.environ, "WEIR_BINARY": str(program), "WEIR_REVISION": str(revision), "COMPRESSION_LEVEL": "0"},
+    )
     check(f"revision {revision} is packed", done.returncode == 0, done.stderr)
     return done.stdout.strip()
 
@@ -83,17 +116,29 @@ def image_without_a_daemon(folder: pathlib.Path) -> None:
         (tools / tool).symlink_to(shutil.which(tool))
     (tools / "docker").write_text("#!/bin/bash\necho 'Cannot connect to the Docker daemon' >&2\nexit 1\n")
     (tools / "docker").chmod(0o755)
-    done = subprocess.run([shutil.which("bash"), ROOT / "deploy/image.sh"], capture_output=True, text=True, timeout=60,
-                          env={"PATH": str(tools), "WEIR_BINARY": "/bin/true"})
-    check("docker without its daemon is told with a way out", done.returncode == 1 and "systemctl start docker" in done.stderr
-          and "Cannot connect" not in done.stderr, done.stderr)
+    done = subprocess.run(
+        [shutil.which("bash"), ROOT / "deploy/image.sh"],
+        capture_output=True,
+        text=True,
+        timeout=60,
+        env={"PATH": str(tools), "WEIR_BINARY": "/bin/true"},
+    )
+    check(
+        "docker without its daemon is told with a way out",
+        done.returncode == 1 and "systemctl start docker" in done.stderr and "Cannot connect" not in done.stderr,
+        done.stderr,
+    )
 
 
 def test_package_and_image_have_the_version_of_the_program(directory) -> None:
     if os.geteuid() != 0 or not shutil.which("dpkg-shlibdeps") or not shutil.which("cc"):
         return skip("the Debian package", "needs root, dpkg-shlibdeps and cc")
     package = build(directory)
-    equal("package version", subprocess.run(["dpkg-deb", "-f", package, "Version"], capture_output=True, text=True).stdout, "7.8-9\n")
+    equal(
+        "package version",
+        subprocess.run(["dpkg-deb", "-f", package, "Version"], capture_output=True, text=True).stdout,
+        "7.8-9\n",
+    )
     # This podman only logs its arguments.
     (directory / "podman").write_text(f'#!/bin/sh\necho "$*" >{directory}/log\n')
     (directory / "podman").chmod(0o755)
@@ -112,12 +157,23 @@ def test_package() -> None:
         folder = pathlib.Path(name)
         first, second = build(folder, 1), build(folder, 2)
         depends = subprocess.run(["dpkg-deb", "-f", first, "Depends"], capture_output=True, text=True).stdout
-        check("it needs the library's version that has what it calls", "libnghttp2-14 (>= 1.52.0-1+deb12u2" in depends, depends)
+        check(
+            "it needs the library's version that has what it calls",
+            "libnghttp2-14 (>= 1.52.0-1+deb12u2" in depends,
+            depends,
+        )
         machine = Machine(folder)
         machine.dpkg("--install", first)
-        for path in ["man/man1/weir.1.gz", "bash-completion/completions/weir", "zsh/vendor-completions/_weir", "fish/vendor_completions.d/weir.fish"]:
+        for path in [
+            "man/man1/weir.1.gz",
+            "bash-completion/completions/weir",
+            "zsh/vendor-completions/_weir",
+            "fish/vendor_completions.d/weir.fish",
+        ]:
             content = (machine.root / "usr/share" / path).read_bytes()
-            equal(f"{path} is the program's output", gunzip(content) if path.endswith(".gz") else content, b"weir 7.8-9\n")
+            equal(
+                f"{path} is the program's output", gunzip(content) if path.endswith(".gz") else content, b"weir 7.8-9\n"
+            )
         equal("the first installation starts the server", machine.running, ["weir.service"])
         machine.dpkg("--remove", "weir")
         equal("without the package nothing runs", machine.running, [])
@@ -132,7 +188,9 @@ def test_package() -> None:
         (machine.played / "active/weir.service").unlink()
         parts = ["weir-ingest@a.service", "weir-ingest@b.service", "weir-worker@1.service"]
         for unit in parts:
-            (machine.root / WANTS / unit).symlink_to("/lib/systemd/system/" + unit.replace("@a", "@").replace("@b", "@").replace("@1", "@"))
+            (machine.root / WANTS / unit).symlink_to(
+                "/lib/systemd/system/" + unit.replace("@a", "@").replace("@b", "@").replace("@1", "@")
+            )
             (machine.played / "active" / unit).touch()
         machine.dpkg("--install", second)
         equal("an upgrade restarts the parts of a cluster, one by one", machine.restarted(), parts)
@@ -150,4 +208,12 @@ def test_package() -> None:
         machine.dpkg("--remove", "weir")
         check("an upgrade and a removal preserve the history", history.exists())
         machine.dpkg("--purge", "weir")
-        equal("a purge leaves nothing", [path for path in ["var/lib/weir", "var/lib/weir-worker", "etc/weir", "run/weir.installed"] if (machine.root / path).exists()], [])
+        equal(
+            "a purge leaves nothing",
+            [
+                path
+                for path in ["var/lib/weir", "var/lib/weir-worker", "etc/weir", "run/weir.installed"]
+                if (machine.root / path).exists()
+            ],
+            [],
+        )

@@ -1,5 +1,5 @@
-"""The Debian units, the archive and the Kubernetes overlays persist the history. The real program runs with their arguments,
-variables and configuration files, with all paths moved below a temporary directory."""
+"""The Debian units, the archive and the Kubernetes overlays persist the history. The real program runs with their
+arguments, variables and configuration files, with all paths moved below a temporary directory."""
 
 import re
 import shutil
@@ -17,6 +17,7 @@ DEBIAN = ROOT / "deploy/debian"
 
 def unit(root, name, instance="", settings=""):
     """Creates the state directory as systemd does. Returns the unit's options, its environment and that directory."""
+
     def expand(path):
         text = path.read_text().replace("%S", "/var/lib").replace("%i", instance).replace("%H", "host")
         return re.sub(r"/var/lib|/etc", lambda match: f"{root}{match[0]}", text)
@@ -25,7 +26,10 @@ def unit(root, name, instance="", settings=""):
         return re.findall(rf"(?m)^{directive}=(.*)", expand(DEBIAN / name))
 
     options = values("ExecStart")[0].split()[2:]
-    configuration, state = pathlib.Path(options[options.index("--config") + 1]), root / "var/lib" / values("StateDirectory")[0]
+    configuration, state = (
+        pathlib.Path(options[options.index("--config") + 1]),
+        root / "var/lib" / values("StateDirectory")[0],
+    )
     for folder in configuration.parent, state:
         folder.mkdir(parents=True, exist_ok=True)
     configuration.write_text(re.sub(r"(?m)^coordinator =.*", "", expand(DEBIAN / configuration.name)) + settings)
@@ -39,12 +43,19 @@ def pod(root, overlay, owner, name):
     if not kubectl or not validator:
         pytest.skip("k8s: no kubectl on the path" if not kubectl else "no kubernetes-validate on the path (PyPI)")
     objects = read(validator, run(kubectl, "kustomize", FOLDER / "overlays" / overlay).stdout)
-    container = next(template["spec"]["containers"][0] for one, template in pods(objects) if one["metadata"]["name"] == owner)
+    container = next(
+        template["spec"]["containers"][0] for one, template in pods(objects) if one["metadata"]["name"] == owner
+    )
     mount, volume = container["volumeMounts"][0]["mountPath"], root / name
     volume.mkdir(exist_ok=True)
-    options = [word.replace(mount, str(volume)).replace("$(POD_NAME)", name)
-               for word in container["args"][1:] if not re.match(r"--(coordinator|\w+-port)=", word)]
-    variables = {one["name"]: one["value"].replace(mount, str(volume)) for one in container.get("env", []) if "value" in one}
+    options = [
+        word.replace(mount, str(volume)).replace("$(POD_NAME)", name)
+        for word in container["args"][1:]
+        if not re.match(r"--(coordinator|\w+-port)=", word)
+    ]
+    variables = {
+        one["name"]: one["value"].replace(mount, str(volume)) for one in container.get("env", []) if "value" in one
+    }
     return options, os.environ | variables | {"KUBERNETES_SERVICE_HOST": "127.0.0.1"}, volume
 
 

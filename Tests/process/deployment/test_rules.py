@@ -161,7 +161,7 @@ def too_many_events(recording):
         put(server, "/threshold/any/json", metric="source", value=1, byFlow=True, timeout=600)
         # More flows than can exceed thresholds at one agent.
         samples = [packet_sample(n, n.to_bytes(4, "big"), bytes(4), at=1 + n // 5) for n in range(20_000)]
-        send_udp(server.sflow, [datagram("192.0.2.1", n, *samples[10 * n:10 * n + 10]) for n in range(2000)])
+        send_udp(server.sflow, [datagram("192.0.2.1", n, *samples[10 * n : 10 * n + 10]) for n in range(2000)])
         recording.record(1, "WeirEventsLost", once=lambda now: now["sflow_analyzer_events_lost"])
 
 

@@ -37,7 +37,9 @@ def follow(shell: subprocess.Popen) -> None:
     for commands, shown in steps:
         if shown:
             # The pause limits the CPU time of the retries.
-            wait_equal(commands, lambda: without_numbers(run(shell, "sleep 0.5\n" + commands)), without_numbers(shown), 40)
+            wait_equal(
+                commands, lambda: without_numbers(run(shell, "sleep 0.5\n" + commands)), without_numbers(shown), 40
+            )
         else:
             output = run(shell, commands)
             equal(f"{commands.splitlines()[0]} {output.strip()}", re.findall('FAILED|"error"', output), [])
@@ -53,7 +55,15 @@ def test_tutorial(directory: pathlib.Path) -> None:
     (directory / "sudo").symlink_to(shutil.which("env"))
     os.environ["PATH"] = f"{directory}:{os.environ['PATH']}"
     # In a PID namespace, the background jobs end with the shell.
-    with open_vswitch(directory, [], ["unused"]), subprocess.Popen(
-            ["unshare", "--pid", "--kill-child", "--mount-proc", "bash"], cwd=directory, text=True,
-            stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as shell:
+    with (
+        open_vswitch(directory, [], ["unused"]),
+        subprocess.Popen(
+            ["unshare", "--pid", "--kill-child", "--mount-proc", "bash"],
+            cwd=directory,
+            text=True,
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+        ) as shell,
+    ):
         follow(shell)

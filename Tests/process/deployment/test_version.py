@@ -1,5 +1,5 @@
-"""The program, the manifests and the documentation all have the version in the program's source. test_package.py checks that the
-Debian package and the image take theirs from the program."""
+"""The program, the manifests and the documentation all have the version in the program's source. test_package.py checks
+that the Debian package and the image take theirs from the program."""
 
 import re
 import shutil

@@ -1,4 +1,5 @@
-"""Topology discovery in real captures, and the routes for miscabling and adoption. FabricHealthTests has the kinds of evidence."""
+"""Topology discovery in real captures, and the routes for miscabling and adoption. FabricHealthTests has the kinds of
+evidence."""
 
 import json
 import pathlib
@@ -40,15 +41,24 @@ def test_miscabling_and_adoption(directory):
     with replayed(path) as server:
         equal("a proposal changes nothing", server.json("/topology/json"), {})
         proposal = server.get("/topology/discovered/json").text
-        equal("with its evidence", [[item["type"] for item in one["evidence"]] for one in json.loads(proposal)["links"].values()], [["mac"]] * 3)
+        equal(
+            "with its evidence",
+            [[item["type"] for item in one["evidence"]] for one in json.loads(proposal)["links"].values()],
+            [["mac"]] * 3,
+        )
         equal("it is a valid topology", server.ask("/topology/json", "PUT", body=proposal).status, 204)
         equal("without problems", problems(server), [])
 
         links = {"right": link("a:swp1", "b:swp1"), "wrong": link("a:swp2", "d:swp2"), "idle": link("b:swp5", "c:swp5")}
         server.ask("/topology/json", "PUT", body=json.dumps({"links": links, "owner": "noc"}))
-        equal("differences", [(p["kind"], p["severity"], p.get("link"), p["summary"]) for p in problems(server)], [
-            ("miscabling", "warning", "wrong", "a swp2 is connected to c swp1, but the topology has d swp2"),
-            ("miscabling", "info", None, "a swp3 is connected to d swp1, but the topology has no such link")])
+        equal(
+            "differences",
+            [(p["kind"], p["severity"], p.get("link"), p["summary"]) for p in problems(server)],
+            [
+                ("miscabling", "warning", "wrong", "a swp2 is connected to c swp1, but the topology has d swp2"),
+                ("miscabling", "info", None, "a swp3 is connected to d swp1, but the topology has no such link"),
+            ],
+        )
         equal("adoption", server.ask("/topology/discovered/json", "POST").status, 204)
         adopted = server.json("/topology/json")
         equal("replaces only what is contradicted", cables(adopted), actual | {"b:swp5 c:swp5"})

@@ -32,7 +32,9 @@ def traffic(agent, second):
     if agent == "10.9.0.1":
         # All 53/s of port 1 are notified. Two queues are full, and samples of forwarded packets show whose.
         polls = [counters(1, 53 * total), counters(2), counters(3, 0, 4000 * total), counters(4, 0, 1000 * total)]
-        events = [notification(1, TTL_EXCEEDED, 1)] * 53 + [sample(2, 1 << 30 | NO_BUFFER_SPACE, 2)] * 4 + [sample(2, 3, 2)]
+        events = (
+            [notification(1, TTL_EXCEEDED, 1)] * 53 + [sample(2, 1 << 30 | NO_BUFFER_SPACE, 2)] * 4 + [sample(2, 3, 2)]
+        )
         events += [notification(2, NO_BUFFER_SPACE, 3), sample(2, 4, 3)]
     else:
         # Only rate-limited notifications and counters.
@@ -49,8 +51,15 @@ def test_drops(directory):
             sent.append((second, agent, datagram(agent, second + 1, *samples, uptime=10**6 + 1000 * second)))
     start = 1000 * CAPTURE_START
     with replayed(capture(directory / "drops.pcap", sent)) as server:
-        during, after, both, one = (server.json(f"/fabric/drops/json?{query}") for query in (
-            f"from={start + 500}&to={start + 60_500}", "from=-50s", f"from={start}", f"from={start}&agent=10.9.0.2"))
+        during, after, both, one = (
+            server.json(f"/fabric/drops/json?{query}")
+            for query in (
+                f"from={start + 500}&to={start + 60_500}",
+                "from=-50s",
+                f"from={start}",
+                f"from={start}&agent=10.9.0.2",
+            )
+        )
         filtered = server.json(f"/fabric/drops/json?from={start}&source=10.1.0.5")
         equal("an invalid agent", server.ask("/fabric/drops/json?agent=leaf1").status, 400)
 
@@ -59,11 +68,28 @@ def test_drops(directory):
 
     reasons = [(row["reason"], row["packetsPerSecond"]) for row in during["reasons"]]
     expected = [("no_buffer_space", 5500), ("acl", 2000), ("ttl_exceeded", 53)]
-    check("reasons by rate", len(reasons) == 3 and all(a[0] == b[0] and abs(a[1] / b[1] - 1) < 0.03 for a, b in zip(reasons, expected, strict=True)), reasons)
-    equal("flows by rate, at the port that drops", [(row["source"][-1], *place(row)) for row in during["flows"]],
-          [("2", "1", "3"), ("4", "2", "1"), ("3", "1", "4"), ("5", "2", "3"), ("1", "1", "1")])
-    equal("no port is blamed for another's queue", [(*place(row), *(reason["reason"] for reason in row["reasons"])) for row in during["ports"]], [
-        ("1", "3", "no_buffer_space"), ("2", "1", "acl"), ("1", "4", "no_buffer_space"), ("2", "3", "no_buffer_space"), ("1", "1", "ttl_exceeded")])
+    check(
+        "reasons by rate",
+        len(reasons) == 3
+        and all(a[0] == b[0] and abs(a[1] / b[1] - 1) < 0.03 for a, b in zip(reasons, expected, strict=True)),
+        reasons,
+    )
+    equal(
+        "flows by rate, at the port that drops",
+        [(row["source"][-1], *place(row)) for row in during["flows"]],
+        [("2", "1", "3"), ("4", "2", "1"), ("3", "1", "4"), ("5", "2", "3"), ("1", "1", "1")],
+    )
+    equal(
+        "no port is blamed for another's queue",
+        [(*place(row), *(reason["reason"] for reason in row["reasons"])) for row in during["ports"]],
+        [
+            ("1", "3", "no_buffer_space"),
+            ("2", "1", "acl"),
+            ("1", "4", "no_buffer_space"),
+            ("2", "3", "no_buffer_space"),
+            ("1", "1", "ttl_exceeded"),
+        ],
+    )
     equal("nothing afterwards", (after["reasons"], after["ports"]), ([], []))
     equal("counters are the mean of the range", round(both["ports"][0]["outputDiscardsPerSecond"]), 2000)
     equal("counters locate filtered drops too", [place(row) for row in filtered["flows"]], [("2", "3")])
@@ -76,12 +102,16 @@ def replayed_port(directory, seconds, events, *arguments):
     for second in range(seconds + 1):
         for builds in [*events(second), *[[counters(1, 4000 * second)]] * (second % 10 == 0)]:
             samples = [build(sequence := sequence + 1) for build in builds]
-            sent.append((second, "10.9.0.1", datagram("10.9.0.1", len(sent) + 1, *samples, uptime=10**6 + 1000 * second)))
+            sent.append(
+                (second, "10.9.0.1", datagram("10.9.0.1", len(sent) + 1, *samples, uptime=10**6 + 1000 * second))
+            )
     return replayed(capture(directory / "port.pcap", sent), *arguments)
 
 
 def test_rare_notifications_do_not_explain_a_counter(directory):
-    with replayed_port(directory, 300, lambda second: [[notification(1, TTL_EXCEEDED, 1)]] * (second % 20 == 5)) as server:
+    with replayed_port(
+        directory, 300, lambda second: [[notification(1, TTL_EXCEEDED, 1)]] * (second % 20 == 5)
+    ) as server:
         [reason] = server.json(f"/fabric/drops/json?from={1000 * CAPTURE_START}")["reasons"]
     equal("their own rate", (reason["notifications"], round(reason["packetsPerSecond"], 2)), (15, 0.05))
 
@@ -90,8 +120,14 @@ def test_downsampled_notifications(directory):
     noise = random.Random(1)
 
     def incompressible(sequence):
-        return framed(5, struct.pack(">8I", sequence, 0, 1, 0, 1, 0, ACL, 2) + header(1) + framed(1001, noise.randbytes(16)))
+        return framed(
+            5, struct.pack(">8I", sequence, 0, 1, 0, 1, 0, ACL, 2) + header(1) + framed(1001, noise.randbytes(16))
+        )
 
     with replayed_port(directory, 60, lambda _: [[incompressible] * 10] * 100, "--history-memory", "1M") as server:
         drops = server.json("/fabric/drops/json?source=10.1.0.1")
-    check("the rate makes up for downsampling", drops["history"]["oneIn"] > 1 and 700 < drops["reasons"][0]["packetsPerSecond"] < 1300, drops)
+    check(
+        "the rate makes up for downsampling",
+        drops["history"]["oneIn"] > 1 and 700 < drops["reasons"][0]["packetsPerSecond"] < 1300,
+        drops,
+    )

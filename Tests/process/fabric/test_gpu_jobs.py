@@ -20,7 +20,9 @@ def simulate(directory, *options):
     path = pathlib.Path(directory, "gpu.pcap")
     command = [weir(), "simulate", "--gpu", "--write", path, "--duration", 200, *SMALL, *options]
     lines = [line.split() for line in subprocess.check_output(list(map(str, command)), text=True).splitlines()]
-    return path, *([dict(word.split("=") for word in line[1:]) for line in lines if line[0] == kind] for kind in ("job", "fault"))
+    return path, *(
+        [dict(word.split("=") for word in line[1:]) for line in lines if line[0] == kind] for kind in ("job", "fault")
+    )
 
 
 @contextlib.contextmanager
@@ -31,12 +33,16 @@ def fabric(directory, *options, settings=()):
 
 
 def jobs_of(server, truth, query=""):
-    return [job for job in server.json("/jobs/json" + query)["jobs"] if set(job["hosts"]) == set(truth["hosts"].split(","))]
+    return [
+        job for job in server.json("/jobs/json" + query)["jobs"] if set(job["hosts"]) == set(truth["hosts"].split(","))
+    ]
 
 
 def warnings(server):
     """Uplinks that carry different jobs really have a mild imbalance."""
-    return [incident for incident in server.json("/incidents/json?from=0")["incidents"] if incident["severity"] != "info"]
+    return [
+        incident for incident in server.json("/incidents/json?from=0")["incidents"] if incident["severity"] != "info"
+    ]
 
 
 def near(what, seen, expected, share):
@@ -45,11 +51,19 @@ def near(what, seen, expected, share):
 
 @pytest.mark.parametrize("timestamps", ["--gpu-timestamps", "--no-gpu-timestamps"])
 def test_healthy_jobs(timestamps, directory):
-    with fabric(directory, timestamps, "--gpu-jobs", "ring:checkpoint=90:pause=35,all-to-all,inference") as (server, truths, _):
+    with fabric(directory, timestamps, "--gpu-jobs", "ring:checkpoint=90:pause=35,all-to-all,inference") as (
+        server,
+        truths,
+        _,
+    ):
         equal("storage joins no jobs", len(server.json("/jobs/json")["jobs"]), 3)
         for truth in truths:
             [job] = jobs_of(server, truth)
-            equal("all rails", (len(job["addresses"]), job["source"], job["status"]), (int(truth["nics"]), "inferred", "running"))
+            equal(
+                "all rails",
+                (len(job["addresses"]), job["source"], job["status"]),
+                (int(truth["nics"]), "inferred", "running"),
+            )
             near("step", job["stepSeconds"], truth["stepSeconds"], 0.05)
             near("each packet once", job["bitsPerSecond"], truth["bitsPerSecond"], 0.07)
             near("marks of later hops", job["ecnPercent"], truth["ecnPercent"], 0.4)
@@ -60,28 +74,48 @@ def test_healthy_jobs(timestamps, directory):
 
 
 def test_storage_without_host_agents(directory):
-    with fabric(directory, "--no-gpu-host-agents", "--gpu-jobs", "ring:checkpoint=60,ring:step=4,all-to-all") as (server, _, _):
-        equal("a job for each rail of a ring", sorted(len(job["addresses"]) for job in server.json("/jobs/json")["jobs"]), [4, 4, 4, 4, 8])
+    with fabric(directory, "--no-gpu-host-agents", "--gpu-jobs", "ring:checkpoint=60,ring:step=4,all-to-all") as (
+        server,
+        _,
+        _,
+    ):
+        equal(
+            "a job for each rail of a ring",
+            sorted(len(job["addresses"]) for job in server.json("/jobs/json")["jobs"]),
+            [4, 4, 4, 4, 8],
+        )
 
 
 def test_end_and_successor(directory):
     with fabric(directory, "--gpu-jobs", "ring:end=100,ring:end=80:next=5") as (server, truths, _):
         equal("ended", [job["status"] for job in jobs_of(server, truths[0])], ["ended"])
-        equal("the successor is not slowed", [job["status"] for job in jobs_of(server, truths[-1])], ["running", "ended"])
+        equal(
+            "the successor is not slowed", [job["status"] for job in jobs_of(server, truths[-1])], ["running", "ended"]
+        )
         equal("the past", [job["status"] for job in jobs_of(server, truths[0], "?to=-120s")], ["running"])
         equal("no warning at any time", warnings(server), [])
 
 
-@pytest.mark.parametrize(("fault", "status", "suspect"), [
-    ("straggler", "slowed", None), ("errors", "slowed", "errors"), ("hash-collision", "slowed", "hash_collision"),
-    ("hang", "stalled", None), ("link-down", "stalled", "link_down")])
+@pytest.mark.parametrize(
+    ("fault", "status", "suspect"),
+    [
+        ("straggler", "slowed", None),
+        ("errors", "slowed", "errors"),
+        ("hash-collision", "slowed", "hash_collision"),
+        ("hang", "stalled", None),
+        ("link-down", "stalled", "link_down"),
+    ],
+)
 def test_fault(fault, status, suspect, directory):
     with fabric(directory, "--fault", f"{fault}:start=100") as (server, truths, [planted]):
         [job] = jobs_of(server, next(truth for truth in truths if truth["name"] == planted["job"]))
         found = {problem["id"]: problem for problem in problems(server)}
         [problem] = [problem for problem in found.values() if "job" in problem]
         equal("the job", (problem["job"], problem["kind"], job["status"]), (job["id"], f"job_{status}", status))
-        suspects = [(found[key]["kind"], found[key]["location"]["node"], found[key]["location"]["port"]) for key in problem["suspects"]]
+        suspects = [
+            (found[key]["kind"], found[key]["location"]["node"], found[key]["location"]["port"])
+            for key in problem["suspects"]
+        ]
         equal("the suspects", suspects, [(suspect, planted["node"], planted["port"])] if suspect else [])
         check("what was checked", problem["checked"]["complete"] and problem["checked"]["ports"] > 8, problem)
         equal("the job lists them", job["problems"], [problem["id"], *problem["suspects"]])
@@ -93,7 +127,7 @@ def mute(path, start, stray_interval, delay=60):
     [first] = struct.unpack_from(">I", data, offset)
     while offset < len(data):
         second, _, length, _ = struct.unpack_from(">4I", data, offset)
-        for port in re.finditer(rb"\x12\xb7.{4}(.).\xff\xff", bytes(data[offset:offset + 16 + length]), re.DOTALL):
+        for port in re.finditer(rb"\x12\xb7.{4}(.).\xff\xff", bytes(data[offset : offset + 16 + length]), re.DOTALL):
             if second - first >= due and port[1] == b"\x07":
                 due += stray_interval
             elif second - first >= start:
@@ -105,13 +139,30 @@ def mute(path, start, stray_interval, delay=60):
 
 @pytest.mark.parametrize("stray_interval", [2, 30, 100])
 def test_stall_outlasts_its_cause_and_retransmissions(stray_interval, directory):
-    options = ["--duration", 800, "--hosts", 2, "--gpu-jobs", "ring:checkpoint=0", "--fault", "link-down:start=100:duration=40"]
+    options = [
+        "--duration",
+        800,
+        "--hosts",
+        2,
+        "--gpu-jobs",
+        "ring:checkpoint=0",
+        "--fault",
+        "link-down:start=100:duration=40",
+    ]
     path, _, _ = simulate(directory, *options)
     mute(path, 100, stray_interval)
     with replayed(path) as server:
         [job] = server.json("/jobs/json")["jobs"]
-        equal("the job", (job["status"], [key.split(":")[0] for key in job["problems"]]), ("stalled", ["job_stalled", "link_down"]))
-        equal("the link is up", [problem["kind"] for problem in problems(server) if problem["severity"] != "info"], ["job_stalled"])
+        equal(
+            "the job",
+            (job["status"], [key.split(":")[0] for key in job["problems"]]),
+            ("stalled", ["job_stalled", "link_down"]),
+        )
+        equal(
+            "the link is up",
+            [problem["kind"] for problem in problems(server) if problem["severity"] != "info"],
+            ["job_stalled"],
+        )
 
 
 @pytest.mark.parametrize(("kind", "status"), [("ring:checkpoint=0", "stalled"), ("inference", "running")])
@@ -125,12 +176,25 @@ def test_scattered_samples_before_a_stall_is_confirmed(kind, status, directory):
 def test_ended_fault_does_not_prolong_a_stall(directory):
     options = ["--duration", 4000, "--hosts", 2, "--no-gpu-host-agents", "--gpu-jobs", "ring:end=200"]
     with fabric(directory, *options, "--fault", "link-down:start=220:duration=20") as (server, _, _):
-        check("it looked like a stall", "job_stalled" in [incident["kind"] for incident in warnings(server)], warnings(server))
+        check(
+            "it looked like a stall",
+            "job_stalled" in [incident["kind"] for incident in warnings(server)],
+            warnings(server),
+        )
         equal("an hour later", server.json("/jobs/json")["jobs"], [])
 
 
 def test_fault_that_ends_before_the_silence_is_unusual(directory):
-    options = ["--duration", 700, "--hosts", 2, "--gpu-jobs", "ring:step=30:checkpoint=0", "--fault", "link-down:start=400:duration=40"]
+    options = [
+        "--duration",
+        700,
+        "--hosts",
+        2,
+        "--gpu-jobs",
+        "ring:step=30:checkpoint=0",
+        "--fault",
+        "link-down:start=400:duration=40",
+    ]
     path, _, _ = simulate(directory, *options)
     mute(path, 400, 200, delay=200)
     with replayed(path) as server:
@@ -139,19 +203,29 @@ def test_fault_that_ends_before_the_silence_is_unusual(directory):
 
 
 def test_workloads_name_jobs(directory):
-    with fabric(directory, "--gpu-jobs", "ring,ring:step=4", "--fault", "hang:start=100") as (server, truths, [planted]):
+    with fabric(directory, "--gpu-jobs", "ring,ring:step=4", "--fault", "hang:start=100") as (
+        server,
+        truths,
+        [planted],
+    ):
         stalled, other = sorted(truths, key=lambda truth: truth["name"] != planted["job"])
 
         def assign(name, **members):
             equal("assigned", server.ask(f"/workload/{name}/json", "PUT", body=json.dumps(members)).status, 204)
 
         def state():
-            return sorted((job["source"], job["name"].split("-")[0], job["status"]) for job in server.json("/jobs/json")["jobs"])
+            return sorted(
+                (job["source"], job["name"].split("-")[0], job["status"]) for job in server.json("/jobs/json")["jobs"]
+            )
 
         assign("llm", hosts=stalled["hosts"].split(","), start=int(stalled["begin"]))
         for host in other["hosts"].split(","):
             assign(host, hosts=[host], start=int(other["begin"]))
-        equal("a workload per host does not hide its job", state(), [("inferred", "rdma", "running"), ("workload", "llm", "stalled")])
+        equal(
+            "a workload per host does not hide its job",
+            state(),
+            [("inferred", "rdma", "running"), ("workload", "llm", "stalled")],
+        )
         assign("llm", end=int(planted["begin"]) + 20_000)
         equal("the scheduler ends it", state()[1], ("workload", "llm", "ended"))
 
@@ -163,7 +237,9 @@ def test_transfer_is_no_stall(directory):
 
 def test_swapped_rails(directory):
     with fabric(directory, "--fault", "swapped-rails:start=100") as (server, _, [planted]):
-        found = [f"{p['location']['node']}:{p['location']['port']}" for p in problems(server) if p["kind"] == "rail_mismatch"]
+        found = [
+            f"{p['location']['node']}:{p['location']['port']}" for p in problems(server) if p["kind"] == "rail_mismatch"
+        ]
         equal("both cables", sorted(found), sorted(planted["ports"].split(",")))
 
 
@@ -171,7 +247,11 @@ def test_swapped_rails(directory):
 def test_pfc_origin(is_reversed, directory):
     options, settings = (["--gpu-pfc-reversed"], ["--pfc-reversed", "10.0.0.0/16"]) if is_reversed else ([], [])
     with fabric(directory, "--fault", "pfc:start=100", *options, settings=settings) as (server, _, [planted]):
-        origins = [(p["origin"]["node"], p["origin"]["port"], p["origin"]["sender"]) for p in problems(server) if p["kind"] == "pfc_pause"]
+        origins = [
+            (p["origin"]["node"], p["origin"]["port"], p["origin"]["sender"])
+            for p in problems(server)
+            if p["kind"] == "pfc_pause"
+        ]
         check("the storm has spread", len(origins) >= 3, origins)
         equal("one origin", set(origins), {(planted["node"], planted["port"], "neighbor")})
 
@@ -181,7 +261,9 @@ def test_cluster(directory):
 
     def state(server):
         # A baseline is fixed when a coordinator first sees the slowdown, and a fast replay passes it by.
-        return [job | {"baselineSeconds": round(job["baselineSeconds"] or 0)} for job in server.json("/jobs/json")["jobs"]]
+        return [
+            job | {"baselineSeconds": round(job["baselineSeconds"] or 0)} for job in server.json("/jobs/json")["jobs"]
+        ]
 
     with replayed(path) as server:
         expected = state(server)
@@ -194,5 +276,13 @@ def test_cluster(directory):
 
 def test_without_rdma():
     with serving() as server:
-        equal("no jobs", [server.json("/jobs/json" + query)["jobs"] for query in ("", "?from=0", "?from=0&to=1", "?from=-1s")], [[]] * 4)
-        equal("errors", [server.ask(path).status for path in ("/job/x/json", "/jobs/json?from=x", "/jobs/json?to=4000000000000")], [404, 400, 400])
+        equal(
+            "no jobs",
+            [server.json("/jobs/json" + query)["jobs"] for query in ("", "?from=0", "?from=0&to=1", "?from=-1s")],
+            [[]] * 4,
+        )
+        equal(
+            "errors",
+            [server.ask(path).status for path in ("/job/x/json", "/jobs/json?from=x", "/jobs/json?to=4000000000000")],
+            [404, 400, 400],
+        )

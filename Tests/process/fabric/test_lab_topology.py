@@ -20,7 +20,10 @@ def discovered(server):
 
 def locations(server, address):
     found = server.json(f"/fabric/host/json?address={address}")["locations"]
-    return [f"{one['location']['node']} {one['location']['port']}" + ("" if one["attached"] else " (not attached)") for one in found]
+    return [
+        f"{one['location']['node']} {one['location']['port']}" + ("" if one["attached"] else " (not attached)")
+        for one in found
+    ]
 
 
 def kinds(server):
@@ -28,8 +31,14 @@ def kinds(server):
 
 
 def hops(server, query):
-    return [(hop["hop"], hop["node"], [tuple(branch.get(end, {}).get("port") for end in ("input", "output")) for branch in hop["branches"]])
-            for hop in server.json(f"/fabric/path/json?{query}")["hops"]]
+    return [
+        (
+            hop["hop"],
+            hop["node"],
+            [tuple(branch.get(end, {}).get("port") for end in ("input", "output")) for branch in hop["branches"]],
+        )
+        for hop in server.json(f"/fabric/path/json?{query}")["hops"]
+    ]
 
 
 def hsflowd(server):
@@ -37,40 +46,67 @@ def hsflowd(server):
     equal("links", discovered(server), CLOS)
     equal("a host", locations(server, "10.2.1.2"), ["leaf2 swp1"])
     equal("a server with an agent is a host", locations(server, "10.1.1.2"), ["leaf1 swp1"])
-    equal("each router once", hops(server, "source=10.1.2.2&destination=10.3.1.2"),
-          [(1, "leaf1", [("swp2", "swp49")]), (2, "spine1", [("swp1", "swp3")]), (3, "leaf3", [("swp49", "swp1")])])
+    equal(
+        "each router once",
+        hops(server, "source=10.1.2.2&destination=10.3.1.2"),
+        [(1, "leaf1", [("swp2", "swp49")]), (2, "spine1", [("swp1", "swp3")]), (3, "leaf3", [("swp49", "swp1")])],
+    )
 
 
 def pmacct(server):
     """It reports no names: swp1 has the ifIndex 3, and swp49 has 6."""
     equal("problems", kinds(server), [("switch_silent", "10.99.0.2")])
     equal("a host", locations(server, "10.2.1.2"), ["10.99.0.12 3"])
-    equal("links", discovered(server),
-          {" ".join(sorted([f"10.99.0.{spine}:{2 + leaf}", f"10.99.0.1{leaf}:{5 + spine}"])) for leaf in (1, 2, 3) for spine in (1, 2)})
+    equal(
+        "links",
+        discovered(server),
+        {
+            " ".join(sorted([f"10.99.0.{spine}:{2 + leaf}", f"10.99.0.1{leaf}:{5 + spine}"]))
+            for leaf in (1, 2, 3)
+            for spine in (1, 2)
+        },
+    )
 
 
 def loss(server):
     report = server.json("/fabric/problems/json")
     equal("all links are checked", report["coverage"]["linksCheckedForLoss"], 6)
-    equal("problems", [(one["kind"], one["peer"]["node"], one["peer"]["port"]) for one in report["problems"]], [("silent_loss", "leaf2", "swp50")])
+    equal(
+        "problems",
+        [(one["kind"], one["peer"]["node"], one["peer"]["port"]) for one in report["problems"]],
+        [("silent_loss", "leaf2", "swp50")],
+    )
     check("of 20 %", all(17 < one["evidence"]["lossPercent"] < 23 for one in report["problems"]), report)
-    equal("groups", sorted(group["node"] for group in server.json("/fabric/ecmp/json")["groups"]), ["leaf1", "leaf2", "leaf3"])
+    equal(
+        "groups",
+        sorted(group["node"] for group in server.json("/fabric/ecmp/json")["groups"]),
+        ["leaf1", "leaf2", "leaf3"],
+    )
 
 
 ROWS = {
-    "linux-routers-hsflowd": hsflowd, "linux-routers-pmacct": pmacct, "linux-routers-loss": loss,
+    "linux-routers-hsflowd": hsflowd,
+    "linux-routers-pmacct": pmacct,
+    "linux-routers-loss": loss,
     "healthy": lambda server: equal("links, without the server's", discovered(server), CLOS),
     "overload": lambda server: equal("the congested link", discovered(server), {"leaf1:swp50 spine2:swp1"}),
     "moved": lambda server: equal("the new port first", locations(server, "10.2.2.2"), ["leaf3 swp3", "leaf2 swp2"]),
-    "moved-to-used-port": lambda server: equal("the new port first", locations(server, "10.1.2.2"), ["leaf2 swp2", "leaf1 swp2"]),
+    "moved-to-used-port": lambda server: equal(
+        "the new port first", locations(server, "10.1.2.2"), ["leaf2 swp2", "leaf1 swp2"]
+    ),
     # The spine's port receives only this host, so nothing rules it out.
-    "trunk": lambda server: equal("no port with other hosts", locations(server, "10.1.0.31"), ["10.99.0.13 swp1", "10.99.0.1 swp3"]),
+    "trunk": lambda server: equal(
+        "no port with other hosts", locations(server, "10.1.0.31"), ["10.99.0.13 swp1", "10.99.0.1 swp3"]
+    ),
 }
 
 
 @pytest.mark.parametrize("name", ROWS)
 def test_lab(name):
-    with replayed(input_file(f"lab/{name}.pcap"), *(["--define", input_file("lab/clos.json")] if name == "linux-routers-loss" else [])) as server:
+    with replayed(
+        input_file(f"lab/{name}.pcap"),
+        *(["--define", input_file("lab/clos.json")] if name == "linux-routers-loss" else []),
+    ) as server:
         ROWS[name](server)
 
 
@@ -80,13 +116,25 @@ class Captures(Network):
     def capture(self, device, port, header, sent=False, source=None, times=range(1, 20, 2)):
         ports = (INTERNAL, port) if sent else (port, INTERNAL)
         for seconds in times:
-            self.add(seconds, device, lambda: framed(1, struct.pack(">8I", self.number(device, source or port, "flow"), source or port, 1000, 0, 0, *ports, 1)
-                                                     + framed(1, struct.pack(">III", 1, 1018, 4) + opaque(header))))
+            self.add(
+                seconds,
+                device,
+                lambda: framed(
+                    1,
+                    struct.pack(
+                        ">8I", self.number(device, source or port, "flow"), source or port, 1000, 0, 0, *ports, 1
+                    )
+                    + framed(1, struct.pack(">III", 1, 1018, 4) + opaque(header)),
+                ),
+            )
 
 
 def test_routers_and_servers(directory):
     net = Captures()
-    routers, servers = ["one-way", "ingress-only", "mesh"], ["multihomed", "pods", "containers", "undirected", "link-local", "reversed-bond", "self-test"]
+    routers, servers = (
+        ["one-way", "ingress-only", "mesh"],
+        ["multihomed", "pods", "containers", "undirected", "link-local", "reversed-bond", "self-test"],
+    )
     for seconds in (0, 20):
         net.switches(*routers, *servers, seconds=seconds)
     there, back = ("10.1.0.1", "10.2.0.1"), ("10.2.0.1", "10.1.0.1")
@@ -118,7 +166,11 @@ def test_routers_and_servers(directory):
         equal("switches", [name for name in routers + servers if f'"{name}"' in inventory], routers)
         [hop] = server.json("/fabric/path/json?source=10.7.0.1")["hops"]
         ingress = sum(branch["bitsPerSecond"] for branch in hop["branches"] if "input" in branch)
-        equal("several inputs and outputs are one hop, and count once", (len(hop["branches"]), hop["bitsPerSecond"]), (4, ingress))
+        equal(
+            "several inputs and outputs are one hop, and count once",
+            (len(hop["branches"]), hop["bitsPerSecond"]),
+            (4, ingress),
+        )
 
 
 def test_hosts_at_shared_ports(directory):
@@ -152,7 +204,12 @@ def test_one_way_traffic(directory):
     """Each leaf sends through its ports 2 and 3 to port 1 of two spines, which send nothing back."""
     net = Network()
     # Packets per second: sent at the two ports, and received by the two spines.
-    cases = {"a": (1000, 300, 1000, 300), "b": (1000, 1000, 1000, 1000), "c": (1000, 600, 550, 600), "d": (1000, 0, 970, 300)}
+    cases = {
+        "a": (1000, 300, 1000, 300),
+        "b": (1000, 1000, 1000, 1000),
+        "c": (1000, 600, 550, 600),
+        "d": (1000, 0, 970, 300),
+    }
     for number, (leaf, rates) in enumerate(cases.items(), 1):
         net.receive(leaf, 1, frame(100 + number, number, 64), output=2)
         for seconds in range(0, 241, 20):
@@ -162,9 +219,18 @@ def test_one_way_traffic(directory):
                 net.poll(seconds + 7, f"{leaf}{side}", 1, received=rates[2 + side] * (seconds + 7))
             net.describe(seconds, leaf)
         for side in (0, 1):
-            net.receive(f"{leaf}{side}", 1, frame(number, 10 * number + side, 63), times=[100] if leaf == "a" else range(1, 20, 2))
+            net.receive(
+                f"{leaf}{side}",
+                1,
+                frame(number, 10 * number + side, 63),
+                times=[100] if leaf == "a" else range(1, 20, 2),
+            )
     with replayed(net.write(pathlib.Path(directory, "network.pcap"))) as server:
-        equal("only distinct counters give links, also beside a loss", discovered(server), {"a0:swp1 a:swp2", "a1:swp1 a:swp3", "c1:swp1 c:swp3"})
+        equal(
+            "only distinct counters give links, also beside a loss",
+            discovered(server),
+            {"a0:swp1 a:swp2", "a1:swp1 a:swp3", "c1:swp1 c:swp3"},
+        )
         coverage = server.json("/topology/discovered/json")["coverage"]
         check("discovery is partial, and says so", 0 < coverage["linkedPorts"] < coverage["transitPorts"], coverage)
         adoption = server.ask("/topology/discovered/json", "POST")
@@ -190,7 +256,12 @@ def test_ports_that_do_not_count(directory):
 
 def lldp(system, port):
     fields = [(1, b"\x04" + mac(999)), (2, b"\x05" + port.encode()), (3, b"\0\x78"), (5, system.encode()), (0, b"")]
-    return bytes.fromhex("0180c200000e") + mac(998) + b"\x88\xcc" + b"".join(struct.pack(">H", kind << 9 | len(value)) + value for kind, value in fields)
+    return (
+        bytes.fromhex("0180c200000e")
+        + mac(998)
+        + b"\x88\xcc"
+        + b"".join(struct.pack(">H", kind << 9 | len(value)) + value for kind, value in fields)
+    )
 
 
 @pytest.mark.parametrize("lldp_times", [[], [130], [130, 330]], ids=["stale", "half", "renewed"])
@@ -200,7 +271,7 @@ def test_swapped_cables_are_no_silent_loss(directory, lldp_times):
     rates = {"leaf1": 3000, "leaf2": 1000}
     for port, (leaf, other) in enumerate([("leaf1", "leaf2"), ("leaf2", "leaf1")], 1):
         net.receive("spine", port, lldp(leaf, "swp1"), times=[5])
-        net.receive("spine", port, lldp(other, "swp1"), times=lldp_times[port - 1:port])
+        net.receive("spine", port, lldp(other, "swp1"), times=lldp_times[port - 1 : port])
         for seconds in range(0, 401, 20):
             before, after, status = min(seconds, 90), max(seconds - 110, 0), 1 if 90 < seconds < 110 else 3
             net.describe(seconds, leaf)
@@ -218,7 +289,11 @@ def test_swapped_cables_are_no_silent_loss(directory, lldp_times):
 def test_discovery_of_248_switches(directory):
     path = pathlib.Path(directory, "fabric.pcap")
     options = {"leaves": 240, "spines": 8, "hosts": 1, "duration": 300, "elephants": 20, "mice": 40, "rate": 10000}
-    subprocess.run([weir(), "simulate", "--write", path, *(f"--{name}={value}" for name, value in options.items())], check=True, capture_output=True)
+    subprocess.run(
+        [weir(), "simulate", "--write", path, *(f"--{name}={value}" for name, value in options.items())],
+        check=True,
+        capture_output=True,
+    )
     truth = {f"leaf{leaf}:swp{48 + spine} spine{spine}:swp{leaf}" for leaf in range(1, 241) for spine in range(1, 9)}
     with replayed(path) as server:
         topology = server.json("/topology/discovered/json")
@@ -226,4 +301,6 @@ def test_discovery_of_248_switches(directory):
     found, sampled = cables(topology), {link for link in truth if ends.intersection(link.split())}
     figure("links", f"{len(found)} of {len(sampled)} with samples; {json.dumps(topology['coverage'])}")
     equal("no false link", found - truth, set())
-    check("95 % of the links with samples", len(found & sampled) >= 0.95 * len(sampled) > 400, (len(found), len(sampled)))
+    check(
+        "95 % of the links with samples", len(found & sampled) >= 0.95 * len(sampled) > 400, (len(found), len(sampled))
+    )

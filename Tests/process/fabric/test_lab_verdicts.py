@@ -7,7 +7,9 @@ from weirtest.switches import cables, problems, replayed
 
 
 def lab(name, definitions=None):
-    return replayed(input_file(f"lab/{name}.pcap"), *(["--define", input_file(f"lab/{definitions}.json")] if definitions else []))
+    return replayed(
+        input_file(f"lab/{name}.pcap"), *(["--define", input_file(f"lab/{definitions}.json")] if definitions else [])
+    )
 
 
 def place(location):
@@ -35,7 +37,11 @@ LAB = {
     "ttl63": (None, ["warning ecmp_imbalance leaf1 swp49"], {"utilization": 65, "lowestUtilization": 2}),
     "standby-rstp": ("clos", [], {}),
     "standby-bond": ("bonded", [], {}),
-    "overload": (None, ["critical discards leaf1 swp50", "warning saturation leaf1 swp50", "warning saturation spine2 swp2"], {"percent": 42}),
+    "overload": (
+        None,
+        ["critical discards leaf1 swp50", "warning saturation leaf1 swp50", "warning saturation spine2 swp2"],
+        {"percent": 42},
+    ),
     # Its discards are still fading. The other end of the link, spine2 swp1, has no saturation of its own.
     "overload-ended": ("clos", ["critical discards leaf1 swp50"], {}),
 }
@@ -46,7 +52,11 @@ def test_problems(name):
     definitions, expected, evidence = LAB[name]
     with lab(name, definitions) as server:
         found, incidents = problems(server), server.json("/incidents/json")["incidents"]
-    equal("the samples have always agreed with the counters", [one for one in incidents if one["kind"] == "sampling_mismatch"], [])
+    equal(
+        "the samples have always agreed with the counters",
+        [one for one in incidents if one["kind"] == "sampling_mismatch"],
+        [],
+    )
     equal("the problems", verdicts(found), expected)
     equal("the evidence", {key: round(found[0]["evidence"][key]) for key in evidence}, evidence)
 
@@ -55,8 +65,16 @@ def test_healthy():
     with lab("healthy") as server:
         equal("no problem", problems(server), [])
         topology = server.json("/topology/discovered/json")
-    equal("six links", cables(topology), {f"leaf{leaf}:swp{48 + spine} spine{spine}:swp{leaf}" for leaf in (1, 2, 3) for spine in (1, 2)})
-    check("by MAC address", all("mac" in [one["type"] for one in link["evidence"]] for link in topology["links"].values()), topology)
+    equal(
+        "six links",
+        cables(topology),
+        {f"leaf{leaf}:swp{48 + spine} spine{spine}:swp{leaf}" for leaf in (1, 2, 3) for spine in (1, 2)},
+    )
+    check(
+        "by MAC address",
+        all("mac" in [one["type"] for one in link["evidence"]] for link in topology["links"].values()),
+        topology,
+    )
 
 
 def test_cut_uplink():
@@ -64,8 +82,14 @@ def test_cut_uplink():
         found, uplinks = problems(server), groups(server)
     equal("the link", (verdicts(found), place(found[0]["peer"])), (["critical link_down spine1 swp1"], "leaf1 swp49"))
     # Spanning tree blocks an uplink of leaf2, so that has no group.
-    equal("one of two uplinks is up", {node: (group["membersUp"], group["membersTotal"], list(map(place, group["down"]))) for (node, _), group in uplinks.items()},
-          {"leaf1": (1, 2, ["leaf1 swp49"]), "leaf3": (2, 2, [])})
+    equal(
+        "one of two uplinks is up",
+        {
+            node: (group["membersUp"], group["membersTotal"], list(map(place, group["down"])))
+            for (node, _), group in uplinks.items()
+        },
+        {"leaf1": (1, 2, ["leaf1 swp49"]), "leaf3": (2, 2, [])},
+    )
 
 
 def test_moved_host():
@@ -90,10 +114,17 @@ def test_standby_members():
 
 def test_optics():
     with replayed(input_file("devices/dark.pcap")) as server:
-        equal("neither the spare module nor the breakout", verdicts(problems(server)),
-              ["critical optical_power leaf1 swp4", "critical optical_power leaf1 swp5"])
+        equal(
+            "neither the spare module nor the breakout",
+            verdicts(problems(server)),
+            ["critical optical_power leaf1 swp4", "critical optical_power leaf1 swp5"],
+        )
 
 
 def test_reversed_directions():
     with replayed(input_file("captures/hsflowd.pcap")) as server:
-        equal("one problem", [(one["id"], one["severity"]) for one in problems(server)], [("sampling_mismatch:10.77.1.1:2:reversed", "info")])
+        equal(
+            "one problem",
+            [(one["id"], one["severity"]) for one in problems(server)],
+            [("sampling_mismatch:10.77.1.1:2:reversed", "info")],
+        )

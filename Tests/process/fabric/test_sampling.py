@@ -76,7 +76,13 @@ def datagrams(address, agent, generator, seconds=SECONDS):
                 samples.append(framed(1, struct.pack(">8I", sequence, 1, rate, 0, drops, *ports, 1) + header))
         samples += [counters(second, port) for port in (1, 2) if second % 10 == 0]
         if generator.random() >= agent.loss and second not in agent.silence:
-            yield second, address, datagram(address, second + 1 + 10**6 * (second < agent.restart), *samples, uptime=10**6 + 1000 * second)
+            yield (
+                second,
+                address,
+                datagram(
+                    address, second + 1 + 10**6 * (second < agent.restart), *samples, uptime=10**6 + 1000 * second
+                ),
+            )
 
 
 def test_samples_and_counters(directory):
@@ -85,25 +91,52 @@ def test_samples_and_counters(directory):
     path = capture(directory / "sampling.pcap", sent)
     with replayed(path) as server:
         found = [problem for problem in problems(server) if problem["kind"] == "sampling_mismatch"]
-        symptoms = [symptom for incident in server.json("/incidents/json")["incidents"] for symptom in incident["symptoms"]]
-    of = {name: [problem for problem in found if problem["location"]["agent"] == address] for address, name in names.items()}
+        symptoms = [
+            symptom for incident in server.json("/incidents/json")["incidents"] for symptom in incident["symptoms"]
+        ]
+    of = {
+        name: [problem for problem in found if problem["location"]["agent"] == address]
+        for address, name in names.items()
+    }
     for name, agent in AGENTS.items():
-        equal(name, sorted(problem["id"].split(":", 2)[2] for problem in of[name]), [f"1:{variant}" for variant in agent.expected])
+        equal(
+            name,
+            sorted(problem["id"].split(":", 2)[2] for problem in of[name]),
+            [f"1:{variant}" for variant in agent.expected],
+        )
     equal("they do not page", {problem["severity"] for problem in found}, {"info"})
-    check("the factor", all(180 < problem["evidence"]["sampledPercent"] < 220 for problem in of["rate too high"]), of["rate too high"])
+    check(
+        "the factor",
+        all(180 < problem["evidence"]["sampledPercent"] < 220 for problem in of["rate too high"]),
+        of["rate too high"],
+    )
     check("the cause", all("drops samples" in problem["summary"] for problem in of["rate-limited"]), of["rate-limited"])
     states = {(names[one["location"]["agent"]], one["state"]) for one in symptoms if one["kind"] == "sampling_mismatch"}
-    equal("nothing else was reported earlier", states, {(name, "failing") for name, agent in AGENTS.items() if agent.expected})
+    equal(
+        "nothing else was reported earlier",
+        states,
+        {(name, "failing") for name, agent in AGENTS.items() if agent.expected},
+    )
     with replayed(path, "--history-memory", 0) as server:
-        equal("nothing is known without the history", server.json("/fabric/problems/json?kind=sampling_mismatch")["problems"], [])
+        equal(
+            "nothing is known without the history",
+            server.json("/fabric/problems/json?kind=sampling_mismatch")["problems"],
+            [],
+        )
 
 
 def test_only_lasting_agreement_resolves(directory):
     generator = random.Random(1)
     peaks = [second for second in range(601) if not 150 <= second < 330]
-    agents = {"10.9.0.1": Agent(declared=400, wrong_during=range(150)), "10.9.0.2": Agent(declared=400, wrong_during=peaks)}
+    agents = {
+        "10.9.0.1": Agent(declared=400, wrong_during=range(150)),
+        "10.9.0.2": Agent(declared=400, wrong_during=peaks),
+    }
     sent = sorted(one for address, agent in agents.items() for one in datagrams(address, agent, generator, seconds=600))
     with replayed(capture(directory / "sampling.pcap", sent)) as server:
         incidents = [one for one in server.json("/incidents/json")["incidents"] if one["kind"] == "sampling_mismatch"]
-    equal("a corrected rate resolves, and a pause of three minutes does not",
-          sorted((one["location"]["agent"], one["state"]) for one in incidents), [("10.9.0.1", "resolved"), ("10.9.0.2", "failing")])
+    equal(
+        "a corrected rate resolves, and a pause of three minutes does not",
+        sorted((one["location"]["agent"], one["state"]) for one in incidents),
+        [("10.9.0.1", "resolved"), ("10.9.0.2", "failing")],
+    )

@@ -46,28 +46,56 @@ def sending(cluster):
 
 def wait_settled(cluster, workers):
     cluster.wait_map(workers)
-    wait_until("no shard moves", lambda: not any(member.get("incomingShards") for member in cluster.front.status()["members"]), 30)
+    wait_until(
+        "no shard moves",
+        lambda: not any(member.get("incomingShards") for member in cluster.front.status()["members"]),
+        30,
+    )
 
 
 def test_same_as_one_process(directory):
     path = simulated(directory, 45).path
-    (directory / "define.json").write_text(json.dumps({
-        "groups": {"racks": {"one": ["10.1.1.0/24"], "rest": ["0.0.0.0/0"]}},
-        "topology": {"links": {"a": {"node1": "leaf1", "port1": "swp49", "node2": "spine1", "port2": "swp1"}}}}))
+    (directory / "define.json").write_text(
+        json.dumps(
+            {
+                "groups": {"racks": {"one": ["10.1.1.0/24"], "rest": ["0.0.0.0/0"]}},
+                "topology": {"links": {"a": {"node1": "leaf1", "port1": "swp49", "node2": "spine1", "port2": "swp1"}}},
+            }
+        )
+    )
     options = ["--define", directory / "define.json", "--http-hostname", "127.0.0.1"]
-    queries = [f"flows/ALL/json?keys=ipsource,ipdestination&aggMode={mode}" for mode in ["max", "min", "sum", "avg", "edge", "core", "agent", "ports"]]
-    queries += [f"flows/ALL/json?keys=group:ipsource:racks&aggMode=sum&value={value}" for value in ["avg:bytes", "last:bytes", "count:tcpsourceport"]]
+    queries = [
+        f"flows/ALL/json?keys=ipsource,ipdestination&aggMode={mode}"
+        for mode in ["max", "min", "sum", "avg", "edge", "core", "agent", "ports"]
+    ]
     queries += [
-        "flows/leaf1/csv?keys=ifname:inputifindex,link:outputifindex&step=5s", "flows/EDGE/json?keys=node:agent", "flows/ALL/json?keys=reason&dropped=true",
-        "metric/ALL/sum:ifinoctets,avg:ifinpkts,max:ifoututilization,ifoutoctets/json?n=5", "metric/CORE/ifinoctets/csv", "capture/ALL/pcapng"]
-    with replayed(path, *options) as server, clustered(workers=3, replicas=2, options=[*options, "--shards", 16]) as cluster:
+        f"flows/ALL/json?keys=group:ipsource:racks&aggMode=sum&value={value}"
+        for value in ["avg:bytes", "last:bytes", "count:tcpsourceport"]
+    ]
+    queries += [
+        "flows/leaf1/csv?keys=ifname:inputifindex,link:outputifindex&step=5s",
+        "flows/EDGE/json?keys=node:agent",
+        "flows/ALL/json?keys=reason&dropped=true",
+        "metric/ALL/sum:ifinoctets,avg:ifinpkts,max:ifoututilization,ifoutoctets/json?n=5",
+        "metric/CORE/ifinoctets/csv",
+        "capture/ALL/pcapng",
+    ]
+    with (
+        replayed(path, *options) as server,
+        clustered(workers=3, replicas=2, options=[*options, "--shards", 16]) as cluster,
+    ):
         cluster.add_ingest("ingest-1", *replay(path)).wait_line("replayed ", 60)
-        wait_until("the workers have everything", lambda: cluster.front.json("/agents/json") == server.json("/agents/json"), 30)
+        wait_until(
+            "the workers have everything", lambda: cluster.front.json("/agents/json") == server.json("/agents/json"), 30
+        )
         for query in queries:
             one, many = (node.get(f"/history/{query}").body for node in (server, cluster.front))
             if "/json" in query:
                 # Only the number of shards differs.
-                one, many = ({**json.loads(body), "gaps": [(gap["from"], gap["to"]) for gap in json.loads(body)["gaps"]]} for body in (one, many))
+                one, many = (
+                    {**json.loads(body), "gaps": [(gap["from"], gap["to"]) for gap in json.loads(body)["gaps"]]}
+                    for body in (one, many)
+                )
             check(f"{query} has data", one.get("flows", one.get("series")) if "/json" in query else len(one) > 200)
             equal(query, many, one)
 
@@ -87,9 +115,17 @@ def test_moves_and_death(replicas):
         if replicas == 1:
             cluster.workers[0].kill()
             response = cluster.front.get(f"/history/flows/ALL/json?{COUNTS}")
-            check("a dead worker's history is a gap", any(gap["missingShards"] < gap["shards"] for gap in response.json["gaps"]), response.text)
+            check(
+                "a dead worker's history is a gap",
+                any(gap["missingShards"] < gap["shards"] for gap in response.json["gaps"]),
+                response.text,
+            )
             check("which the header reports", response.headers["weir-shards"] != "16/16", response.headers)
-            equal("and which a client can refuse", cluster.front.ask("/history/flows/ALL/json", headers={"weir-require": "complete"}).status, 503)
+            equal(
+                "and which a client can refuse",
+                cluster.front.ask("/history/flows/ALL/json", headers={"weir-require": "complete"}).status,
+                503,
+            )
 
 
 def test_server_continues_the_directory_of_a_worker(directory):
@@ -114,11 +150,25 @@ def test_changed_number_of_shards(directory):
             for name in ("worker-1", "worker-2"):
                 cluster.add_worker(name, "--data-dir", directory / name)
             cluster.wait_map(2)
-            datagrams = [(n, agent, datagram(agent, n, packet(n))) for n in range(20 * run, 20 * run + 10) for agent in agents]
+            datagrams = [
+                (n, agent, datagram(agent, n, packet(n))) for n in range(20 * run, 20 * run + 10) for agent in agents
+            ]
             cluster.add_ingest("ingest-1", *replay(capture(directory / "a.pcap", datagrams))).wait_line("replayed ", 60)
-            wait_equal(f"{shards} shards: every datagram is counted once", lambda: totals(cluster.front, COUNTS), dict.fromkeys(agents, 10_000 * run))
-            equal("a query of one agent finds its shards", {totals(cluster.front, COUNTS, agent)[agent] for agent in agents[:8]}, {10_000 * run})
-            equal("the first run has no gaps", cluster.front.json(f"/history/flows/ALL/json?from={START + 20_000}&to={START + 29_000}")["gaps"], [])
+            wait_equal(
+                f"{shards} shards: every datagram is counted once",
+                lambda: totals(cluster.front, COUNTS),
+                dict.fromkeys(agents, 10_000 * run),
+            )
+            equal(
+                "a query of one agent finds its shards",
+                {totals(cluster.front, COUNTS, agent)[agent] for agent in agents[:8]},
+                {10_000 * run},
+            )
+            equal(
+                "the first run has no gaps",
+                cluster.front.json(f"/history/flows/ALL/json?from={START + 20_000}&to={START + 29_000}")["gaps"],
+                [],
+            )
             for worker in cluster.workers:
                 worker.signal(signal.SIGTERM)
             for worker in cluster.workers:
@@ -141,7 +191,11 @@ def test_upgrade_from_a_release_without_history(directory):
             check("its shards are a gap", cluster.front.json("/history/json")["gaps"])
             cluster.workers[0].terminate(60)
             wait_settled(cluster, 1)
-        wait_equal("the live tables have everything", lambda: sum(one["sFlowFlowSamples"] for one in cluster.front.json("/agents/json").values()), 32 * sender.rounds)
+        wait_equal(
+            "the live tables have everything",
+            lambda: sum(one["sFlowFlowSamples"] for one in cluster.front.json("/agents/json").values()),
+            32 * sender.rounds,
+        )
         start = cluster.front.json("/history/json")["to"]
         before = sender.rounds
         for _ in range(10):
@@ -150,7 +204,9 @@ def test_upgrade_from_a_release_without_history(directory):
                 send_udp(port, datagrams)
         expected = {agent.address: 10_000 for agent in sender.agents}
         wait_equal("one process has the later datagrams", lambda: totals(single, COUNTS), expected)
-        wait_equal("and so has the upgraded cluster", lambda: totals(cluster.front, f"{COUNTS}&from={start - 1}"), expected)
+        wait_equal(
+            "and so has the upgraded cluster", lambda: totals(cluster.front, f"{COUNTS}&from={start - 1}"), expected
+        )
         check("nothing is counted twice", max(totals(cluster.front, COUNTS).values()) < 1000 * (before + 10))
 
 

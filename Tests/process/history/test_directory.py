@@ -52,7 +52,9 @@ def test_restart_and_crash(directory):
         send(server, 101, 1)
         wait_until("the datagram is written", lambda: server.json("/history/json")["diskBytes"] > size)
         with running("serve", "--http-port", "0", *options) as second:
-            check("a second process is refused", second.wait_exit() == 1 and "in use" in second.errors[-1], second.errors)
+            check(
+                "a second process is refused", second.wait_exit() == 1 and "in use" in second.errors[-1], second.errors
+            )
     with serving(*options) as server:
         send(server, 102, 1)
         equal("kill -9 loses nothing that was written", totals(server, "value=frames"), {"": 102_000})
@@ -60,10 +62,16 @@ def test_restart_and_crash(directory):
 
 
 def test_disk_extends_memory(directory, memory_directory):
-    path = capture(directory / "a.pcap", sorted([*steady("10.0.0.1", 20, 300, incompressible(12)), *polls(60, 2, "10.0.0.2")], key=lambda one: one[0]))
+    path = capture(
+        directory / "a.pcap",
+        sorted([*steady("10.0.0.1", 20, 300, incompressible(12)), *polls(60, 2, "10.0.0.2")], key=lambda one: one[0]),
+    )
     history = memory_directory / "history"
     options = ["--history-memory", "1M", "--history-dir", history]
-    queries = [f"/history/{kind}/json?from={START}&to={START + 60_000}" for kind in ["flows/ALL", "flows/10.0.0.1", "metric/ALL/ifinoctets"]]
+    queries = [
+        f"/history/{kind}/json?from={START}&to={START + 60_000}"
+        for kind in ["flows/ALL", "flows/10.0.0.1", "metric/ALL/ifinoctets"]
+    ]
     with replayed(path) as server:
         expected = [server.json(query) for query in queries]
     with replayed(path, *options[:2]) as server:
@@ -88,16 +96,27 @@ def test_disk_extends_memory(directory, memory_directory):
     for batch in batches(history):
         if batch.kind == CHECKPOINT:
             batch.corrupt()
-    index, segments = (history / "index.backup").read_bytes(), {path.name: path.read_bytes() for path in history.glob("*.segment")}
+    index, segments = (
+        (history / "index.backup").read_bytes(),
+        {path.name: path.read_bytes() for path in history.glob("*.segment")},
+    )
     for name in ["index", "index.backup"]:
         (history / name).write_bytes(b"nonsense")
     with serving("--sflow-port", "0", *options) as server:
         send(server, 1, 10)
-        equal("without an intact index or checkpoint the history starts again", totals(server, "value=frames&from=0"), {"": 10_000})
+        equal(
+            "without an intact index or checkpoint the history starts again",
+            totals(server, "value=frames&from=0"),
+            {"": 10_000},
+        )
         server.terminate()
         check("which is logged", any("no intact index" in line for line in server.errors), server.errors)
     aside = {path.stem: path for path in history.glob("*.segment.damaged-1")}
-    check("the old segments are set aside", {name: path.read_bytes() for name, path in aside.items()} == segments, sorted(aside))
+    check(
+        "the old segments are set aside",
+        {name: path.read_bytes() for name, path in aside.items()} == segments,
+        sorted(aside),
+    )
     for name, path in aside.items():
         path.rename(history / name)
     (history / "index").write_bytes(index)
@@ -108,10 +127,22 @@ def test_disk_extends_memory(directory, memory_directory):
 def test_size_limit(directory):
     sample = incompressible(1000)
     datagrams = [(n / 300, "10.0.0.1", datagram("10.0.0.1", n, sample(n))) for n in range(1, 6001)]
-    with replayed(capture(directory / "a.pcap", datagrams), "--history-memory", "512K", "--history-dir", directory / "history", "--history-disk-max", "2M") as server:
+    with replayed(
+        capture(directory / "a.pcap", datagrams),
+        "--history-memory",
+        "512K",
+        "--history-dir",
+        directory / "history",
+        "--history-disk-max",
+        "2M",
+    ) as server:
         result = server.json("/history/flows/ALL/json?value=frames")
         flow = result["flows"][0]
-        check("old segments are downsampled", result["oneIn"] > 1 and abs(flow["total"] / 6e6 - 1) < 2 * flow["error"] < 0.3, result)
+        check(
+            "old segments are downsampled",
+            result["oneIn"] > 1 and abs(flow["total"] / 6e6 - 1) < 2 * flow["error"] < 0.3,
+            result,
+        )
         server.terminate()
     size = sum(path.stat().st_size for path in (directory / "history").glob("*.segment"))
     check("within the limit", 1.5 * 2**20 < size <= 2 * 2**20, size)

@@ -21,7 +21,10 @@ WEB = json.dumps({"groups": {"web": {"prefixes": ["192.0.2.0/24"]}}})
 
 
 def until(directory, datagrams, seconds, since=0):
-    return capture(directory / f"{seconds}.pcap", sorted((one for one in datagrams if since <= one[0] <= seconds), key=lambda one: one[0]))
+    return capture(
+        directory / f"{seconds}.pcap",
+        sorted((one for one in datagrams if since <= one[0] <= seconds), key=lambda one: one[0]),
+    )
 
 
 @contextlib.contextmanager
@@ -56,7 +59,9 @@ def corrupt_polls(written):
 
 def steps_in_gaps(result):
     starts = range(result["from"], result["to"], result["step"])
-    return [any(gap["from"] <= start and start + result["step"] <= gap["to"] for gap in result["gaps"]) for start in starts]
+    return [
+        any(gap["from"] <= start and start + result["step"] <= gap["to"] for gap in result["gaps"]) for start in starts
+    ]
 
 
 def test_times_in_seconds(directory):
@@ -76,19 +81,40 @@ def test_truncated_segment(directory):
             (flow,), gaps, inside = result["flows"], result["gaps"], steps_in_gaps(result)
             check("the damage is a gap", any(inside) and not inside[0], gaps)
             equal("whose points are null", {point for point, is_gap in zip(flow["points"], inside) if is_gap}, {None})
-            check("the others are right", all(abs(point / 32e6 - 1) < 0.11 for point in flow["points"] if point is not None), flow)
+            check(
+                "the others are right",
+                all(abs(point / 32e6 - 1) < 0.11 for point in flow["points"] if point is not None),
+                flow,
+            )
             check("and so is the rate", abs(flow["rate"] / 32e6 - 1) < 0.01, flow)
             missing = sum(gap["to"] - gap["from"] for gap in gaps) / 1000
             check("it is not recorded time", abs(result["recordedSeconds"] + missing - SECONDS) < 0.01, result)
-        edge = server.json(f"/history/flows/ALL/json?from={gaps[0]['from'] - 260}&to={gaps[0]['from'] + 9740}&step=10s")["flows"][0]
+        edge = server.json(
+            f"/history/flows/ALL/json?from={gaps[0]['from'] - 260}&to={gaps[0]['from'] + 9740}&step=10s"
+        )["flows"][0]
         equal("one datagram next to the gap is no rate of a step", edge["points"], [None])
-        equal("the same without points", server.get(f"/history/flows/ALL/csv?{INTERVAL}").text.splitlines()[1].split(",")[1], str(int(flow["total"])))
-        equal("a client can refuse the result", server.ask(f"/history/flows/ALL/json?{INTERVAL}", headers={"weir-require": "complete"}).status, 503)
-        equal("a trial has the same gaps", server.ask(f"/history/protection/json?{INTERVAL}", "POST", body=WEB).json["gaps"], gaps)
+        equal(
+            "the same without points",
+            server.get(f"/history/flows/ALL/csv?{INTERVAL}").text.splitlines()[1].split(",")[1],
+            str(int(flow["total"])),
+        )
+        equal(
+            "a client can refuse the result",
+            server.ask(f"/history/flows/ALL/json?{INTERVAL}", headers={"weir-require": "complete"}).status,
+            503,
+        )
+        equal(
+            "a trial has the same gaps",
+            server.ask(f"/history/protection/json?{INTERVAL}", "POST", body=WEB).json["gaps"],
+            gaps,
+        )
 
         start = time.strftime("gap from %Y-%m-%dT%H:%M:%S", time.gmtime(gaps[0]["from"] // 1000))
         early = server.get(f"/history/capture/ALL/pcapng?from={gaps[0]['from'] + 1}&to={START + 1000 * SECONDS}")
-        check("a download that begins in the gap has a warning and a comment", "gaps" in early.headers["warning"] and start.encode() in early.body[:200])
+        check(
+            "a download that begins in the gap has a warning and a comment",
+            "gaps" in early.headers["warning"] and start.encode() in early.body[:200],
+        )
         intact = server.get(f"/history/capture/ALL/pcapng?from={START}&to={START + 10_000}")
         check("an intact one has neither", "warning" not in intact.headers and b"gap from" not in intact.body)
         download = directory / "download.pcapng"
@@ -99,7 +125,11 @@ def test_truncated_segment(directory):
         check("and can be replayed beyond it", count > flow["samples"] / 8, count)
     if shutil.which("capinfos"):
         shown = subprocess.run(["capinfos", "-M", download], check=True, capture_output=True, text=True).stdout
-        check("Wireshark reads the comment and all packets", start in shown and re.search(rf"Number of packets: +{count}\n", shown), shown)
+        check(
+            "Wireshark reads the comment and all packets",
+            start in shown and re.search(rf"Number of packets: +{count}\n", shown),
+            shown,
+        )
 
 
 def test_damaged_port_counters(directory):
@@ -122,14 +152,21 @@ def test_clock_a_day_ahead_and_back(directory):
         send(server, 1, 100)
         clock.set(86_400)
         wait_until("the step is logged", lambda: any("datagrams stepped forward" in line for line in server.errors), 30)
-        # The kernel's timestamps are not faked, so the first datagrams would seem to be from the gap. A step back hides the three seconds before it.
+        # The kernel's timestamps are not faked, so the first datagrams would seem to be from the gap. A step back hides
+        # the three seconds before it.
         wait_until("the new time is recorded", lambda: server.json("/history/flows/ALL/json")["recordedSeconds"] > 3)
         send(server, 101, 20)
         equal("recording continues", totals(server, "value=frames"), {"": 20_000})
         result = server.json("/history/flows/ALL/json?from=-23h&to=-1h&step=11h")
-        equal("the skipped time is a gap", (steps_in_gaps(result), result["other"]["points"]), ([True, True], [None, None]))
+        equal(
+            "the skipped time is a gap",
+            (steps_in_gaps(result), result["other"]["points"]),
+            ([True, True], [None, None]),
+        )
         clock.set(0)
-        wait_until("the step back is logged", lambda: any("datagrams stepped backward" in line for line in server.errors), 30)
+        wait_until(
+            "the step back is logged", lambda: any("datagrams stepped backward" in line for line in server.errors), 30
+        )
         send(server, 121, 3)
         equal("recording continues, and the earlier data remains", totals(server, "value=frames"), {"": 103_000})
         server.terminate()
@@ -142,8 +179,15 @@ def test_workers_that_stopped_at_different_times(directory):
     """After a crash, the directories of the workers end at different times."""
     agents = [f"10.0.0.{number}" for number in range(1, 13)]
     datagrams = [one for agent in agents for one in polls(200, 1, agent)]
-    datagrams += [(second, f"10.0.1.{number}", datagram(f"10.0.1.{number}", second + 1, packet(second + 1), uptime=1000 * second + 1))
-                  for second in range(201) for number in range(12)]
+    datagrams += [
+        (
+            second,
+            f"10.0.1.{number}",
+            datagram(f"10.0.1.{number}", second + 1, packet(second + 1), uptime=1000 * second + 1),
+        )
+        for second in range(201)
+        for number in range(12)
+    ]
 
     @contextlib.contextmanager
     def cluster_with(*names):
@@ -161,19 +205,28 @@ def test_workers_that_stopped_at_different_times(directory):
             for worker in cluster.workers:
                 worker.wait_exit(60)
     with cluster_with("a100", "b200") as cluster:
+
         def query(path):
             return cluster.front.json(f"/history/{path}&from={START + 20_000}&to={START + 180_000}&step=40s")
 
         result = query("flows/ALL/json?value=frames&aggMode=sum")
-        flow, = result["flows"]
-        check("some shards are missing", [0 < gap["missingShards"] < 16 for gap in result["gaps"]] == [True], result["gaps"])
+        (flow,) = result["flows"]
+        check(
+            "some shards are missing",
+            [0 < gap["missingShards"] < 16 for gap in result["gaps"]] == [True],
+            result["gaps"],
+        )
         equal("a sum over agents is unknown then", flow["points"][:2] + flow["points"][3:], [12_000, 12_000, None])
         check("its rate is that of the complete time", abs(flow["rate"] / 12_000 - 1) < 0.02, flow)
         check("its total has all samples", flow["total"] > 12_000 * 90, flow)
         flows = query("flows/ALL/json?value=frames&keys=agent&n=12")["flows"]
         equal("the flows of one port depend only on its shard", {flow["points"][3] for flow in flows}, {1000, None})
         check("and so do their rates", all(abs(flow["rate"] / 1000 - 1) < 0.02 for flow in flows), flows)
-        equal("a sum of port counters", query("metric/ALL/sum:ifinoctets/json?n=1")["series"][0]["points"][::3], [12e6, None])
+        equal(
+            "a sum of port counters",
+            query("metric/ALL/sum:ifinoctets/json?n=1")["series"][0]["points"][::3],
+            [12e6, None],
+        )
 
 
 @pytest.mark.parametrize("replicas", [1, 2])
@@ -193,6 +246,12 @@ def test_outage_of_all_workers(replicas):
         wait_until("the new worker has the time", lambda: cluster.front.json("/history/json")["from"], 30)
         cluster.add_worker("worker-2")
         cluster.wait_map(2)
-        wait_until("no shard moves", lambda: not any(member.get("incomingShards") for member in cluster.front.status()["members"]), 30)
+        wait_until(
+            "no shard moves",
+            lambda: not any(member.get("incomingShards") for member in cluster.front.status()["members"]),
+            30,
+        )
         result = cluster.front.json(f"/history/flows/ALL/json?from={end - 5000}&to={end}&step=1s")
-        equal("the time before is not recorded", (result["recordedSeconds"], result["other"]["points"]), (0, [None] * 5))
+        equal(
+            "the time before is not recorded", (result["recordedSeconds"], result["other"]["points"]), (0, [None] * 5)
+        )

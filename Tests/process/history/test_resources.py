@@ -49,12 +49,20 @@ def test_another_program_fills_the_disk(disk):
 def test_disk_smaller_than_the_limit(directory, disk):
     sample = incompressible(1000)
     datagrams = [(n / 300, "10.0.0.1", datagram("10.0.0.1", n, sample(n))) for n in range(1, 12_001)]
-    with replayed(capture(directory / "a.pcap", datagrams), "--history-memory", "1M", "--history-dir", disk / "history") as server:
+    with replayed(
+        capture(directory / "a.pcap", datagrams), "--history-memory", "1M", "--history-dir", disk / "history"
+    ) as server:
         result = server.json("/history/flows/ALL/json?value=frames")
         flow = result["flows"][0]
-        check("old segments are downsampled", result["oneIn"] > 1 and abs(flow["total"] / 12e6 - 1) < 2 * flow["error"] < 0.3, result)
+        check(
+            "old segments are downsampled",
+            result["oneIn"] > 1 and abs(flow["total"] / 12e6 - 1) < 2 * flow["error"] < 0.3,
+            result,
+        )
         server.terminate()
-        check("which is logged", any("less room than history.disk.max" in line for line in server.errors), server.errors)
+        check(
+            "which is logged", any("less room than history.disk.max" in line for line in server.errors), server.errors
+        )
     free = shutil.disk_usage(disk).free
     check("the disk is used, except for a reserve", DISK_BYTES / 50 < free < DISK_BYTES / 5, free)
 

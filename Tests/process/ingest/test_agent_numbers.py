@@ -1,6 +1,7 @@
-"""Correct numbers from unusual agents: one restarts, one sends wrong values in one poll, one has a clock with whole seconds, one
-reports every quarter of an hour. Each has a port with 100,000,000 bytes and 100,000 frames per second, and one sample per second.
-They are replayed from one capture; a single process and a cluster must report exactly these rates."""
+"""Correct numbers from unusual agents: one restarts, one sends wrong values in one poll, one has a clock with whole
+seconds, one reports every quarter of an hour. Each has a port with 100,000,000 bytes and 100,000 frames per second, and
+one sample per second. They are replayed from one capture; a single process and a cluster must report exactly these
+rates."""
 
 from __future__ import annotations
 
@@ -33,15 +34,23 @@ def interface(seconds: float, speed: int = 10**10, is_zero: bool = False) -> byt
     if is_zero:
         speed = octets = frames = 0
     rest = [0xFFFFFFFF] * 2 + [0] * 3
-    return framed(1, struct.pack(">IIQIIQ6IQ5II", 5, 6, speed, 1, 3, octets, frames, *rest, octets, frames, *rest[:4], 0))
+    return framed(
+        1, struct.pack(">IIQIIQ6IQ5II", 5, 6, speed, 1, 3, octets, frames, *rest, octets, frames, *rest[:4], 0)
+    )
 
 
 class Device:
     """The datagrams of one agent, second by second."""
 
     def __init__(
-        self, number: int, poll: float = 20, speed: int = 10**10, uptime: Callable[[float], float] = lambda seconds: 5e8 + 1000 * seconds + 17,
-        restart: int | None = None, zero: int | None = None, source: str | None = None,
+        self,
+        number: int,
+        poll: float = 20,
+        speed: int = 10**10,
+        uptime: Callable[[float], float] = lambda seconds: 5e8 + 1000 * seconds + 17,
+        restart: int | None = None,
+        zero: int | None = None,
+        source: str | None = None,
     ) -> None:
         self.address, self.source = f"192.0.2.{number}", source or f"192.0.2.{number}"
         self.poll, self.speed, self.uptime, self.restart, self.zero = poll, speed, uptime, restart, zero
@@ -89,14 +98,25 @@ CASES: dict[str, tuple[Device, Callable[[Device], Iterator[tuple[float, str, byt
     "the first poll after a restart says 0": (Device(49, zero=77, restart=1501, speed=0), Device.datagrams),
     "the speed is a tunnel's": (Device(50, speed=9_600), Device.datagrams),
     "the speed is in Mbit/s": (Device(51, speed=10_000), Device.datagrams),
-    "uptime is in whole seconds, polls are short": (Device(52, poll=2, uptime=lambda seconds: 1000 * int(seconds)), Device.datagrams),
+    "uptime is in whole seconds, polls are short": (
+        Device(52, poll=2, uptime=lambda seconds: 1000 * int(seconds)),
+        Device.datagrams,
+    ),
     "it reports every quarter of an hour": (Device(53, poll=900), Device.datagrams),
 }
 # Two devices with the same address and port.
-TWINS = [Device(60, source="198.51.100.1"), Device(60, source="198.51.100.2", uptime=lambda seconds: 7e6 + 1000 * seconds)]
+TWINS = [
+    Device(60, source="198.51.100.1"),
+    Device(60, source="198.51.100.2", uptime=lambda seconds: 7e6 + 1000 * seconds),
+]
 
 REPLAY = ("--replay-pace", "fast", "--replay-end", "hold")
-QUERIES = ["/agents/json", "/dump/ALL/ALL/json", "/activeflows/ALL/senders/json?maxFlows=100", "/metric/ALL/sum:ifinoctets,sum:ifinpkts/json"]
+QUERIES = [
+    "/agents/json",
+    "/dump/ALL/ALL/json",
+    "/activeflows/ALL/senders/json?maxFlows=100",
+    "/metric/ALL/sum:ifinoctets,sum:ifinpkts/json",
+]
 
 
 def write(path: pathlib.Path) -> None:
@@ -107,20 +127,36 @@ def write(path: pathlib.Path) -> None:
 
 def verify(what: str, server: Server) -> None:
     agents = server.json("/agents/json")
-    values = {(row["agent"], row["metricName"]): row["metricValue"] for row in server.json("/dump/ALL/ifinoctets;ifinpkts/json")}
+    values = {
+        (row["agent"], row["metricName"]): row["metricValue"]
+        for row in server.json("/dump/ALL/ifinoctets;ifinpkts/json")
+    }
     flows = {row["key"]: row["value"] for row in server.json("/activeflows/ALL/senders/json?maxFlows=100")}
     for case, (device, play) in CASES.items():
         books = agents[device.address]
-        seen = [values.get((device.address, name), 0) / rate for name, rate in [("ifinoctets", RATE), ("ifinpkts", RATE / 1000)]]
-        check(f"{what}: {case}: octets and frames are right", all(abs(value - 1) < 0.02 for value in seen), (seen, books))
+        seen = [
+            values.get((device.address, name), 0) / rate
+            for name, rate in [("ifinoctets", RATE), ("ifinpkts", RATE / 1000)]
+        ]
+        check(
+            f"{what}: {case}: octets and frames are right", all(abs(value - 1) < 0.02 for value in seen), (seen, books)
+        )
         # One sample per second, of 1 in 1000 frames with 1000 bytes each.
-        check(f"{what}: {case}: its flows count", 0.8e6 < flows.get(device.address, 0) < 1.2e6, flows.get(device.address))
+        check(
+            f"{what}: {case}: its flows count", 0.8e6 < flows.get(device.address, 0) < 1.2e6, flows.get(device.address)
+        )
         equal(f"{what}: {case}: copies", books["sFlowDatagramsDuplicates"], SECONDS if play is twice else 0)
         equal(f"{what}: {case}: restarts", books["sFlowRestarts"], 1 if device.restart else 0)
         equal(f"{what}: {case}: lost", books["sFlowDatagramsLost"], 0)
     equal(f"{what}: nothing is ever above", server.json("/events/json"), [])
-    equal(f"{what}: two devices are told apart", agents["192.0.2.60"].get("sFlowAgentSharedBy"), ["198.51.100.1", "198.51.100.2"])
-    check(f"{what}: and a port of both is one device's", abs(values["192.0.2.60", "ifinoctets"] / RATE - 1) < 0.02, values)
+    equal(
+        f"{what}: two devices are told apart",
+        agents["192.0.2.60"].get("sFlowAgentSharedBy"),
+        ["198.51.100.1", "198.51.100.2"],
+    )
+    check(
+        f"{what}: and a port of both is one device's", abs(values["192.0.2.60", "ifinoctets"] / RATE - 1) < 0.02, values
+    )
 
 
 def test_agent_numbers() -> None:
@@ -135,7 +171,9 @@ def test_agent_numbers() -> None:
             with running("doctor", "192.0.2.60", "--server", f"http://127.0.0.1:{server.http}") as doctor:
                 doctor.wait_exit(30)
                 text = " ".join(" ".join(doctor.output).split())
-                check("the doctor says so first", "1. Multiple devices share an agent address: 192.0.2.60" in text, text)
+                check(
+                    "the doctor says so first", "1. Multiple devices share an agent address: 192.0.2.60" in text, text
+                )
         with clustered(workers=3, replicas=2, options=["--define", define]) as cluster:
             cluster.add_ingest("ingest-1", "--replay", path, *REPLAY).wait_line("replayed ", 100)
             verify("a cluster", cluster.front)

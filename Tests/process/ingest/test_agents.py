@@ -78,8 +78,10 @@ def packet(sequence, at, ports):
 
 def write(directory, datagrams):
     """`datagrams` are (second, agent, samples)."""
-    return capture(directory / "agents.pcap", [
-        (second, agent, datagram(agent, second + 1, *samples)) for second, agent, samples in sorted(datagrams)])
+    return capture(
+        directory / "agents.pcap",
+        [(second, agent, datagram(agent, second + 1, *samples)) for second, agent, samples in sorted(datagrams)],
+    )
 
 
 @everywhere
@@ -90,61 +92,117 @@ def test_lag(directory, workers, named, sampled):
     for second in range(60):
         for agent, name, at in [("192.0.2.1", "leaf", 5), ("192.0.2.2", "spine", sampled[second % 2])]:
             counters = [
-                host(second, name), port(second, 5, "swp5"), port(second, 10, "bond0", 2 * 10**8, aggregate=0),
-                port(second, 1, "swp1", aggregate=10), port(second, 2, "swp2", aggregate=10)]
+                host(second, name),
+                port(second, 5, "swp5"),
+                port(second, 10, "bond0", 2 * 10**8, aggregate=0),
+                port(second, 1, "swp1", aggregate=10),
+                port(second, 2, "swp2", aggregate=10),
+            ]
             datagrams.append((second, agent, [*counters, packet(second + 1, at, (at, 9))]))
-    with replayed(directory, write(directory, datagrams), {"links": {"l": link("leaf", named, "spine", named)}}, workers) as server:
+    with replayed(
+        directory, write(directory, datagrams), {"links": {"l": link("leaf", named, "spine", named)}}, workers
+    ) as server:
         near("the edge has the flow once", flow_rates(server, "pair/json?aggMode=edge"), [1.05e6])
         near("the link has all of it", link_values(server, "l", "pair"), [0, 1.05e6])
         near("counters of edge ports", server.json("/metric/EDGE/sum:ifinoctets/json")[0]["metricValue"], 2e8)
         equal("the host is not at the uplink", located(server), [("leaf", "swp5")])
         equal(
             "all interfaces of the LAG lead to the other node",
-            [(one["link"], one["remotenode"]) for one in server.json("/topology/ports/CORE/json")], [("l", "spine")] * 3 + [("l", "leaf")] * 3)
+            [(one["link"], one["remotenode"]) for one in server.json("/topology/ports/CORE/json")],
+            [("l", "spine")] * 3 + [("l", "leaf")] * 3,
+        )
 
 
 @everywhere
 def test_names(directory, workers):
-    """At second 100 leaf1 changes its address and the spelling of its name, and leaf2 renumbers its ports. leaf3 moves and returns."""
+    """At second 100 leaf1 changes its address and the spelling of its name, and leaf2 renumbers its ports. leaf3 moves
+    and returns."""
     datagrams = []
     for second in range(0, 141, 20):
         is_new = second >= 100
         rate = 10**8 if is_new else 3 * 10**8
         datagrams += [
-            (second, "192.0.2.2" if is_new else "192.0.2.1", [
-                host(second, "Leaf1.example" if is_new else "leaf1"), port(second, 41, "up", rate), port(second, 5, "swp5"),
-                packet(second + 1, 5, (5, 41))]),
+            (
+                second,
+                "192.0.2.2" if is_new else "192.0.2.1",
+                [
+                    host(second, "Leaf1.example" if is_new else "leaf1"),
+                    port(second, 41, "up", rate),
+                    port(second, 5, "swp5"),
+                    packet(second + 1, 5, (5, 41)),
+                ],
+            ),
             (second, "192.0.2.3", [host(second, "LEAF2"), port(second, 259 if is_new else 41, "up", rate)]),
-            (second, "192.0.2.4" if 40 <= second < 100 else "192.0.2.5", [host(second, "leaf3"), port(second, 1, "up")]),
-            *((second + number, f"192.0.2.1{number}", [host(second, name), port(second, 1, "up")])
-              for number, name in enumerate(["sonic", "sonic", "tor.dc1", "tor.dc2"]))]
+            (
+                second,
+                "192.0.2.4" if 40 <= second < 100 else "192.0.2.5",
+                [host(second, "leaf3"), port(second, 1, "up")],
+            ),
+            *(
+                (second + number, f"192.0.2.1{number}", [host(second, name), port(second, 1, "up")])
+                for number, name in enumerate(["sonic", "sonic", "tor.dc1", "tor.dc2"])
+            ),
+        ]
     topology = {"nodes": {"leaf3": {}}, "links": {"l": link("leaf1", "up", "leaf2.example", "up")}}
     with replayed(directory, write(directory, datagrams), topology, workers) as server:
         equal(
             "the link's ends are the live ones",
-            [(end["agent"], end["dataSource"], end["metricValue"]) for end in server.json("/topology/link/l/ifinoctets/json")],
-            [("192.0.2.2", "41", 1e8), ("192.0.2.3", "259", 1e8)])
+            [
+                (end["agent"], end["dataSource"], end["metricValue"])
+                for end in server.json("/topology/link/l/ifinoctets/json")
+            ],
+            [("192.0.2.2", "41", 1e8), ("192.0.2.3", "259", 1e8)],
+        )
         equal(
-            "so are the nodes' agents", {name: node["agent"] for name, node in server.json("/topology/nodes/json").items()},
-            {"leaf1": "192.0.2.2", "leaf2.example": "192.0.2.3", "leaf3": "192.0.2.5"})
+            "so are the nodes' agents",
+            {name: node["agent"] for name, node in server.json("/topology/nodes/json").items()},
+            {"leaf1": "192.0.2.2", "leaf2.example": "192.0.2.3", "leaf3": "192.0.2.5"},
+        )
         equal("all metrics by name", server.json("/metric/leaf1/json")["41.ifinoctets"], 1e8)
         equal("a statistic by name", server.json("/metric/leaf1/max:ifinoctets/json")[0]["metricValue"], 1e8)
-        equal("the host is located once", [one["agent"] for one in server.json(f"/topology/locate/json?address={A}")], ["192.0.2.2"])
+        equal(
+            "the host is located once",
+            [one["agent"] for one in server.json(f"/topology/locate/json?address={A}")],
+            ["192.0.2.2"],
+        )
         selections = {
-            "leaf1": [2], "LEAF1.example": [2], "leaf1.other": [], "leaf2": [3], "leaf2.example": [3], "leaf3": [5], "192.0.2.1;leaf3": [1, 5],
-            "sonic": [10, 11], "tor": [12, 13], "TOR": [], "TOR.dc2": [13]}
+            "leaf1": [2],
+            "LEAF1.example": [2],
+            "leaf1.other": [],
+            "leaf2": [3],
+            "leaf2.example": [3],
+            "leaf3": [5],
+            "192.0.2.1;leaf3": [1, 5],
+            "sonic": [10, 11],
+            "tor": [12, 13],
+            "TOR": [],
+            "TOR.dc2": [13],
+        }
         for names, agents in selections.items():
-            equal(f"{names} selects", [one["agent"] for one in server.json(f"/dump/{names}/host_name/json")], [f"192.0.2.{n}" for n in agents])
+            equal(
+                f"{names} selects",
+                [one["agent"] for one in server.json(f"/dump/{names}/host_name/json")],
+                [f"192.0.2.{n}" for n in agents],
+            )
 
 
 def field(directory, name, topology=None, **flows):
-    return replayed(directory, input_file(f"field/{name}.pcap"), topology and json.loads(input_file(f"field/{name}.{topology}.json").read_text()), **flows)
+    return replayed(
+        directory,
+        input_file(f"field/{name}.pcap"),
+        topology and json.loads(input_file(f"field/{name}.{topology}.json").read_text()),
+        **flows,
+    )
 
 
 def test_field_topologies(directory):
     with field(directory, "ovs", "topology", entering=PAIR | {"filter": "direction=ingress"}) as server:
         equal("input ports", [one["dataSource"] for one in server.json("/dump/ALL/pair/json")], ["3", "5", "7"])
-        near("edge and ingress", flow_rates(server, "pair/json?aggMode=edge") + flow_rates(server, "entering/json"), [1.05e6] * 2)
+        near(
+            "edge and ingress",
+            flow_rates(server, "pair/json?aggMode=edge") + flow_rates(server, "entering/json"),
+            [1.05e6] * 2,
+        )
         near("link", link_values(server, "s1-s2", "pair"), [0, 1.05e6])
         equal("host", located(server), [("s1", "s1-eth1")])
     for topology in ("bonds", "members"):
@@ -160,10 +218,16 @@ def test_field_topologies(directory):
 def test_field_records(directory):
     with field(directory, "rates", frames={"value": "frames", "t": 10}) as server:
         near("a sampling rate of 0", server.json("/metric/ALL/3.frames/json")[0]["metricValue"], 4203)
-    with field(directory, "pseudowire", inner={"keys": "ipsource,macdestination.1,null:vlan", "value": "frames"}) as server:
+    with field(
+        directory, "pseudowire", inner={"keys": "ipsource,macdestination.1,null:vlan", "value": "frames"}
+    ) as server:
         keys = {one["dataSource"]: one["topKeys"][0]["key"] for one in server.json("/dump/ALL/inner/json")}
         equal("every pseudowire has its IP source", [key.split(",")[0] for key in keys.values()], [A] * 9)
         equal("tagged, without control word", keys["4"], f"{A},00005E005301,100")
     with field(directory, "optics") as server:
         metrics = server.json("/metric/192.0.2.61/json")
-        equal("lanes", sorted(value for name, value in metrics.items() if name.startswith("2.") and name.endswith("rxpower")), [1, 801, 802, 804])
+        equal(
+            "lanes",
+            sorted(value for name, value in metrics.items() if name.startswith("2.") and name.endswith("rxpower")),
+            [1, 801, 802, 804],
+        )

@@ -1,5 +1,5 @@
-"""Datagrams that wait in a socket, because the server is stalled or an ingest node has no coordinator yet: rates, threshold events
-and the history are the same as without the wait."""
+"""Datagrams that wait in a socket, because the server is stalled or an ingest node has no coordinator yet: rates,
+threshold events and the history are the same as without the wait."""
 
 import collections
 
@@ -31,18 +31,29 @@ def define_threshold(server):
 
 def check_results(server, traffic, began):
     """`began` is a time before the first poll, in milliseconds."""
+
     def events():
         return server.json("/events/json?maxEvents=1000")
 
-    wait_until("all datagrams are counted", lambda: sum(
-        agent["sFlowDatagramsReceived"] for agent in server.json("/agents/json").values()) == traffic.sent, 30)
+    wait_until(
+        "all datagrams are counted",
+        lambda: sum(agent["sFlowDatagramsReceived"] for agent in server.json("/agents/json").values()) == traffic.sent,
+        30,
+    )
     series = server.json(f"/history/metric/ALL/ifinutilization/json?from={began}&step=250&n={AGENTS}")["series"]
     equal("the history has the true peak of each port", [round(one["max"]) for one in series], [80] * AGENTS)
     for one in series:
         levels = [round(point) for point in one["maxPoints"] if point is not None]
-        equal("and each of its polls", sum(level == 80 for level, _ in itertools.groupby(levels)), traffic.events_per_agent)
-    wait_equal("each crossing is an event", lambda: collections.Counter(event["agent"] for event in events()),
-               {agent.address: traffic.events_per_agent for agent in traffic.agents})
+        equal(
+            "and each of its polls",
+            sum(level == 80 for level, _ in itertools.groupby(levels)),
+            traffic.events_per_agent,
+        )
+    wait_equal(
+        "each crossing is an event",
+        lambda: collections.Counter(event["agent"] for event in events()),
+        {agent.address: traffic.events_per_agent for agent in traffic.agents},
+    )
     equal("with the true utilization", {round(event["value"]) for event in events()}, {80})
 
 
@@ -68,8 +79,16 @@ def test_ingest_node_before_its_coordinator(directory):
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
         manager.bind(f"{directory}/notify")
         manager.settimeout(60)
-        with running("ingest", "--coordinator", f"127.0.0.1:{coordinator_port}", "--cluster-port", "0", "--sflow-port", sflow_port,
-                     env=os.environ | {"NOTIFY_SOCKET": f"{directory}/notify"}):
+        with running(
+            "ingest",
+            "--coordinator",
+            f"127.0.0.1:{coordinator_port}",
+            "--cluster-port",
+            "0",
+            "--sflow-port",
+            sflow_port,
+            env=os.environ | {"NOTIFY_SOCKET": f"{directory}/notify"},
+        ):
             equal("the port is open", manager.recv(100), b"READY=1")
             with traffic_to(sflow_port) as traffic:
                 wait_rounds(traffic, STALLED_ROUNDS)

@@ -1,5 +1,6 @@
-"""Captures as users have them: recorded while the clock was set, with contradictory lengths, or without sFlow. A single process
-and a cluster give the same answers as for a correct capture of the same traffic, and unusable captures are reported."""
+"""Captures as users have them: recorded while the clock was set, with contradictory lengths, or without sFlow. A single
+process and a cluster give the same answers as for a correct capture of the same traffic, and unusable captures are
+reported."""
 
 import json
 import pathlib
@@ -21,14 +22,20 @@ DEFINITIONS = {
     "thresholds": {"busy": {"metric": "ifinoctets", "value": 1e7}},
 }
 QUERIES = [
-    "/agents/json", "/datasources/ALL/json", "/dump/ALL/ALL/json", "/metric/ALL/sum:ifinoctets,max:ifinutilization/json",
-    "/activeflows/ALL/pair/json", "/flowkeys/json"]
+    "/agents/json",
+    "/datasources/ALL/json",
+    "/dump/ALL/ALL/json",
+    "/metric/ALL/sum:ifinoctets,max:ifinutilization/json",
+    "/activeflows/ALL/pair/json",
+    "/flowkeys/json",
+]
 RECORDS = ["/events/json", "/flows/json"]
 HOUR = 3600
 
 
 def traffic(seconds: int) -> Iterator[tuple[int, bytes]]:
-    """Yields (second, datagram) of one agent: a packet sample each second, and the counters of a port every ten seconds."""
+    """Yields (second, datagram) of one agent: a packet sample each second, and the counters of a port every ten
+    seconds."""
     for second in range(seconds):
         samples = [packet_sample(second + 1, b"\x0a\x00\x00\x01", b"\x0a\x00\x00\x02")]
         if second % 10 == 0:
@@ -47,8 +54,11 @@ def answers(server: Server | Coordinator) -> dict[str, object]:
 
 def same(what: str, seen: dict[str, object], expected: dict[str, object]) -> None:
     differing = [path for path in expected if seen[path] != expected[path]]
-    check(f"{what}: the answers are the same", not differing, lambda: "\n".join(
-        f"{path}\n{str(seen[path])[:600]}\n{str(expected[path])[:600]}" for path in differing))
+    check(
+        f"{what}: the answers are the same",
+        not differing,
+        lambda: "\n".join(f"{path}\n{str(seen[path])[:600]}\n{str(expected[path])[:600]}" for path in differing),
+    )
 
 
 def alone(path: pathlib.Path, define: pathlib.Path) -> tuple[dict[str, object], list[str], dict[str, str]]:
@@ -66,9 +76,12 @@ def in_cluster(path: pathlib.Path, define: pathlib.Path) -> tuple[dict[str, obje
 
 
 def clocks(directory: pathlib.Path, define: pathlib.Path) -> None:
-    """Captures whose clock was set, in both directions, and captures with single wrong time stamps, including the last one."""
+    """Captures whose clock was set, in both directions, and captures with single wrong time stamps, including the last
+    one."""
     flawless, log, line = alone(stamped(directory / "flawless.pcap", lambda second: second), define)
-    equal("a flawless capture has answers", [path for path, answer in flawless.items() if answer in ([], "[]", "{}")], [])
+    equal(
+        "a flawless capture has answers", [path for path, answer in flawless.items() if answer in ([], "[]", "{}")], []
+    )
     equal("and nobody speaks of its clock", [text for text in log if "clock" in text], [])
     equal("its end is the time of its last frame", int(line["at"]), 1000 * (CAPTURE_START + 119))
     cases = {
@@ -82,7 +95,9 @@ def clocks(directory: pathlib.Path, define: pathlib.Path) -> None:
         seen, log, line = alone(path, define)
         same(f"clock {name}", seen, flawless)
         equal(f"clock {name}: the log says so once", sum(word in text for text in log), 1)
-        equal(f"clock {name}: the end is the time of the last frame", int(line["at"]), 1000 * (CAPTURE_START + stamp(119)))
+        equal(
+            f"clock {name}: the end is the time of the last frame", int(line["at"]), 1000 * (CAPTURE_START + stamp(119))
+        )
     seen, log = in_cluster(directory / "back.pcap", define)
     same("clock back, in a cluster", seen, flawless)
     equal("in a cluster: the log of the ingest node says so", sum("stepped backward" in text for text in log), 1)
@@ -92,7 +107,9 @@ def paces_and_ends(directory: pathlib.Path) -> None:
     """With every pace and end, time continues and the answers are not empty."""
     path = stamped(directory / "short.pcap", lambda second: second if second < 2 else second - HOUR, seconds=4)
     for pace in ("fast", "recorded"):
-        with running("serve", "--http-port", "0", "--replay", path, "--replay-pace", pace, "--replay-end", "exit") as program:
+        with running(
+            "serve", "--http-port", "0", "--replay", path, "--replay-pace", pace, "--replay-end", "exit"
+        ) as program:
             equal(f"{pace}, exit: ends with 0", program.wait_exit(30), 0)
         for end in ("loop", "hold"):
             with serving("--replay", path, "--replay-pace", pace, "--replay-end", end) as server:
@@ -104,16 +121,23 @@ def paces_and_ends(directory: pathlib.Path) -> None:
 
 
 def lengths(directory: pathlib.Path, define: pathlib.Path) -> None:
-    """A UDP length without the UDP header, as sflowtool writes it: the last sample of each datagram must still be read."""
+    """A UDP length without the UDP header, as sflowtool writes it: the last sample of each datagram must still be
+    read."""
     flawless, _, _ = alone(stamped(directory / "flawless.pcap", lambda second: second), define)
-    path = pcap(directory / "lengths.pcap", [
-        (second, udp_packet(AGENT, data, udp_bytes=len(data))) for second, data in traffic(120)])
+    path = pcap(
+        directory / "lengths.pcap",
+        [(second, udp_packet(AGENT, data, udp_bytes=len(data))) for second, data in traffic(120)],
+    )
     seen, _, _ = alone(path, define)
     same("a UDP length that is too small", seen, flawless)
 
 
 def tcp_packet(port: int) -> bytes:
-    return struct.pack(">BBHHHBBH4s4s", 0x45, 0, 40, 0, 0, 64, 6, 0, bytes(4), bytes(4)) + struct.pack(">HH", port, 50000) + bytes(16)
+    return (
+        struct.pack(">BBHHHBBH4s4s", 0x45, 0, 40, 0, 0, 64, 6, 0, bytes(4), bytes(4))
+        + struct.pack(">HH", port, 50000)
+        + bytes(16)
+    )
 
 
 def without_sflow(directory: pathlib.Path) -> None:
@@ -125,29 +149,62 @@ def without_sflow(directory: pathlib.Path) -> None:
     cut = udp_packet(AGENT, next(traffic(1))[1])[:100]
     cases = {
         "nothing": (101, [], ["contains no packets"]),
-        "netflow": (101, [udp_packet(AGENT, netflow9, 2055)] * 9 + [udp_packet(AGENT, netflow5, 9996)] * 2 + [tcp_packet(443)],
-                    ["among 12 packets", "9 NetFlow version 9 to UDP port 2055", "2 NetFlow version 5 to UDP port 9996", "1 TCP port 443"]),
+        "netflow": (
+            101,
+            [udp_packet(AGENT, netflow9, 2055)] * 9 + [udp_packet(AGENT, netflow5, 9996)] * 2 + [tcp_packet(443)],
+            [
+                "among 12 packets",
+                "9 NetFlow version 9 to UDP port 2055",
+                "2 NetFlow version 5 to UDP port 9996",
+                "1 TCP port 443",
+            ],
+        ),
         "ipfix": (101, [udp_packet(AGENT, ipfix, 4739)], ["1 IPFIX to UDP port 4739"]),
         "old-sflow": (101, [udp_packet(AGENT, sflow4)], ["1 sFlow version 4 to UDP port 6343"]),
         "wifi": (127, [bytes(60)] * 3, ["3 frames of unsupported link type 127 (Wi-Fi)"]),
         "arp": (1, [bytes(12) + b"\x08\x06" + bytes(28)], ["1 ARP"]),
-        "many-ports": (101, [tcp_packet(1000 + number) for number in range(3000)], ["among 3000 packets", "2995 others"]),
+        "many-ports": (
+            101,
+            [tcp_packet(1000 + number) for number in range(3000)],
+            ["among 3000 packets", "2995 others"],
+        ),
     }
-    paths = {name: (pcap(directory / f"{name}.pcap", [(0, packet) for packet in packets], link), packets, words)
-             for name, (link, packets, words) in cases.items()}
+    paths = {
+        name: (pcap(directory / f"{name}.pcap", [(0, packet) for packet in packets], link), packets, words)
+        for name, (link, packets, words) in cases.items()
+    }
     snapped = pathlib.Path(directory, "snapped.pcap")
     header = struct.pack("<IHHiIII", 0xA1B2C3D4, 2, 4, 0, 0, 100, 101)
     snapped.write_bytes(header + struct.pack("<IIII", CAPTURE_START, 0, 100, 300) + cut)
     paths["snapped"] = (snapped, [cut], ["sFlow to UDP port 6343, truncated"])
     for name, (path, packets, words) in paths.items():
-        with running("serve", "--http-port", "0", "--replay", path, "--replay-pace", "fast", "--replay-end", "exit",
-                     "--http-hostname", "127.0.0.1", "--log-level", "warning") as program:
+        with running(
+            "serve",
+            "--http-port",
+            "0",
+            "--replay",
+            path,
+            "--replay-pace",
+            "fast",
+            "--replay-end",
+            "exit",
+            "--http-hostname",
+            "127.0.0.1",
+            "--log-level",
+            "warning",
+        ) as program:
             equal(f"{name}: ends with 1", program.wait_exit(20), 1)
-            check(f"{name}: one line says what it is", len(program.errors) == 1 and all(
-                word in program.errors[0] for word in [path.name, *words]), program.errors)
+            check(
+                f"{name}: one line says what it is",
+                len(program.errors) == 1 and all(word in program.errors[0] for word in [path.name, *words]),
+                program.errors,
+            )
             line = program.wait_line("replayed ")
-            equal(f"{name}: no packet is a datagram of sFlow", (line["packets"], line["datagrams"], line["refused"]),
-                  (str(len(packets)), "0", str(len(packets))))
+            equal(
+                f"{name}: no packet is a datagram of sFlow",
+                (line["packets"], line["datagrams"], line["refused"]),
+                (str(len(packets)), "0", str(len(packets))),
+            )
     path, _, words = paths["netflow"]
     for pace, end in [("fast", "hold"), ("recorded", "loop")]:
         with serving("--replay", path, "--replay-pace", pace, "--replay-end", end) as server:
@@ -158,9 +215,14 @@ def without_sflow(directory: pathlib.Path) -> None:
         ingest = cluster.add_ingest("ingest-1", "--replay", path, "--replay-pace", "fast", "--replay-end", "exit")
         equal("in a cluster the ingest node ends with 1", ingest.wait_exit(20), 1)
         check("and says it", any(words[1] in text for text in ingest.errors), ingest.errors)
-    mixed = pcap(directory / "mixed.pcap", [(0, tcp_packet(443)), (0, udp_packet(AGENT, netflow9, 2055))] + [
-        (second, udp_packet(AGENT, data, port=9999)) for second, data in traffic(3)])
-    with running("serve", "--http-port", "0", "--replay", mixed, "--replay-pace", "fast", "--replay-end", "exit") as program:
+    mixed = pcap(
+        directory / "mixed.pcap",
+        [(0, tcp_packet(443)), (0, udp_packet(AGENT, netflow9, 2055))]
+        + [(second, udp_packet(AGENT, data, port=9999)) for second, data in traffic(3)],
+    )
+    with running(
+        "serve", "--http-port", "0", "--replay", mixed, "--replay-pace", "fast", "--replay-end", "exit"
+    ) as program:
         equal("sFlow on another port, among other things, is found", program.wait_exit(20), 0)
         line = program.wait_line("replayed ")
         equal("and counted apart from them", (line["packets"], line["datagrams"], line["refused"]), ("5", "3", "2"))
@@ -174,10 +236,18 @@ def reported(define: pathlib.Path) -> None:
         [agent] = json.loads(one["/agents/json"]).values()
         check(f"{name}: no fault is booked", "faults" not in agent, agent)
         if name == "clock.pcap":
-            equal(f"{name}: the log says that the clock went back", sum("clock stepped backward" in text for text in log), 1)
+            equal(
+                f"{name}: the log says that the clock went back",
+                sum("clock stepped backward" in text for text in log),
+                1,
+            )
             check(f"{name}: and flows", json.loads(one["/activeflows/ALL/pair/json"]))
         else:
-            equal(f"{name}: both samples of all seven datagrams are there", agent["sFlowFlowSamples"] + agent["sFlowCounterSamples"], 14)
+            equal(
+                f"{name}: both samples of all seven datagrams are there",
+                agent["sFlowFlowSamples"] + agent["sFlowCounterSamples"],
+                14,
+            )
         many, _ = in_cluster(input_file(f"reports/{name}"), define)
         same(f"{name} in a cluster", many, one)
 

@@ -1,5 +1,5 @@
-"""Machines whose clocks are wrong, and are set right while datagrams come: no value disappears, and no rate is wrong."""
-
+"""Machines whose clocks are wrong, and are set right while datagrams come: no value disappears, and no rate is
+wrong."""
 
 import pytest
 from weirtest.clusters import *
@@ -65,8 +65,9 @@ def a_cluster(folder):
     for seconds in (-120, 70):
         clock = WrongClock(folder, seconds)
         with clustered(workers=2) as cluster:
-            cluster.ingests.append(Node(
-                "ingest", *cluster.addresses, "--name", "ingest-1", "--sflow-port", "0", env=clock.environment))
+            cluster.ingests.append(
+                Node("ingest", *cluster.addresses, "--name", "ingest-1", "--sflow-port", "0", env=clock.environment)
+            )
             with traffic(int(cluster.ingests[0].ready["sflow"])) as sender:
                 what = f"an ingest node's clock is {seconds} s ahead"
                 wait_until(f"{what}: all ports are seen", lambda: look(cluster.front)[0] == AGENTS, 20)
@@ -80,8 +81,18 @@ def an_older_ingest_node(folder):
     program = RELEASES[0].unpack(folder)
     clock = WrongClock(folder, 70)
     with clustered(workers=1) as cluster:
-        cluster.ingests.append(Node(
-            "ingest", *cluster.addresses, "--name", "ingest-1", "--sflow-port", "0", env=clock.environment, executable=program))
+        cluster.ingests.append(
+            Node(
+                "ingest",
+                *cluster.addresses,
+                "--name",
+                "ingest-1",
+                "--sflow-port",
+                "0",
+                env=clock.environment,
+                executable=program,
+            )
+        )
         what, path = "an older ingest node's clock is 70 s ahead", "/metric/ALL/max:ifinutilization/json"
         wait_equal(f"{what}: answers say so", lambda: cluster.front.ask(path).headers["weir-wrong-clocks"], "1", 20)
         metric = 'sflow_cluster_member_clock_ahead_seconds{name="ingest-1",role="ingest"} '
@@ -89,7 +100,12 @@ def an_older_ingest_node(folder):
         ahead = [float(line.removeprefix(metric)) for line in lines if line.startswith(metric)]
         check(f"{what}: Prometheus has it", len(ahead) == 1 and 65 < ahead[0] < 75, ahead)
         clock.set(0)
-        wait_equal(f"{what}, and set right: no word of it", lambda: cluster.front.ask(path).headers["weir-wrong-clocks"], None, 20)
+        wait_equal(
+            f"{what}, and set right: no word of it",
+            lambda: cluster.front.ask(path).headers["weir-wrong-clocks"],
+            None,
+            20,
+        )
 
 
 def test_clocks():

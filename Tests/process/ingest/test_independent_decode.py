@@ -1,6 +1,6 @@
-"""What Weir counts of a simulated capture is what tshark reads there: each agent's datagrams and samples, the rates of all counters
-and flows, the keys of the sampled packets, and the totals of flow records. The tests of shared captures do that with more kinds of agents;
-this one needs nothing but Debian's packages."""
+"""What Weir counts of a simulated capture is what tshark reads there: each agent's datagrams and samples, the rates of
+all counters and flows, the keys of the sampled packets, and the totals of flow records. The tests of shared captures do
+that with more kinds of agents; this one needs nothing but Debian's packages."""
 
 import collections
 import math
@@ -16,8 +16,13 @@ from weirtest.captures import simulated
 SECONDS = 60
 # Names of tshark's fields, and of the metrics that are their rates.
 COUNTERS = {
-    "Input Octets": "ifinoctets", "Input Packets": "ifinucastpkts", "Input Multicast Packets": "ifinmulticastpkts",
-    "Output Octets": "ifoutoctets", "Output Packets": "ifoutucastpkts", "Output Multicast Packets": "ifoutmulticastpkts"}
+    "Input Octets": "ifinoctets",
+    "Input Packets": "ifinucastpkts",
+    "Input Multicast Packets": "ifinmulticastpkts",
+    "Output Octets": "ifoutoctets",
+    "Output Packets": "ifoutucastpkts",
+    "Output Multicast Packets": "ifoutmulticastpkts",
+}
 # Flow keys, and tshark's fields with the same values.
 FRAME = {"macsource": "Source", "macdestination": "Destination", "vlansource": "Incoming 802.1Q VLAN"}
 IPV4 = {"ipsource": "Source Address", "ipdestination": "Destination Address", "ipttl": "Time to Live"}
@@ -37,11 +42,14 @@ class Kind(NamedTuple):
 KINDS = {
     "tcp": Kind("ipprotocol=6", ("Protocol", "TCP (6)"), FRAME | IPV4 | TCP),
     "udp": Kind("ipprotocol=17", ("Protocol", "UDP (17)"), FRAME | IPV4 | UDP),
-    "tcp6": Kind("ip6nexthdr=6", ("Next Header", "TCP (6)"), FRAME | IPV6 | TCP)}
+    "tcp6": Kind("ip6nexthdr=6", ("Next Header", "TCP (6)"), FRAME | IPV6 | TCP),
+}
 PAIRS = {"keys": "ipsource,ipdestination", "value": "bytes", "n": 1000, "t": 10}
 FLOWS = {
-    "pairs": PAIRS, "ended": {**PAIRS, "log": True, "activeTimeout": 1, "t": 0.1},
-    **{name: {**PAIRS, "keys": ",".join(kind.keys), "filter": kind.filter} for name, kind in KINDS.items()}}
+    "pairs": PAIRS,
+    "ended": {**PAIRS, "log": True, "activeTimeout": 1, "t": 0.1},
+    **{name: {**PAIRS, "keys": ",".join(kind.keys), "filter": kind.filter} for name, kind in KINDS.items()},
+}
 
 
 class Sample:
@@ -68,7 +76,8 @@ class Sample:
 def samples(capture: pathlib.Path) -> Iterator[Sample]:
     """All samples of a capture, in their order."""
     with subprocess.Popen(
-            ["tshark", "-r", capture, "-O", "frame,sflow"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True) as tshark:
+        ["tshark", "-r", capture, "-O", "frame,sflow"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True
+    ) as tshark:
         time, agent, uptime, sample = 0.0, "", 0, None
         for line in tshark.stdout or []:
             # Below a row of bits, the field stands behind it: `0000 0001 = Index: 1`.
@@ -95,7 +104,11 @@ def samples(capture: pathlib.Path) -> Iterator[Sample]:
 
 
 def check_flows(server: Server, read: list[Sample]) -> None:
-    seen = [(sample.time, (sample.agent, sample.source), sample.pair, sample.octets) for sample in read if "." in sample.pair]
+    seen = [
+        (sample.time, (sample.agent, sample.source), sample.pair, sample.octets)
+        for sample in read
+        if "." in sample.pair
+    ]
     check("there are many flow samples", len(seen) > 10_000, len(seen))
     check_rates(server, "pairs", smoothed_rates(seen, read[-1].time, 10))
 
@@ -104,7 +117,9 @@ def check_keys(server: Server, read: list[Sample]) -> None:
     for name, kind in KINDS.items():
         seen = [
             (sample.time, (sample.agent, sample.source), sample.key(kind.keys.values()), sample.octets)
-            for sample in read if kind.mark in sample.fields.items()]
+            for sample in read
+            if kind.mark in sample.fields.items()
+        ]
         check(f"there are many samples of {name}", len(seen) > 100, len(seen))
         check_rates(server, name, smoothed_rates(seen, read[-1].time, 10))
 
@@ -119,7 +134,11 @@ def check_totals(server: Server, read: list[Sample]) -> None:
         if "." in sample.pair and (sample.agent, sample.pair) not in lasting:
             sampled[sample.agent, sample.pair] += sample.octets
     check("many flows have ended", len(sampled) > 50, len(sampled))
-    equal("their records add up, to the octet", {flow: total for flow, total in recorded.items() if flow not in lasting}, sampled)
+    equal(
+        "their records add up, to the octet",
+        {flow: total for flow, total in recorded.items() if flow not in lasting},
+        sampled,
+    )
 
 
 def check_agents(server: Server, capture: pathlib.Path) -> None:
@@ -130,9 +149,17 @@ def check_agents(server: Server, capture: pathlib.Path) -> None:
         agent, count = line.split()
         sent[agent].append(int(count))
     counted = {
-        agent: (books["sFlowDatagramsReceived"], sum(books[f"sFlow{kind}Samples"] for kind in ["Flow", "Counter", "Notification"]))
-        for agent, books in server.json("/agents/json").items()}
-    equal(f"datagrams and samples of {len(sent)} agents", counted, {agent: (len(counts), sum(counts)) for agent, counts in sent.items()})
+        agent: (
+            books["sFlowDatagramsReceived"],
+            sum(books[f"sFlow{kind}Samples"] for kind in ["Flow", "Counter", "Notification"]),
+        )
+        for agent, books in server.json("/agents/json").items()
+    }
+    equal(
+        f"datagrams and samples of {len(sent)} agents",
+        counted,
+        {agent: (len(counts), sum(counts)) for agent, counts in sent.items()},
+    )
 
 
 def check_counters(server: Server, read: list[Sample]) -> None:
@@ -144,10 +171,17 @@ def check_counters(server: Server, read: list[Sample]) -> None:
     for field, metric in COUNTERS.items():
         expected = {
             port: (int(last.fields[field]) - int(before.fields[field])) * 1000 / (last.uptime - before.uptime)
-            for port, (*_, before, last) in polls.items()}
+            for port, (*_, before, last) in polls.items()
+        }
         # Where uptimes are whole seconds, which may be rounded, the times of arrival count.
-        rates = {(row["agent"], row["dataSource"]): row["metricValue"] for row in server.json(f"/dump/ALL/{metric}/json")}
-        off = {port: (rates.get(port), rate) for port, rate in expected.items() if not math.isclose(rates.get(port, -1), rate, rel_tol=1e-3)}
+        rates = {
+            (row["agent"], row["dataSource"]): row["metricValue"] for row in server.json(f"/dump/ALL/{metric}/json")
+        }
+        off = {
+            port: (rates.get(port), rate)
+            for port, rate in expected.items()
+            if not math.isclose(rates.get(port, -1), rate, rel_tol=1e-3)
+        }
         equal(f"{metric} of {len(rates)} ports", off, {})
 
 

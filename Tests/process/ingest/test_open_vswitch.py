@@ -1,6 +1,7 @@
-"""Debian's Open vSwitch with its userspace datapath, a topology and known traffic, in a network namespace of the test's own.
+"""Debian's Open vSwitch with its userspace datapath, a topology and known traffic, in a network namespace of the test's
+own.
 
-    h1 -- s1 -- s2 == s3 -- h2        s2 and s3 are connected by an LACP bond, of which the topology names one member
+h1 -- s1 -- s2 == s3 -- h2        s2 and s3 are connected by an LACP bond, of which the topology names one member
 """
 
 import contextlib
@@ -22,10 +23,17 @@ CLONE_NEWNET = 0x40000000
 UNPACKED = CACHE / "ovs-vswitchd"
 SOURCE, DESTINATION = "198.51.100.1", "203.0.113.9"
 FRAMES, FRAME_BYTES, T = 200, 1000, 600
-CABLES = [("h1-eth0", "s1-eth1"), ("s1-eth2", "s2-eth1"), ("s2-eth2", "s3-eth1"), ("s2-eth3", "s3-eth3"), ("s3-eth2", "h2-eth0")]
+CABLES = [
+    ("h1-eth0", "s1-eth1"),
+    ("s1-eth2", "s2-eth1"),
+    ("s2-eth2", "s3-eth1"),
+    ("s2-eth3", "s3-eth3"),
+    ("s3-eth2", "h2-eth0"),
+]
 LINKS = {
     "s1-s2": {"node1": "s1", "port1": "s1-eth2", "node2": "s2", "port2": "s2-eth1"},
-    "s2-s3": {"node1": "s2", "port1": "s2-eth2", "node2": "s3", "port2": "s3-eth1"}}
+    "s2-s3": {"node1": "s2", "port1": "s2-eth2", "node2": "s3", "port2": "s3-eth1"},
+}
 
 
 def run(command):
@@ -44,9 +52,16 @@ def daemon(*command):
 
 @contextlib.contextmanager
 def open_vswitch(directory, cables, bridges):
-    """Moves the test's process, and so everything that it starts, into a new namespace with veth pairs and bridges without ports."""
-    vswitchd = shutil.which("ovs-vswitchd") or shutil.which("ovs-vswitchd", path=UNPACKED / "usr/lib/openvswitch-switch")
-    schemas = [path for root in (pathlib.Path("/"), UNPACKED) if (path := root / "usr/share/openvswitch/vswitch.ovsschema").exists()]
+    """Moves the test's process, and so everything that it starts, into a new namespace with veth pairs and bridges
+    without ports."""
+    vswitchd = shutil.which("ovs-vswitchd") or shutil.which(
+        "ovs-vswitchd", path=UNPACKED / "usr/lib/openvswitch-switch"
+    )
+    schemas = [
+        path
+        for root in (pathlib.Path("/"), UNPACKED)
+        if (path := root / "usr/share/openvswitch/vswitch.ovsschema").exists()
+    ]
     if not (vswitchd and schemas and all(map(shutil.which, ["ovsdb-server", "ovs-vsctl", "ip"]))):
         pytest.skip("Open vSwitch or iproute2 is missing; Tests/run.sh provides them")
     if not os.access("/dev/net/tun", os.R_OK | os.W_OK) or ctypes.CDLL(None).unshare(CLONE_NEWNET) != 0:
@@ -63,15 +78,21 @@ def open_vswitch(directory, cables, bridges):
     with daemon("ovsdb-server", directory / "conf.db", f"--remote=punix:{directory}/db.sock"):
         run("ovs-vsctl --retry --no-wait init")
         with daemon(vswitchd, "--disable-system", "--pidfile"):
-            run("ovs-vsctl" + "".join(f" -- add-br {name} -- set bridge {name} datapath_type=netdev" for name in bridges))
+            run(
+                "ovs-vsctl"
+                + "".join(f" -- add-br {name} -- set bridge {name} datapath_type=netdev" for name in bridges)
+            )
             yield
 
 
 @pytest.fixture
 def switches(directory):
     with open_vswitch(directory, CABLES, ["s1", "s2", "s3"]):
-        run("ovs-vsctl" + "".join(f" -- add-port {port[:2]} {port}" for port in ("s1-eth1", "s1-eth2", "s2-eth1", "s3-eth2"))
-            + " -- add-bond s2 s2-bond s2-eth2 s2-eth3 lacp=active -- add-bond s3 s3-bond s3-eth1 s3-eth3 lacp=active")
+        run(
+            "ovs-vsctl"
+            + "".join(f" -- add-port {port[:2]} {port}" for port in ("s1-eth1", "s1-eth2", "s2-eth1", "s3-eth2"))
+            + " -- add-bond s2 s2-bond s2-eth2 s2-eth3 lacp=active -- add-bond s3 s3-bond s3-eth1 s3-eth3 lacp=active"
+        )
         wait_equal("the bond is up", lambda: run("ovs-appctl bond/show").count(": enabled"), 4, 30)
         yield
 
@@ -80,8 +101,22 @@ def send_traffic():
     """Sends frames from h1, each after the previous one has reached h2."""
     payload = FRAME_BYTES - 4 - 14
     frame = bytes.fromhex("020000000002 020000000001 0800") + struct.pack(
-        ">BBHHHBBH4s4sHHHH", 0x45, 0, payload, 0, 0, 64, 17, 0, socket.inet_aton(SOURCE), socket.inet_aton(DESTINATION),
-        40000, 9, payload - 20, 0).ljust(payload, b"\0")
+        ">BBHHHBBH4s4sHHHH",
+        0x45,
+        0,
+        payload,
+        0,
+        0,
+        64,
+        17,
+        0,
+        socket.inet_aton(SOURCE),
+        socket.inet_aton(DESTINATION),
+        40000,
+        9,
+        payload - 20,
+        0,
+    ).ljust(payload, b"\0")
     with socket.socket(socket.AF_PACKET, socket.SOCK_RAW) as h1, socket.socket(socket.AF_PACKET, socket.SOCK_RAW) as h2:
         h1.bind(("h1-eth0", 0))
         h2.bind(("h2-eth0", 0x0800))
@@ -94,15 +129,26 @@ def send_traffic():
 def test_open_vswitch(switches, directory):
     ifindex = {end: str(socket.if_nametoindex(end)) for ends in CABLES for end in ends}
     nodes = {
-        name: {"agent": "127.0.0.1", "ports": {port: {"ifindex": index} for port, index in ifindex.items() if port.startswith(name)}}
-        for name in ("s1", "s2", "s3")}
+        name: {
+            "agent": "127.0.0.1",
+            "ports": {port: {"ifindex": index} for port, index in ifindex.items() if port.startswith(name)},
+        }
+        for name in ("s1", "s2", "s3")
+    }
     flow = {"keys": "ipsource,ipdestination", "value": "bytes", "t": T}
     flows = {"pair": flow, "entering": flow | {"filter": "direction=ingress&link:inputifindex=null"}}
     (directory / "define.json").write_text(json.dumps({"topology": {"nodes": nodes, "links": LINKS}, "flows": flows}))
     with serving("--sflow-port", "0", "--define", directory / "define.json") as server:
-        run(f'ovs-vsctl -- --id=@s create sflow agent=127.0.0.1 target="127.0.0.1:{server.sflow}" sampling=1 polling=1'
-            + "".join(f" -- set bridge {name} sflow=@s" for name in nodes))
-        wait_equal("all ports have counters", lambda: server.json("/metric/ALL/sum:agg_attachedaggid/json")[0]["metricN"], 4, 30)
+        run(
+            f'ovs-vsctl -- --id=@s create sflow agent=127.0.0.1 target="127.0.0.1:{server.sflow}" sampling=1 polling=1'
+            + "".join(f" -- set bridge {name} sflow=@s" for name in nodes)
+        )
+        wait_equal(
+            "all ports have counters",
+            lambda: server.json("/metric/ALL/sum:agg_attachedaggid/json")[0]["metricN"],
+            4,
+            30,
+        )
         wait_equal("the links are up", lambda: server.json("/topology/status/json")["links"], {"up": 2}, 30)
         started = time.monotonic()
         send_traffic()
@@ -124,9 +170,18 @@ def test_open_vswitch(switches, directory):
         expect("the edge has it once", total("ALL/pair/json?aggMode=edge"))
         expect("so has a filter by direction and link", total("ALL/entering/json?aggMode=sum"))
         for link in LINKS:
-            expect(f"link {link}", lambda link=link: sum(end.get("metricValue", 0) for end in server.json(f"/topology/link/{link}/pair/json")))
+            expect(
+                f"link {link}",
+                lambda link=link: sum(
+                    end.get("metricValue", 0) for end in server.json(f"/topology/link/{link}/pair/json")
+                ),
+            )
         located = server.json(f"/topology/locate/json?address={SOURCE}")
         equal("the host is at its port only", [(one["node"], one["port"]) for one in located], [("s1", "s1-eth1")])
         edge = {port["port"] for port in server.json("/topology/ports/EDGE/json")} & ifindex.keys()
         equal("the edge ports", edge, {"s1-eth1", "s3-eth2"})
-        equal("every bridge's name selects the agent", [len(server.json(f"/agents/json?agent={name}")) for name in nodes], [1, 1, 1])
+        equal(
+            "every bridge's name selects the agent",
+            [len(server.json(f"/agents/json?agent={name}")) for name in nodes],
+            [1, 1, 1],
+        )

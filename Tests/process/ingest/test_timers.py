@@ -1,5 +1,5 @@
-"""Timed waits do not depend on the machine's clock. A process whose clock is ahead of the kernel's behaves as if the clock were set back
-during each of its waits: one that has a wall-clock deadline takes that much longer."""
+"""Timed waits do not depend on the machine's clock. A process whose clock is ahead of the kernel's behaves as if the
+clock were set back during each of its waits: one that has a wall-clock deadline takes that much longer."""
 
 import pytest
 from weirtest.clusters import *
@@ -13,7 +13,15 @@ STEP_SECONDS = 500
 
 def test_ingest_node_forwards(directory):
     with clustered(workers=1) as cluster:
-        ingest = Node("ingest", *cluster.addresses, "--name", "ingest-1", "--sflow-port", "0", env=WrongClock(directory, STEP_SECONDS).environment)
+        ingest = Node(
+            "ingest",
+            *cluster.addresses,
+            "--name",
+            "ingest-1",
+            "--sflow-port",
+            "0",
+            env=WrongClock(directory, STEP_SECONDS).environment,
+        )
         cluster.ingests.append(ingest)
         agent = Agent(0)
 

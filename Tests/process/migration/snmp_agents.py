@@ -27,9 +27,15 @@ def integer(value):
 
 
 def encode_name(arcs):
-    return element(6, bytes(
-        arc >> shift & 127 | 128 * (shift > 0)
-        for arc in (40 * arcs[0] + arcs[1], *arcs[2:]) for shift in (28, 21, 14, 7, 0) if arc >> shift or not shift))
+    return element(
+        6,
+        bytes(
+            arc >> shift & 127 | 128 * (shift > 0)
+            for arc in (40 * arcs[0] + arcs[1], *arcs[2:])
+            for shift in (28, 21, 14, 7, 0)
+            if arc >> shift or not shift
+        ),
+    )
 
 
 def decode_name(data):
@@ -46,12 +52,15 @@ def parse_name(text):
 
 def read_snmprec(path):
     rows = (line.split("|", 2) for line in path.read_text().splitlines())
-    return {name: int(value) if kind == "2" else bytes.fromhex(value) if kind == "4x" else value for name, kind, value in rows}
+    return {
+        name: int(value) if kind == "2" else bytes.fromhex(value) if kind == "4x" else value
+        for name, kind, value in rows
+    }
 
 
 class Device:
-    """`bulk` is what GETBULK gets: `ok`, `silence`, `empty` or `tooBig`. Responses with an object of the column `hangs` are never sent,
-    and those with one of `fails` are errors."""
+    """`bulk` is what GETBULK gets: `ok`, `silence`, `empty` or `tooBig`. Responses with an object of the column `hangs`
+    are never sent, and those with one of `fails` are errors."""
 
     def __init__(self, objects, bulk="ok", hangs="9.9", fails="9.9"):
         self.load(objects)
@@ -60,7 +69,9 @@ class Device:
         self.fails = fails
 
     def load(self, objects):
-        self.rows = sorted((parse_name(name), value.encode() if isinstance(value, str) else value) for name, value in objects.items())
+        self.rows = sorted(
+            (parse_name(name), value.encode() if isinstance(value, str) else value) for name, value in objects.items()
+        )
 
     def respond(self, request):
         version, community, (kind, pdu) = elements(next(elements(request))[1])
@@ -68,15 +79,18 @@ class Device:
         name = decode_name(next(elements(next(elements(bindings))[1]))[1])
         behavior = self.bulk if kind == GET_BULK else "ok"
         count = int.from_bytes(repetitions[1], "big") if kind == GET_BULK else 1
-        rows = self.rows[bisect.bisect(self.rows, name, key=lambda row: row[0]):][:count]
+        rows = self.rows[bisect.bisect(self.rows, name, key=lambda row: row[0]) :][:count]
 
         def includes(column):
-            return any(arcs[:column.count(".") + 1] == parse_name(column) for arcs, _ in rows)
+            return any(arcs[: column.count(".") + 1] == parse_name(column) for arcs, _ in rows)
 
         if behavior == "silence" or includes(self.hangs):
             return None
         error = TOO_BIG if behavior == "tooBig" else GENERAL_ERROR if includes(self.fails) else 0
-        found = [encode_name(arcs) + (integer(value) if isinstance(value, int) else element(4, value)) for arcs, value in rows]
+        found = [
+            encode_name(arcs) + (integer(value) if isinstance(value, int) else element(4, value))
+            for arcs, value in rows
+        ]
         found += [encode_name(name) + element(END_OF_MIB, b"")] * (len(rows) < count)
         body = b"".join(element(0x30, one) for one in found) if behavior == "ok" else b""
         pdu = element(*identifier) + integer(error) + integer(0) + element(0x30, body)

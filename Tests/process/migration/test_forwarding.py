@@ -87,7 +87,10 @@ def packet(sequence, source="198.51.100.1", destination="203.0.113.1", **more):
 
 
 def traffic(count, agents=5, first=1):
-    return [datagram(f"192.0.2.{1 + number % agents}", first + number // agents, packet(first + number // agents)) for number in range(count)]
+    return [
+        datagram(f"192.0.2.{1 + number % agents}", first + number // agents, packet(first + number // agents))
+        for number in range(count)
+    ]
 
 
 def by_agent(datagrams):
@@ -110,12 +113,29 @@ def test_datagrams_arrive_unchanged(directory):
         send_udp(server.sflow, sent)
         equal("all that was accepted, in order", everything.wait(len(sent)), sent)
         equal("the agents of the filter", some.wait(60), [data for data in sent[:100] if data[11] in (1, 4, 5)])
-        counted = {"datagrams": len(sent), "bytes": sum(map(len, sent)), "dropped": 0, "failed": 0, "looped": 0, "unreachable": 0}
+        counted = {
+            "datagrams": len(sent),
+            "bytes": sum(map(len, sent)),
+            "dropped": 0,
+            "failed": 0,
+            "looped": 0,
+            "unreachable": 0,
+        }
         wait_equal("counters", lambda: state(server, "/forwarding/all"), counted)
-        wait_until("the dead collector is noticed", lambda: "refused" in state(server, "/forwarding/dead").get("error", ""))
-        check("Prometheus has them", f'kind="forwarding",name="all",what="datagrams"}} {len(sent)}' in server.get("/prometheus/analyzer/txt").text)
+        wait_until(
+            "the dead collector is noticed", lambda: "refused" in state(server, "/forwarding/dead").get("error", "")
+        )
+        check(
+            "Prometheus has them",
+            f'kind="forwarding",name="all",what="datagrams"}} {len(sent)}'
+            in server.get("/prometheus/analyzer/txt").text,
+        )
         report = command("doctor", "--server", f"127.0.0.1:{server.http}", "--sflow-port", server.sflow).stdout
-        check("weir doctor names the dead collector", "collector dead fails" in report and "collector all" not in report, report)
+        check(
+            "weir doctor names the dead collector",
+            "collector dead fails" in report and "collector all" not in report,
+            report,
+        )
         equal("delete", server.ask("/forwarding/some/json", "DELETE").status, 204)
         equal("it is gone", server.ask("/forwarding/some/json").status, 404)
     with serving("--sflow-port", "0", "--data-dir", directory) as server:
@@ -128,11 +148,15 @@ def test_datagrams_arrive_unchanged(directory):
 def test_invalid_definitions(server):
     filtered = {"collectorAddress": "127.0.0.1"}
     for path, body, words in [
-        ("forwarding", {}, "address: missing"), ("forwarding", {"address": "127.0.0.1:6343"}, "with the port in port"),
-        ("forwarding", {"address": "127.0.1"}, "expected an address"), ("forwarding", {"address": "127.0.0.1", "port": 0}, "1 to 65535"),
+        ("forwarding", {}, "address: missing"),
+        ("forwarding", {"address": "127.0.0.1:6343"}, "with the port in port"),
+        ("forwarding", {"address": "127.0.1"}, "expected an address"),
+        ("forwarding", {"address": "127.0.0.1", "port": 0}, "1 to 65535"),
         ("forwarding", {"address": "127.0.0.1", "agents": ["leaf1"]}, "an address or a prefix"),
-        ("forwarding", {"address": "127.0.0.1", "agent": ["192.0.2.1"]}, "agents"), ("tenant", filtered, "at least one of"),
-        ("tenant", filtered | {"filters": {"ifindex": ["12"]}}, "AGENT_IFINDEX"), ("tenant", filtered | {"filters": {"mac": ["02"]}}, "MAC"),
+        ("forwarding", {"address": "127.0.0.1", "agent": ["192.0.2.1"]}, "agents"),
+        ("tenant", filtered, "at least one of"),
+        ("tenant", filtered | {"filters": {"ifindex": ["12"]}}, "AGENT_IFINDEX"),
+        ("tenant", filtered | {"filters": {"mac": ["02"]}}, "MAC"),
     ]:
         answer = server.ask(f"/{path}/x/json", "PUT", body=json.dumps(body))
         check(f"{body} is rejected", answer.status == 400 and words in answer.text, answer.text)
@@ -141,16 +165,26 @@ def test_invalid_definitions(server):
 def test_large_batches_keep_the_order_of_each_agent(directory):
     generator, collector = random.Random(SEED), Collector()
     sent = [
-        datagram(f"192.0.2.{generator.randrange(1, 40)}", number, framed(99, generator.randbytes(generator.choice([4, 8, 40, 100, 1500]))))
-        for number in range(1500)]
+        datagram(
+            f"192.0.2.{generator.randrange(1, 40)}",
+            number,
+            framed(99, generator.randbytes(generator.choice([4, 8, 40, 100, 1500]))),
+        )
+        for number in range(1500)
+    ]
     definitions = pathlib.Path(directory, "define.json")
     definitions.write_text(json.dumps({"forwarding": {"archive": {"address": "127.0.0.1", "port": collector.port}}}))
     for count in [100, len(sent)]:
         collector.received.clear()
         path = capture(f"{directory}/in.pcap", [(0, "192.0.2.1", data) for data in sent[:count]])
-        with serving("--replay", path, "--replay-pace", "fast", "--replay-end", "exit", "--define", definitions) as server:
+        with serving(
+            "--replay", path, "--replay-pace", "fast", "--replay-end", "exit", "--define", definitions
+        ) as server:
             equal("the queue is sent before the exit", server.wait_exit(), 0)
-        check(f"each of {count} datagrams once, in its agent's order", by_agent(collector.wait(count)) == by_agent(sent[:count]))
+        check(
+            f"each of {count} datagrams once, in its agent's order",
+            by_agent(collector.wait(count)) == by_agent(sent[:count]),
+        )
 
 
 def test_loops_end():
@@ -159,7 +193,11 @@ def test_loops_end():
         forward(first, "peer", second.sflow)
         forward(second, "peer", first.sflow)
         send_udp(first.sflow, traffic(50))
-        wait_equal("each returns once", lambda: [state(first, "/forwarding/peer")[name] for name in ("datagrams", "looped")], [50, 50])
+        wait_equal(
+            "each returns once",
+            lambda: [state(first, "/forwarding/peer")[name] for name in ("datagrams", "looped")],
+            [50, 50],
+        )
         own = state(first, "/forwarding/self")
         check("the server's own port gets nothing", own["datagrams"] == 0 and "loop" in own["error"], own)
         equal("they are rejected", first.analyzer()["stages"]["ingest"]["refused.forwarding_loop"], 50)
@@ -171,7 +209,11 @@ def test_loops_end():
             tenant(server, "peer", other.sflow, cidr=["0.0.0.0/0"])
         send_udp(first.sflow, traffic(5, first=11))
         wait_equal("a loop between tenants ends too", lambda: state(second, "/tenant/peer")["looped"], 5)
-        wait_equal("what returns through the other server is discarded", lambda: agent_total(first, "sFlowDatagramsDuplicates"), 5)
+        wait_equal(
+            "what returns through the other server is discarded",
+            lambda: agent_total(first, "sFlowDatagramsDuplicates"),
+            5,
+        )
         equal("and is not counted", agent_total(first, "sFlowFlowSamples"), 55)
 
 
@@ -197,7 +239,9 @@ def test_cluster_does_not_count_its_own_output(is_translated):
         front = cluster.front
         tenant(front, "customer", customer.sflow, cidr=["0.0.0.0/0"])
         send_udp(ports[0], traffic(5))
-        wait_equal("another installation counts a tenant's samples", lambda: agent_total(customer, "sFlowFlowSamples"), 5)
+        wait_equal(
+            "another installation counts a tenant's samples", lambda: agent_total(customer, "sFlowFlowSamples"), 5
+        )
         for number, target in enumerate(targets):
             tenant(front, f"loop{number}", target, cidr=["0.0.0.0/0"])
         send_udp(ports[0], traffic(50, first=2))
@@ -212,7 +256,9 @@ def test_cluster_does_not_count_its_own_output(is_translated):
             front.ask(f"/tenant/loop{number}/json", "DELETE")
         forward(front, "loop", targets[1])
         send_udp(ports[0], traffic(10, first=12))
-        wait_equal("the unchanged copies have arrived", lambda: agent_total(front, "sFlowDatagramsReceived"), 205 + 2 * 10)
+        wait_equal(
+            "the unchanged copies have arrived", lambda: agent_total(front, "sFlowDatagramsReceived"), 205 + 2 * 10
+        )
         equal("they do not count either", agent_total(front, "sFlowFlowSamples"), 65)
 
 
@@ -221,7 +267,7 @@ def samples_of(data):
     offset, samples = 28, []
     while offset < len(data):
         tag, length = struct.unpack_from(">II", data, offset)
-        samples.append((tag, data[offset + 8:offset + 8 + length]))
+        samples.append((tag, data[offset + 8 : offset + 8 + length]))
         offset += 8 + length
     assert len(samples) == struct.unpack_from(">I", data, 24)[0]
     return samples
@@ -230,12 +276,25 @@ def samples_of(data):
 def check_tenants(server, port):
     agent = "192.0.2.1"
     collectors = {name: Collector() for name in ["cidr", "mac", "ifindex", "ifname"]}
-    counters = [counters_sample(7, 0, index, generic_interface(index), port_name(f"swp_{index}")) for index in (1, 2, 3, 9)]
+    counters = [
+        counters_sample(7, 0, index, generic_interface(index), port_name(f"swp_{index}")) for index in (1, 2, 3, 9)
+    ]
     send_udp(port, [datagram(agent, 1, *counters)])
-    put(server, "/topology", {
-        "nodes": {"leaf": {"agent": agent}}, "links": {"up": {"node1": "leaf", "port1": "swp_9", "node2": "spine", "port2": "swp1"}}})
+    put(
+        server,
+        "/topology",
+        {
+            "nodes": {"leaf": {"agent": agent}},
+            "links": {"up": {"node1": "leaf", "port1": "swp_9", "node2": "spine", "port2": "swp1"}},
+        },
+    )
     wait_until("the ports are known", lambda: server.json(f"/metric/{agent}/json").get("9.ifname"))
-    for name, value in [("cidr", "10.1.0.0/24"), ("mac", "02:00:00:AA:00:BB"), ("ifindex", f"{agent}_3"), ("ifname", f"{agent}_swp_2")]:
+    for name, value in [
+        ("cidr", "10.1.0.0/24"),
+        ("mac", "02:00:00:AA:00:BB"),
+        ("ifindex", f"{agent}_3"),
+        ("ifname", f"{agent}_swp_2"),
+    ]:
         tenant(server, name, collectors[name].port, **{name: [value]})
     sequence = iter(range(2, 10_000))
 
@@ -248,26 +307,55 @@ def check_tenants(server, port):
 
     def expanded(sample):
         number, source, rate, pool, drops, into, out, count = struct.unpack_from(">8I", sample, 8)
-        return framed(3, struct.pack(">11I", number, 0, source, rate, pool, drops + 5, 0, into, 0, out, count) + sample[40:])
+        return framed(
+            3, struct.pack(">11I", number, 0, source, rate, pool, drops + 5, 0, into, 0, out, count) + sample[40:]
+        )
 
     dropped = framed(5, struct.pack(">8I", 77, 0, 9, 6, 9, 0, 1, 1) + packet(0, source="10.1.0.9")[40:])
     samples = [
-        packet(100, source="10.1.0.5", ports=(1, 4)), packet(101, ports=(1, 4)), expanded(packet(102, destination="10.1.0.6", ports=(1, 4))),
-        packet(100, source="10.1.0.5", at=9, ports=(9, 4)), packet(103, to="020000AA00BB", ports=(1, 4)), packet(104, ports=(1, 3)),
-        *counters, dropped, framed(1, b"\0" * 8)]
+        packet(100, source="10.1.0.5", ports=(1, 4)),
+        packet(101, ports=(1, 4)),
+        expanded(packet(102, destination="10.1.0.6", ports=(1, 4))),
+        packet(100, source="10.1.0.5", at=9, ports=(9, 4)),
+        packet(103, to="020000AA00BB", ports=(1, 4)),
+        packet(104, ports=(1, 3)),
+        *counters,
+        dropped,
+        framed(1, b"\0" * 8),
+    ]
     send_udp(port, [datagram(agent, next(sequence), *samples)])
     first, second, third = samples_of(collectors["cidr"].wait(1)[0])
     equal("sequence number, source, rate, pool and drops", struct.unpack_from(">5I", first[1]), (1, 1, 1000, 1000, 0))
     equal("likewise when expanded", struct.unpack_from(">6I", second[1]), (2, 0, 1, 1000, 2000, 0))
-    equal("the rest is unchanged", [first[1][20:], second[1][24:], third[1][16:]], [samples[0][28:], samples[2][32:], dropped[24:]])
+    equal(
+        "the rest is unchanged",
+        [first[1][20:], second[1][24:], third[1][16:]],
+        [samples[0][28:], samples[2][32:], dropped[24:]],
+    )
     equal("by MAC address", [body[20:] for _, body in samples_of(collectors["mac"].wait(1)[0])], [samples[4][28:]])
-    equal("by ifIndex", [body[20:] for _, body in samples_of(collectors["ifindex"].wait(1)[0])], [samples[5][28:], counters[2][28:]])
-    wait_equal("samples by tenant", lambda: [server.json("/tenant/json")[name] for name in ("cidr", "mac", "ifindex")], [3, 1, 2])
+    equal(
+        "by ifIndex",
+        [body[20:] for _, body in samples_of(collectors["ifindex"].wait(1)[0])],
+        [samples[5][28:], counters[2][28:]],
+    )
+    wait_equal(
+        "samples by tenant",
+        lambda: [server.json("/tenant/json")[name] for name in ("cidr", "mac", "ifindex")],
+        [3, 1, 2],
+    )
 
     with serving("--sflow-port", "0") as receiver:
         tenant(server, "weir", receiver.sflow, cidr=["10.2.0.0/16"])
-        send_udp(port, [datagram(agent, next(sequence), packet(200 + n, source=f"10.{2 + n % 2}.0.1", ports=(1, 4))) for n in range(40)])
-        wait_equal("the tenant's samples", lambda: receiver.json("/agents/json").get(agent, {}).get("sFlowFlowSamples"), 20)
+        send_udp(
+            port,
+            [
+                datagram(agent, next(sequence), packet(200 + n, source=f"10.{2 + n % 2}.0.1", ports=(1, 4)))
+                for n in range(40)
+            ],
+        )
+        wait_equal(
+            "the tenant's samples", lambda: receiver.json("/agents/json").get(agent, {}).get("sFlowFlowSamples"), 20
+        )
         seen = receiver.json("/agents/json")[agent]
         equal("its collector sees no losses", (seen["sFlowDatagramsLost"], seen["sFlowFlowLostSamples"]), (0, 0))
 
@@ -293,13 +381,20 @@ def test_cluster():
         leader.kill()
         send_udp(int(early.ready["sflow"]), traffic(10, first=2000))
         collector.wait(110)
-        wait_equal("the new leader has the counters", lambda: state(follower, "/forwarding/archive")["datagrams"], 110, seconds=30)
+        wait_equal(
+            "the new leader has the counters",
+            lambda: state(follower, "/forwarding/archive")["datagrams"],
+            110,
+            seconds=30,
+        )
         check_tenants(follower, int(late.ready["sflow"]))
 
 
 def test_script_functions(directory):
     collector, script = Collector(), pathlib.Path(directory, "forward.js")
-    script.write_text(f"for (const name of ['old', 'new']) setForward(name, '127.0.0.1', {collector.port}); clearForward('old');")
+    script.write_text(
+        f"for (const name of ['old', 'new']) setForward(name, '127.0.0.1', {collector.port}); clearForward('old');"
+    )
     with serving("--sflow-port", "0", "--script-file", script) as server:
         wait_equal("the script's definition", lambda: list(server.json("/forwarding/json")), ["new"])
         send_udp(server.sflow, traffic(1))
@@ -309,6 +404,7 @@ def test_script_functions(directory):
 @contextlib.contextmanager
 def archiving(server, port, directory, is_ready, *arguments):
     """Runs a collector until it has read the forwarded traffic."""
+
     def queue():
         lines = [line.split() for line in pathlib.Path("/proc/net/udp").read_text().splitlines()]
         return next(line[4] for line in lines if line[1].endswith(f":{port:04X}"))
@@ -317,7 +413,11 @@ def archiving(server, port, directory, is_ready, *arguments):
         forward(server, "archive", port)
         tenant(server, "acme", port, cidr=["10.1.0.0/24"])
         send_udp(server.sflow, [*traffic(20), datagram("192.0.2.1", 5, packet(5, source="10.1.0.5"))])
-        wait_equal("all is sent", lambda: [state(server, path)["datagrams"] for path in ("/forwarding/archive", "/tenant/acme")], [21, 1])
+        wait_equal(
+            "all is sent",
+            lambda: [state(server, path)["datagrams"] for path in ("/forwarding/archive", "/tenant/acme")],
+            [21, 1],
+        )
         wait_equal("all is read", queue, "00000000:00000000")
         yield
 
@@ -328,7 +428,8 @@ def test_sfacctd(server, directory):
     port, output, configuration = closed_port(), directory / "out.csv", directory / "sfacctd.conf"
     configuration.write_text(
         f"sfacctd_ip: 127.0.0.1\nsfacctd_port: {port}\nsfacctd_renormalize: true\nplugins: print\naggregate: src_host\n"
-        f"print_output: csv\nprint_output_file: {output}\nprint_output_file_append: true\nprint_refresh_time: 1\n")
+        f"print_output: csv\nprint_output_file: {output}\nprint_output_file_append: true\nprint_refresh_time: 1\n"
+    )
 
     def packets():
         totals = collections.Counter()
@@ -350,8 +451,12 @@ def test_sfcapd(server, directory):
     (flows := directory / "flows").mkdir()
     with archiving(server, port, directory, "Startup sfcapd", sfcapd, "-b", "127.0.0.1", "-p", port, "-w", flows):
         pass
-    rows = subprocess.run([nfdump, "-R", flows, "-q", "-N", "-A", "srcip", "-o", "fmt:%sa %pkt"],
-                          capture_output=True, text=True, check=True).stdout
+    rows = subprocess.run(
+        [nfdump, "-R", flows, "-q", "-N", "-A", "srcip", "-o", "fmt:%sa %pkt"],
+        capture_output=True,
+        text=True,
+        check=True,
+    ).stdout
     equal("packets by source", dict(map(str.split, rows.splitlines())), {"198.51.100.1": "20000", "10.1.0.5": "2000"})
 
 
@@ -359,14 +464,35 @@ def test_sfcapd(server, directory):
 def test_cost(directory, sizes):
     """CPU time of the forwarding thread for a replay at full speed, including the kernel's delivery over loopback."""
     generator, count = random.Random(SEED), 30_000
-    sent = [datagram(f"10.0.{n % 4}.{n % 250}", n, framed(99, bytes(1300 - 4 * generator.randrange(sizes)))) for n in range(count)]
-    path, definitions = capture(f"{directory}/in.pcap", [(0, "192.0.2.1", data) for data in sent]), pathlib.Path(directory, "define.json")
+    sent = [
+        datagram(f"10.0.{n % 4}.{n % 250}", n, framed(99, bytes(1300 - 4 * generator.randrange(sizes))))
+        for n in range(count)
+    ]
+    path, definitions = (
+        capture(f"{directory}/in.pcap", [(0, "192.0.2.1", data) for data in sent]),
+        pathlib.Path(directory, "define.json"),
+    )
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as never_read:
         never_read.bind(("127.0.0.1", 0))
-        definitions.write_text(json.dumps({"forwarding": {"slow": {"address": "127.0.0.1", "port": never_read.getsockname()[1]}}}))
-        with serving("--replay", path, "--replay-pace", "fast", "--replay-end", "hold", "--define", definitions) as server:
+        definitions.write_text(
+            json.dumps({"forwarding": {"slow": {"address": "127.0.0.1", "port": never_read.getsockname()[1]}}})
+        )
+        with serving(
+            "--replay", path, "--replay-pace", "fast", "--replay-end", "hold", "--define", definitions
+        ) as server:
             server.wait_line("replayed ", 60)
-            wait_equal("a collector that reads nothing delays nothing", lambda: state(server, "/forwarding/slow")["datagrams"], count)
+            wait_equal(
+                "a collector that reads nothing delays nothing",
+                lambda: state(server, "/forwarding/slow")["datagrams"],
+                count,
+            )
             equal("all were ingested too", server.check_books("forwarding")["sFlowDatagramsReceived"], count)
-            threads = [task for task in pathlib.Path(f"/proc/{server.process.pid}/task").iterdir() if "weir-forward" in (task / "comm").read_text()]
-            figure(f"forwarding_us_per_datagram_{sizes}_sizes", round(int((threads[0] / "schedstat").read_text().split()[0]) / count / 1000, 2))
+            threads = [
+                task
+                for task in pathlib.Path(f"/proc/{server.process.pid}/task").iterdir()
+                if "weir-forward" in (task / "comm").read_text()
+            ]
+            figure(
+                f"forwarding_us_per_datagram_{sizes}_sizes",
+                round(int((threads[0] / "schedstat").read_text().split()[0]) / count / 1000, 2),
+            )

@@ -61,17 +61,27 @@ def switch(name, peer, remote_ports=("Te0/1", "Te0/2")):
     objects = {f"{SYS_NAME}.0": name}
     for port, remote in enumerate(remote_ports, 1):
         objects |= {
-            f"{IF_NAME}.{port}": f"Te0/{port}", f"{IF_DESCR}.{port}": f"Slot 0 Port {port}", f"{IF_ALIAS}.{port}": f"to {peer}",
-            f"{LLDP}.3.7.1.3.{port}": f"Te0/{port}", f"{LLDP}.4.1.1.7.0.{port}.1": remote, f"{LLDP}.4.1.1.9.0.{port}.1": peer}
+            f"{IF_NAME}.{port}": f"Te0/{port}",
+            f"{IF_DESCR}.{port}": f"Slot 0 Port {port}",
+            f"{IF_ALIAS}.{port}": f"to {peer}",
+            f"{LLDP}.3.7.1.3.{port}": f"Te0/{port}",
+            f"{LLDP}.4.1.1.7.0.{port}.1": remote,
+            f"{LLDP}.4.1.1.9.0.{port}.1": peer,
+        }
     return objects
 
 
 def test_one_quirk_costs_no_other_data():
     objects = switch("leaf1", "spine1")
     cases = [
-        ({"bulk": "silence"}, "Te0/1", ""), ({"bulk": "empty"}, "Te0/1", ""), ({"bulk": "tooBig"}, "Te0/1", ""),
-        ({"hangs": IF_ALIAS}, "Te0/1", "ifAlias: no response"), ({"fails": IF_NAME}, "Slot 0 Port 1", "ifName: (genError)"),
-        ({"fails": SYS_NAME}, "Te0/1", "sysName: (genError)"), ({"fails": f"{LLDP}.4.1.1.9"}, "Te0/1", "lldpRemSysName: (genError)")]
+        ({"bulk": "silence"}, "Te0/1", ""),
+        ({"bulk": "empty"}, "Te0/1", ""),
+        ({"bulk": "tooBig"}, "Te0/1", ""),
+        ({"hangs": IF_ALIAS}, "Te0/1", "ifAlias: no response"),
+        ({"fails": IF_NAME}, "Slot 0 Port 1", "ifName: (genError)"),
+        ({"fails": SYS_NAME}, "Te0/1", "sysName: (genError)"),
+        ({"fails": f"{LLDP}.4.1.1.9"}, "Te0/1", "lldpRemSysName: (genError)"),
+    ]
     devices = {f"127.0.0.{number}": Device(objects, **quirk) for number, (quirk, _, _) in enumerate(cases, 2)}
     with agents(PORT, devices), serving("--sflow-port", "0", *SNMP) as server:
         send_udp(server.sflow, [counters(agent, 1, 1) for agent in devices])
@@ -86,19 +96,31 @@ def test_one_quirk_costs_no_other_data():
 
 def test_a_failed_lldp_column_gives_no_false_link():
     """Only lldpLocPortId shows that the leaves' LLDP port 1 is their ifIndex 2, and the reverse."""
+
     def leaf(name, spine_ports):
         return switch(name, "spine1", spine_ports) | {f"{LLDP}.3.7.1.3.1": "Te0/2", f"{LLDP}.3.7.1.3.2": "Te0/1"}
 
     spine = {f"{SYS_NAME}.0": "spine1"} | {f"{IF_NAME}.{port}": f"Te0/{port}" for port in range(1, 5)}
-    devices = {SPINE: Device(spine), LEAF: Device(leaf("leaf1", ("Te0/1", "Te0/2"))),
-               "127.0.0.4": Device(leaf("leaf2", ("Te0/3", "Te0/4")), fails=f"{LLDP}.3.7.1.3")}
+    devices = {
+        SPINE: Device(spine),
+        LEAF: Device(leaf("leaf1", ("Te0/1", "Te0/2"))),
+        "127.0.0.4": Device(leaf("leaf2", ("Te0/3", "Te0/4")), fails=f"{LLDP}.3.7.1.3"),
+    }
     with agents(PORT, devices), serving("--sflow-port", "0", *SNMP) as server:
         samples = [counters_sample(1, 0, index, generic_interface(index)) for index in range(1, 5)]
         send_udp(server.sflow, [datagram(agent, 1, *samples) for agent in devices])
-        wait_equal("all are polled", lambda: {agent: one["state"] for agent, one in server.json("/snmp/ALL/json").items()},
-                   dict(zip(devices, ["ok", "ok", "partial"])), 30)
+        wait_equal(
+            "all are polled",
+            lambda: {agent: one["state"] for agent, one in server.json("/snmp/ALL/json").items()},
+            dict(zip(devices, ["ok", "ok", "partial"])),
+            30,
+        )
         equal("no neighbor at a guessed port", status(server, "127.0.0.4").get("neighbors", []), [])
-        wait_equal("only the links of the complete poll", lambda: links(server), ["leaf1:Te0/1 spine1:Te0/2", "leaf1:Te0/2 spine1:Te0/1"])
+        wait_equal(
+            "only the links of the complete poll",
+            lambda: links(server),
+            ["leaf1:Te0/1 spine1:Te0/2", "leaf1:Te0/2 spine1:Te0/1"],
+        )
 
 
 def test_version_3_agents_are_independent(directory):
@@ -109,10 +131,28 @@ def test_version_3_agents_are_independent(directory):
         for agent, boots in clones.items():
             (file := directory / f"{agent}.conf").write_text(
                 f"engineID clone\noldEngineID 0x80001f8804636c6f6e65\nengineBoots {boots}\n"
-                "createUser a SHA authpass1 AES-256-C privpass1\nrouser a priv\n")
-            arguments = ["-f", "-C", "-c", file, "-Lo", "-I", "system_mib,ifTable,ifXTable,vacm_conf,usmConf,snmpEngine", f"udp:{agent}:{PORT}"]
-            stack.enter_context(agent_program(
-                "snmpd", arguments, directory / f"{agent}.log", "NET-SNMP version", MIBS="", SNMP_PERSISTENT_DIR=str(directory / agent)))
+                "createUser a SHA authpass1 AES-256-C privpass1\nrouser a priv\n"
+            )
+            arguments = [
+                "-f",
+                "-C",
+                "-c",
+                file,
+                "-Lo",
+                "-I",
+                "system_mib,ifTable,ifXTable,vacm_conf,usmConf,snmpEngine",
+                f"udp:{agent}:{PORT}",
+            ]
+            stack.enter_context(
+                agent_program(
+                    "snmpd",
+                    arguments,
+                    directory / f"{agent}.log",
+                    "NET-SNMP version",
+                    MIBS="",
+                    SNMP_PERSISTENT_DIR=str(directory / agent),
+                )
+            )
         server, requests = stack.enter_context(serving("--sflow-port", "0", *SNMP, *options)), Silent(silent).requests
         send_udp(server.sflow, [counters(agent, 1, 1) for agent in silent])
         wait_until("all silent agents are polled at once", lambda: min(requests.values()), 20)
@@ -130,18 +170,34 @@ def test_recabling_and_another_snmp_address():
     def poll(port_status):
         """Polls that follow each other closely are ignored, so the tests repeat them."""
         sequence = next(sequences)
-        samples = [counters_sample(sequence, 0, index, generic_interface(index, status=port_status)) for index in (1, 2)]
+        samples = [
+            counters_sample(sequence, 0, index, generic_interface(index, status=port_status)) for index in (1, 2)
+        ]
         send_udp(server.sflow, [datagram(agent, sequence, *samples) for agent in ("198.51.100.2", SPINE)])
 
-    with agents(PORT, devices), serving("--sflow-port", "0", *SNMP, "--snmp-address", "198.51.100.2=127.0.2.2") as server:
+    with (
+        agents(PORT, devices),
+        serving("--sflow-port", "0", *SNMP, "--snmp-address", "198.51.100.2=127.0.2.2") as server,
+    ):
         poll(3)
         wait_equal("the links", lambda: links(server), ["spine1:Te0/1 leaf1:Te0/1", "spine1:Te0/2 leaf1:Te0/2"])
         equal("the address", status(server, "198.51.100.2")["address"], "127.0.2.2")
-        wait_equal("they are unplugged", lambda: poll(1) or {
-            end["status"] for link in server.json("/fabric/links/json").values() for end in link["ends"]}, {"down"})
+        wait_equal(
+            "they are unplugged",
+            lambda: (
+                poll(1)
+                or {end["status"] for link in server.json("/fabric/links/json").values() for end in link["ends"]}
+            ),
+            {"down"},
+        )
         devices["127.0.2.2"].load(switch("leaf1", "spine1", ("Te0/2", "Te0/1")))
         devices[SPINE].load(switch("spine1", "leaf1", ("Te0/2", "Te0/1")))
-        wait_equal("the swapped cables", lambda: poll(3) or links(server), ["spine1:Te0/1 leaf1:Te0/2", "spine1:Te0/2 leaf1:Te0/1"], 20)
+        wait_equal(
+            "the swapped cables",
+            lambda: poll(3) or links(server),
+            ["spine1:Te0/1 leaf1:Te0/2", "spine1:Te0/2 leaf1:Te0/1"],
+            20,
+        )
 
 
 def test_a_topology_may_use_any_name():
@@ -149,9 +205,14 @@ def test_a_topology_may_use_any_name():
     devices = {LEAF: Device(switch("leaf1", "spine1")), SPINE: Device(switch("spine1", "leaf1"))}
     with agents(PORT, devices), clustered(workers=1, options=SNMP) as cluster:
         server, port = cluster.front, int(cluster.add_ingest("ingest-1", "--sflow-port", "0").ready["sflow"])
-        samples = [counters_sample(1, 0, index, generic_interface(index), port_name(f"Ethernet{4 * index}")) for index in (1, 2, 3)]
+        samples = [
+            counters_sample(1, 0, index, generic_interface(index), port_name(f"Ethernet{4 * index}"))
+            for index in (1, 2, 3)
+        ]
         send_udp(port, [datagram(agent, 1, *samples) for agent in devices])
-        wait_equal("discovery", lambda: links(server), ["leaf1:Ethernet4 spine1:Ethernet4", "leaf1:Ethernet8 spine1:Ethernet8"])
+        wait_equal(
+            "discovery", lambda: links(server), ["leaf1:Ethernet4 spine1:Ethernet4", "leaf1:Ethernet8 spine1:Ethernet8"]
+        )
         rows = "node1,port1,node2,port2\nleaf1,Slot 0 Port 1,spine1,TenGigabitEthernet0/1\nleaf1,Te0/2,spine1,eth8\n"
         equal("no warning", import_topology(server, rows), [])
         wait_equal("the links are up", lambda: link_states(server), ["up", "up"])
@@ -161,24 +222,52 @@ def test_a_topology_may_use_any_name():
         send_udp(port, [datagram(LEAF, 2, packet(1, ports=(1, 2)))])
         expected = ["leaf1-spine1,Ethernet4"]
         wait_equal("live flows", lambda: [flow["key"] for flow in server.json("/activeflows/ALL/links/json")], expected)
-        wait_equal("the history", lambda: [flow["key"] for flow in server.json(f"/history/flows/ALL/json?keys={keys}")["flows"]], expected)
+        wait_equal(
+            "the history",
+            lambda: [flow["key"] for flow in server.json(f"/history/flows/ALL/json?keys={keys}")["flows"]],
+            expected,
+        )
 
         warnings = import_topology(server, rows + "leaf1,swp3,spine1,Ethernet12\nleaf1,Ethernet12,unknown,swp1")
-        check("a name that matches no port", len(warnings) == 1 and "swp3" in warnings[0] and "Ethernet4" in warnings[0], warnings)
+        check(
+            "a name that matches no port",
+            len(warnings) == 1 and "swp3" in warnings[0] and "Ethernet4" in warnings[0],
+            warnings,
+        )
         report = doctor(server)
-        check("weir doctor reports it", "1 port that no interface matches: leaf1 swp3" in report and "No problems" not in report, report)
+        check(
+            "weir doctor reports it",
+            "1 port that no interface matches: leaf1 swp3" in report and "No problems" not in report,
+            report,
+        )
 
 
-@pytest.mark.parametrize(("name", "ports", "inventory"), [
-    ("sonic", ["Ethernet0", "Ethernet4"], None), ("junos", ["et-0/0/0", "et-0/0/1"], None),
-    ("plain", ["Ethernet1", "Ethernet2"], "lab.clab.yml"), ("abbreviated", ["Te1/0/1", "Te1/0/2"], "abbreviated.csv")])
+@pytest.mark.parametrize(
+    ("name", "ports", "inventory"),
+    [
+        ("sonic", ["Ethernet0", "Ethernet4"], None),
+        ("junos", ["et-0/0/0", "et-0/0/1"], None),
+        ("plain", ["Ethernet1", "Ethernet2"], "lab.clab.yml"),
+        ("abbreviated", ["Te1/0/1", "Te1/0/2"], "abbreviated.csv"),
+    ],
+)
 def test_recorded_devices(name, ports, inventory):
     folder = input_file("devices")
-    devices = {f"127.0.4.{number}": Device(read_snmprec(folder / f"{name}.{node}.snmprec")) for number, node in [(1, "leaf1"), (2, "spine1")]}
-    with agents(PORT, devices), serving("--replay", folder / f"{name}.pcap", "--replay-pace", "fast", "--replay-end", "hold", *SNMP) as server:
+    devices = {
+        f"127.0.4.{number}": Device(read_snmprec(folder / f"{name}.{node}.snmprec"))
+        for number, node in [(1, "leaf1"), (2, "spine1")]
+    }
+    with (
+        agents(PORT, devices),
+        serving("--replay", folder / f"{name}.pcap", "--replay-pace", "fast", "--replay-end", "hold", *SNMP) as server,
+    ):
         wait_equal("discovery", lambda: links(server), [f"leaf1:{port} spine1:{port}" for port in ports])
         if inventory:
-            wait_equal("both are polled", lambda: [one["state"] for one in server.json("/snmp/ALL/json").values()], ["ok", "ok"])
+            wait_equal(
+                "both are polled",
+                lambda: [one["state"] for one in server.json("/snmp/ALL/json").values()],
+                ["ok", "ok"],
+            )
             wait_equal("both are named", lambda: len(names(server)), 4)
             equal("no warning", import_topology(server, (folder / inventory).read_text()), [])
             wait_equal("the links are up", lambda: link_states(server), ["up", "up"])

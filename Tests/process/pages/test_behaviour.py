@@ -49,7 +49,9 @@ FILTERS = {
 @pytest.fixture
 def outage(browser, directory):
     """A console on a fabric in which a link was down from 60 to 180 s, and has been repaired."""
-    [truth] = simulate_faults(directory / "fabric.pcap", "--fault", "link-down:duration=120", "--duration", 300, "--rate", 4000, "--roce")
+    [truth] = simulate_faults(
+        directory / "fabric.pcap", "--fault", "link-down:duration=120", "--duration", 300, "--rate", 4000, "--roce"
+    )
     with serving(*replay(directory / "fabric.pcap")) as server:
         server.wait_line("replayed ", 100)
         yield Console(browser.page(), f"http://127.0.0.1:{server.http}/"), server, truth
@@ -59,16 +61,27 @@ def test_filters_and_search(outage):
     console, server, _ = outage
     console.open()
     for text, expected in FILTERS.items():
-        expanded = console.page.value(f"import('./data/flow-language.js').then(module => module.expandFilter({json.dumps(text)}))")
+        expanded = console.page.value(
+            f"import('./data/flow-language.js').then(module => module.expandFilter({json.dumps(text)}))"
+        )
         equal(f"filter {text}", expanded, expected or text)
-        equal("the server accepts it", server.ask("/flow/f/json", "PUT", body=json.dumps({"value": "bytes", "filter": expanded})).status, 204)
+        equal(
+            "the server accepts it",
+            server.ask("/flow/f/json", "PUT", body=json.dumps({"value": "bytes", "filter": expanded})).status,
+            204,
+        )
     for text, page, selector, expected in [
-        ("LEAF2", "switch.html", "#title", "leaf2"), ("10.0.1.3", "switch.html", "#title", "leaf3"),
-        ("leaf1 swp49", "port.html", "#title", "leaf1 swp49"), ("spine2:SWP3", "port.html", "#title", "spine2 swp3"),
-        ("host1", "host.html", "#locations", "leaf1 swp1"), ("0200.0000.0101", "host.html", "#locations", "leaf1 swp1"),
-        ("fd00:1:1::1", "host.html", "#locations", "leaf1 swp1"), ("10.1.1.0/24", "flows.html", "#flows", "10.1.1.1"),
+        ("LEAF2", "switch.html", "#title", "leaf2"),
+        ("10.0.1.3", "switch.html", "#title", "leaf3"),
+        ("leaf1 swp49", "port.html", "#title", "leaf1 swp49"),
+        ("spine2:SWP3", "port.html", "#title", "spine2 swp3"),
+        ("host1", "host.html", "#locations", "leaf1 swp1"),
+        ("0200.0000.0101", "host.html", "#locations", "leaf1 swp1"),
+        ("fd00:1:1::1", "host.html", "#locations", "leaf1 swp1"),
+        ("10.1.1.0/24", "flows.html", "#flows", "10.1.1.1"),
         ("10.1.1.1 -> 10.1.0.0/16", "path.html", "#hops", "leaf1 swp1"),
-        ("https", "flows.html", "#flows tbody tr:first-child", "443 https"), ("vlan 101", "flows.html", "#flows tbody tr:first-child", "host"),
+        ("https", "flows.html", "#flows tbody tr:first-child", "443 https"),
+        ("vlan 101", "flows.html", "#flows tbody tr:first-child", "host"),
     ]:
         console.search(text, leads_to=page)
         check(f"search for {text}", expected in console.text(selector), console.text(selector))
@@ -88,23 +101,41 @@ def test_time_range(outage):
     console.wait_text("#problems", "No problems found", "48 ports")
     outages = [row for row in console.rows("#incidents") if "down" in row[1]]
     check("the outage is listed once", len(outages) == 1 and any(end in outages[0][1] for end in ends), outages)
-    check("the time before the capture is a gap", "Nothing was recorded for 10 min" in console.text("#talkers"), console.text("#talkers"))
+    check(
+        "the time before the capture is a gap",
+        "Nothing was recorded for 10 min" in console.text("#talkers"),
+        console.text("#talkers"),
+    )
 
     console.open(f"index.html?from={begin + 30_000}&to={begin + 90_000}")
-    equal("with the same severity, start and duration in a range within it", [row for row in console.rows("#incidents") if "down" in row[1]], outages)
+    equal(
+        "with the same severity, start and duration in a range within it",
+        [row for row in console.rows("#incidents") if "down" in row[1]],
+        outages,
+    )
     console.click("nav a", "Fabric", leads_to="topology.html")
     first = console.rows("#links")[0]
-    check("another page retains the range, and shows the state of that time", port in first and first[2] == "down", first)
+    check(
+        "another page retains the range, and shows the state of that time", port in first and first[2] == "down", first
+    )
     console.click("button", "−", leads_to="")
     equal("zooming out", [int(console.parameter(name)) - begin for name in ("from", "to")], [0, 120_000])
     console.click("button", "1 h", leads_to="")
-    equal("a live range", (console.parameter("from"), console.parameter("to"), {row[2] for row in console.rows("#links")}), ("-1h", None, {"up"}))
+    equal(
+        "a live range",
+        (console.parameter("from"), console.parameter("to"), {row[2] for row in console.rows("#links")}),
+        ("-1h", None, {"up"}),
+    )
     console.page.value("history.back()")
     console.wait_text("#links tbody tr", port, "down")
     console.click("#range")
     console.page.value("(field => { field.value = '2023-11-14T22:13:20'; })(document.querySelector('dialog input'))")
     console.click("dialog button", "Apply", leads_to="")
-    equal("a typed range, in local time", int(console.parameter("from")), console.page.value("new Date('2023-11-14T22:13:20').getTime()"))
+    equal(
+        "a typed range, in local time",
+        int(console.parameter("from")),
+        console.page.value("new Date('2023-11-14T22:13:20').getTime()"),
+    )
     for query in ["from=x&to=y", "from=9&to=1", "from=-0s", "from=-99999999999w", f"from=1&to={10**30}"]:
         console.open(f"index.html?{query}")
         equal(f"{query}: no errors in the browser", console.page.console, [])
@@ -112,12 +143,20 @@ def test_time_range(outage):
 
 def test_released_urls(outage):
     console, server, _ = outage
-    server.ask("/flow/pairs/json", "PUT", body='{"keys":"ipsource,ipdestination","value":"bytes","filter":"ipsource=10.1.1.1"}')
-    server.ask("/topology/json", "PUT", body='{"links":{"L1":{"node1":"leaf1","port1":"swp49","node2":"spine1","port2":"swp1"}}}')
+    server.ask(
+        "/flow/pairs/json", "PUT", body='{"keys":"ipsource,ipdestination","value":"bytes","filter":"ipsource=10.1.1.1"}'
+    )
+    server.ask(
+        "/topology/json",
+        "PUT",
+        body='{"links":{"L1":{"node1":"leaf1","port1":"swp49","node2":"spine1","port2":"swp1"}}}',
+    )
     port_flows = "keys=or:ipsource:ip6source,or:ipdestination:ip6destination&agents=10.0.1.1&filter=inputifindex%3D1|outputifindex%3D1"
     for path, selector, texts in [
-        ("agents.html?agent=leaf1", "#ports", ["swp49"]), ("agents.html?find=spine&sort=1&down=y", "#agents tbody tr:first-child", ["spine2"]),
-        ("topology.html?link=L1", "#status", ["Neighbor"]), ("flows.html?name=pairs&window=60", "main", ["pairs", "10.1.1.1"]),
+        ("agents.html?agent=leaf1", "#ports", ["swp49"]),
+        ("agents.html?find=spine&sort=1&down=y", "#agents tbody tr:first-child", ["spine2"]),
+        ("topology.html?link=L1", "#status", ["Neighbor"]),
+        ("flows.html?name=pairs&window=60", "main", ["pairs", "10.1.1.1"]),
         (f"flows.html?{port_flows}", "#results", ["leaf1 swp1", "10.1.1.1"]),
         ("metrics.html?metric=1.ifinoctets&statistic=max&agents=10.0.1.1", "#rows", ["leaf1 swp1"]),
     ]:
@@ -143,27 +182,54 @@ def test_table(browser, server, directory):
     for order in ["edcba", "cabde", "abdec", "xycz", "ab"]:
         page.value(f"show([...'{order}'].map(name => [name, Math.random()]))")
         equal(f"{order}: the focus stays", page.value("document.activeElement.textContent"), "c")
-        equal(f"{order}: the order", "".join(row[0] for row in console.rows("#test")), order if "c" in order else order + "c")
+        equal(
+            f"{order}: the order",
+            "".join(row[0] for row in console.rows("#test")),
+            order if "c" in order else order + "c",
+        )
     texts = ["=1+1", " @x", "-2", 'a,"b"\nc', "Zürich"]
     page.value(f"show({json.dumps([[text, value] for text, value in zip(texts, [1234567.5, -1, 0, None, 2])])})")
-    equal("CSV has no formulas, and numbers in full", [list(row.values()) for row in console.download("#test", directory)],
-          [["'=1+1", "1234567.5"], ["' @x", "-1"], ["'-2", "0"], ['a,"b"\nc', ""], ["Zürich", "2"]])
+    equal(
+        "CSV has no formulas, and numbers in full",
+        [list(row.values()) for row in console.download("#test", directory)],
+        [["'=1+1", "1234567.5"], ["' @x", "-1"], ["'-2", "0"], ['a,"b"\nc', ""], ["Zürich", "2"]],
+    )
 
 
 def test_without_the_history(browser):
     with serving("--demo", "--history-memory", "0") as server:
         console = Console(browser.page(), f"http://127.0.0.1:{server.http}/")
-        for path, selector in [("index.html", "#talkers"), ("port.html?agent=10.0.1.1&ifindex=1", "#in-flows"), ("flows.html", "#flows")]:
+        for path, selector in [
+            ("index.html", "#talkers"),
+            ("port.html?agent=10.0.1.1&ifindex=1", "#in-flows"),
+            ("flows.html", "#flows"),
+        ]:
             console.open(path)
             console.wait_text(selector, "10.1.1.1", "The history is disabled")
             is_total = "port.html" not in path
-            equal(f"{path}: totals are lower bounds", [text in console.text(selector) for text in ("≥", "busiest port")], [is_total] * 2)
-            equal(f"{path}: the browser reports only that", [line for line in console.page.console if "404" not in line], [])
-        for path in ["host.html?address=10.1.1.1", "path.html?source=10.1.1.1", "drops.html", "metrics.html", "switch.html?agent=leaf1", "health.html"]:
+            equal(
+                f"{path}: totals are lower bounds",
+                [text in console.text(selector) for text in ("≥", "busiest port")],
+                [is_total] * 2,
+            )
+            equal(
+                f"{path}: the browser reports only that",
+                [line for line in console.page.console if "404" not in line],
+                [],
+            )
+        for path in [
+            "host.html?address=10.1.1.1",
+            "path.html?source=10.1.1.1",
+            "drops.html",
+            "metrics.html",
+            "switch.html?agent=leaf1",
+            "health.html",
+        ]:
             console.open(path)
             equal(f"{path}: no failure", console.text(".failure").strip(), "")
             equal(f"{path}: no exception", [line for line in console.page.console if "404" not in line], [])
-        # A request that is under way when its page is left creates a definition that only expires. A paused page sends none.
+        # A request that is under way when its page is left creates a definition that only expires. A paused page sends
+        # none.
         console.open("flows.html?keys=vlan")
         console.click("#pause", leads_to="")
 
@@ -189,7 +255,14 @@ def test_an_alert_fires_and_is_audited(browser):
             sequence = next(sequences)
             port = counters_sample(sequence, 0, 2, generic_interface(2, out_octets=sequence * 10**9), port_name("swp2"))
             packet = packet_sample(sequence, socket.inet_aton("10.0.0.1"), socket.inet_aton("10.0.0.2"))
-            send_udp(server.sflow, [datagram("192.0.2.1", sequence, counters_sample(sequence, 2, 1, host_description("leaf7")), port, packet)])
+            send_udp(
+                server.sflow,
+                [
+                    datagram(
+                        "192.0.2.1", sequence, counters_sample(sequence, 2, 1, host_description("leaf7")), port, packet
+                    )
+                ],
+            )
             console.page.pump(1)
             return receiver.received.get("slack")
 
@@ -202,8 +275,11 @@ def test_an_alert_fires_and_is_audited(browser):
         console.click("#thresholds button", "ifoututilization-80")
         console.page.type("#define [name=value]", "85")
         console.click("#define button.main")
-        wait_equal("editing a threshold retains its destination",
-                   lambda: [server.json("/threshold/ifoututilization-80/json").get(name) for name in ("value", "notify")], [85, ["slack"]])
+        wait_equal(
+            "editing a threshold retains its destination",
+            lambda: [server.json("/threshold/ifoututilization-80/json").get(name) for name in ("value", "notify")],
+            [85, ["slack"]],
+        )
         console.click("nav a", "System", leads_to="health.html")
         console.click("nav a", "Audit log", leads_to="audit.html")
         console.wait_text("#entries tbody tr", "PUT /threshold/ifoututilization-80/json", '"value":80', '"value":85')

@@ -34,7 +34,12 @@ def test_busiest_port(capture, browser, directory):
         inspect("port")
         sampled = sum(float(flow["Mean (bit/s)"]) for flow in console.download(f"#{direction}-flows", directory))
         metric = f"{console.parameter('agent')}/{console.parameter('ifindex')}.if{direction}octets"
-        counted = 8 * server.json(f"/history/metric/{metric}/json?from={history['from']}&to={history['to']}")["series"][0]["mean"]
+        counted = (
+            8
+            * server.json(f"/history/metric/{metric}/json?from={history['from']}&to={history['to']}")["series"][0][
+                "mean"
+            ]
+        )
         check("its flows add up to its counters", 0.7 < sampled / counted < 1.3, (sampled, counted))
         console.click("#title a", leads_to="switch.html")
         inspect("switch")
@@ -47,10 +52,15 @@ def test_busiest_port(capture, browser, directory):
 
 @pytest.mark.parametrize(("capture", "port"), [("bond.pcap", "bond0"), ("ovs.pcap", "s1-eth1")])
 def test_samples_that_name_another_port(capture, port, browser, directory):
-    """The samples of a bond name its members, and those of Open vSwitch its bridge. One flow of 8.4 Mbit/s crosses each."""
+    """The samples of a bond name its members, and those of Open vSwitch its bridge. One flow of 8.4 Mbit/s crosses
+    each."""
     with replayed(input_file(f"field/{capture}")) as server:
         console = Console(browser.page(), f"http://127.0.0.1:{server.http}/")
         console.open()
         console.search(port, leads_to="port.html")
         [flow] = console.download("#in-flows" if console.rows("#in-flows") else "#out-flows", directory)
-        check("the port has the flow once", flow["source"] == "198.51.100.1" and 7.5e6 < float(flow["Mean (bit/s)"]) < 9.3e6, flow)
+        check(
+            "the port has the flow once",
+            flow["source"] == "198.51.100.1" and 7.5e6 < float(flow["Mean (bit/s)"]) < 9.3e6,
+            flow,
+        )

@@ -1,5 +1,5 @@
-"""From "something is wrong" to the cause. Each job starts at the first page, takes at most three clicks, and must name the fault that
-the simulator has planted."""
+"""From "something is wrong" to the cause. Each job starts at the first page, takes at most three clicks, and must name
+the fault that the simulator has planted."""
 
 import json
 import re
@@ -42,17 +42,36 @@ def what_happened(console, down, silent):
     console.wait_text("#entries tbody tr", "Changed notification noc")
     done(console, "What happened last night")
     console.click(".chart-tools a", "Alert on this", leads_to="alerts.html")
-    equal("the fabric's total suggests no threshold for one port", console.page.value("document.querySelector('[name=value]').value"), "")
+    equal(
+        "the fabric's total suggests no threshold for one port",
+        console.page.value("document.querySelector('[name=value]').value"),
+        "",
+    )
     console.open(f"link.html?agent={silent['agent']}&ifindex=1&from={int(silent['begin']) - 60_000}&to={silent['end']}")
-    equal("a port of a silent switch was not simply up", (console.rows("#status-table")[0][1], console.text("#verdict .good")), ("partly unknown", ""))
+    equal(
+        "a port of a silent switch was not simply up",
+        (console.rows("#status-table")[0][1], console.text("#verdict .good")),
+        ("partly unknown", ""),
+    )
     console.open("timeline.html")
     console.search(down.port, leads_to="port.html")
-    check("the repaired port mentions its outage", "was down" in console.text("#figures") and down.port in console.text("#incidents"), console.text("main"))
-    console.page.wait("which each chart marks", "[...document.querySelectorAll('canvas')].every(chart => /marked: .* is down/.test(chart.ariaLabel))")
+    check(
+        "the repaired port mentions its outage",
+        "was down" in console.text("#figures") and down.port in console.text("#incidents"),
+        console.text("main"),
+    )
+    console.page.wait(
+        "which each chart marks",
+        "[...document.querySelectorAll('canvas')].every(chart => /marked: .* is down/.test(chart.ariaLabel))",
+    )
     console.click("#incidents a", "is down", leads_to="incident.html")
     console.click("#symptoms a", "is down", leads_to="link.html")
     console.wait_text("#verdict", "was down", "no problem now")
-    equal("only one member was down", {row[0] for row in console.rows("#status-table") if row[1] != "up"}, {down.port, down.peer})
+    equal(
+        "only one member was down",
+        {row[0] for row in console.rows("#status-table") if row[1] != "up"},
+        {down.port, down.peer},
+    )
 
 
 def what_caused_the_spike(console, spike):
@@ -60,8 +79,17 @@ def what_caused_the_spike(console, spike):
     # The chart has 15 minutes, and its axis takes the first 5 % of the width.
     console.drag("#chart canvas", 0.58, 0.655)
     console.wait_text("#explanation strong", "rose", spike.host, "5201 iperf")
-    check("the conversations", all(any(f"{source} " in row[0] and destination in row[0] and row[1].startswith("+") for row in console.rows("#changed-conversations"))
-                                   for source, destination in spike.pairs), console.rows("#changed-conversations"))
+    check(
+        "the conversations",
+        all(
+            any(
+                f"{source} " in row[0] and destination in row[0] and row[1].startswith("+")
+                for row in console.rows("#changed-conversations")
+            )
+            for source, destination in spike.pairs
+        ),
+        console.rows("#changed-conversations"),
+    )
     equal("the port", console.rows("#changed-outputPorts")[0][0], spike.port)
     done(console, "What caused this spike")
     console.click("#pause", leads_to="")
@@ -75,8 +103,14 @@ def who_is_affected(console, full):
     console.wait_text("#symptoms tbody tr", "cause", full.port)
     equal("the affected traffic", set(pairs(console, "#flows")[:3]), set(full.pairs))
     ticket = copied(console, "Copy for ticket")
-    check("the ticket has the cause, the traffic and a link",
-          all(text in ticket for text in (full.port, f"{full.host_address} ({full.host})", f"incident.html?id={console.parameter('id')}")), ticket)
+    check(
+        "the ticket has the cause, the traffic and a link",
+        all(
+            text in ticket
+            for text in (full.port, f"{full.host_address} ({full.host})", f"incident.html?id={console.parameter('id')}")
+        ),
+        ticket,
+    )
     done(console, "What is wrong, and who is affected")
     console.page.look(390)
     equal("the page fits a phone", console.page.value("document.documentElement.scrollWidth"), 390)
@@ -88,12 +122,16 @@ def is_it_the_network(console, spike):
     console.open()
     console.search(f"{source} to {spike.host}", leads_to="path.html")
     console.wait_text("#forward", spike.port, "Filled by", *(sender for sender, _ in spike.pairs))
-    widths = console.page.value("[...document.querySelectorAll('path.link.lit')].map(line => parseFloat(getComputedStyle(line).strokeWidth))")
+    widths = console.page.value(
+        "[...document.querySelectorAll('path.link.lit')].map(line => parseFloat(getComputedStyle(line).strokeWidth))"
+    )
     check("the width of a link shows its rate", max(widths) > 4 * min(widths), widths)
     done(console, "Is it the network")
     console.open(f"path.html?source={destination}&destination={source}")
     console.wait_text("#return", spike.port)
-    console.open(f"path.html?source=host1&destination=10.1.0.0/16&from={spike.begin - 50_000}&to={spike.begin - 20_000}")
+    console.open(
+        f"path.html?source=host1&destination=10.1.0.0/16&from={spike.begin - 50_000}&to={spike.begin - 20_000}"
+    )
     console.wait_text("#forward .good", "No loss or congestion found")
 
 
@@ -104,7 +142,11 @@ def is_this_cable_bad(console, dark, lane):
     equal("the dark lane is first", console.rows("#lanes")[0][:3], [dark.port, lane, "\N{MINUS SIGN}30.0 dBm, low"])
     members = {row[0] for row in console.rows("#ports")}
     check("both ends with their members", len(members) == 4 and {dark.port, dark.peer} <= members, members)
-    check("the LAG is named by them", dark.port.split()[1] in console.text("#title") and "10000" not in console.text("#title"), console.text("#title"))
+    check(
+        "the LAG is named by them",
+        dark.port.split()[1] in console.text("#title") and "10000" not in console.text("#title"),
+        console.text("#title"),
+    )
     done(console, "Is this cable bad")
 
 
@@ -124,20 +166,33 @@ def names_and_filters(console, directory):
     console.page.look(390)
     console.open("flows.html?filter=ip6")
     check("IPv6 is in lower case", "fd00:" in console.text("#flows") and "FD00" not in console.text("main"))
-    check("a phone shows the rates", console.page.value("document.querySelector('#flows td.bar').getBoundingClientRect().right") <= 390)
+    check(
+        "a phone shows the rates",
+        console.page.value("document.querySelector('#flows td.bar').getBoundingClientRect().right") <= 390,
+    )
     console.page.look(1280)
-    for text, message in [("tcp port 443 and hots1", "'hots1' in the filter is not a known name"), ("host1 and ipsorce=1", "'ipsorce=1' in the filter: unknown flow key")]:
+    for text, message in [
+        ("tcp port 443 and hots1", "'hots1' in the filter is not a known name"),
+        ("host1 and ipsorce=1", "'ipsorce=1' in the filter: unknown flow key"),
+    ]:
         console.page.type("[name=filter]", text)
         console.page.press("Enter", 13)
         console.wait_text("#results .failure", message)
-        check("the error is below the form", console.page.value("document.querySelector('#results .failure').offsetTop") < 400)
+        check(
+            "the error is below the form",
+            console.page.value("document.querySelector('#results .failure').offsetTop") < 400,
+        )
 
 
 def workloads(console, server, spike):
     address = spike.pairs[0][0]
     put(server, "/workload/backup/json", addresses=[address], start=spike.begin - 80_000, end=spike.end)
     put(server, "/workload/web/json", addresses=[address], start=spike.end)
-    for start, end, expected in [(spike.begin, spike.end, "backup"), (spike.end, spike.end + 200_000, "web"), (spike.begin, spike.end + 9_000, "backup, then web")]:
+    for start, end, expected in [
+        (spike.begin, spike.end, "backup"),
+        (spike.end, spike.end + 200_000, "web"),
+        (spike.begin, spike.end + 9_000, "backup, then web"),
+    ]:
         console.open(f"flows.html?keys=source&filter=src+{address}&from={start}&to={end}")
         equal("the owner at that time", console.text("#flows .host-name").split(" · ")[-1], expected)
     console.search("backu", leads_to="flows.html")
@@ -156,12 +211,18 @@ def shared_view(console, browser, server):
     colleague.open()
     colleague.click("#saved-views")
     colleague.click("dialog a", "services", leads_to="flows.html")
-    equal("a colleague gets the same", [colleague.parameter(name) for name in ("keys", "filter", "from")], ["service", "host1", "-1h"])
+    equal(
+        "a colleague gets the same",
+        [colleague.parameter(name) for name in ("keys", "filter", "from")],
+        ["service", "host1", "-1h"],
+    )
 
 
 def test_causes(browser, directory):
     path = directory / "fabric.pcap"
-    dark, full, down, silent, spike = simulate_faults(path, "--fault", FAULTS, "--duration", SECONDS, "--rate", 4000, "--optics", "--lag", 2)
+    dark, full, down, silent, spike = simulate_faults(
+        path, "--fault", FAULTS, "--duration", SECONDS, "--rate", 4000, "--optics", "--lag", 2
+    )
     with serving(*replay(path), **QUIET) as server, hooks() as receiver:
         server.wait_line("replayed ", 200)
         put(server, "/notification/noc/json", url=receiver.url("noc"))
@@ -178,18 +239,30 @@ def test_causes(browser, directory):
 
 
 def test_silent_switch_and_readers(browser, directory):
-    [silent] = simulate_faults(directory / "fabric.pcap", "--fault", "switch-silent:start=60", "--duration", 116, "--rate", 8000)
+    [silent] = simulate_faults(
+        directory / "fabric.pcap", "--fault", "switch-silent:start=60", "--duration", 116, "--rate", 8000
+    )
     add_token(directory / "users", "tool", "admin")
     with serving(*replay(directory / "fabric.pcap"), "--users-file", directory / "users", "--anonymous-read") as server:
         server.wait_line("replayed ", 100)
         console = console_of(browser, server)
         console.open(f"switch.html?agent={silent['node']}")
         equal("its ports are unknown", {tuple(row[1:4]) for row in console.rows("#ports")}, {("unknown", "–", "–")})
-        console.page.wait("its chart ends in a gap", "document.querySelector('#chart canvas').ariaLabel.includes('latest: –')")
-        check("a reader is offered no changes", not re.search("Acknowledge|Alert on this", console.text("main")), console.text("main"))
+        console.page.wait(
+            "its chart ends in a gap", "document.querySelector('#chart canvas').ariaLabel.includes('latest: –')"
+        )
+        check(
+            "a reader is offered no changes",
+            not re.search("Acknowledge|Alert on this", console.text("main")),
+            console.text("main"),
+        )
         console.open("alerts.html")
         console.wait_text("#create", "require the role write")
-        equal("and cannot fill in the form", console.page.value("document.querySelectorAll('#create :is(input, select, button):enabled').length"), 0)
+        equal(
+            "and cannot fill in the form",
+            console.page.value("document.querySelectorAll('#create :is(input, select, button):enabled').length"),
+            0,
+        )
 
 
 def test_why_is_nothing_arriving(browser):
@@ -202,7 +275,10 @@ def test_why_is_nothing_arriving(browser):
         console.wait_text("#diagnosis", "--sflow-allow")
         equal("the rejected source", console.rows("#rejected"), [["127.0.0.1", "10.9.0.7", "source not allowed", "1"]])
         console.click("#platforms button", "Junos")
-        check("the commands have the real address and port", f"collector 127.0.0.1 udp-port {server.sflow}\n" in copied(console, "Copy"))
+        check(
+            "the commands have the real address and port",
+            f"collector 127.0.0.1 udp-port {server.sflow}\n" in copied(console, "Copy"),
+        )
         done(console, "Why is nothing arriving")
 
 
@@ -215,7 +291,11 @@ def create_alert(console, value):
 
 
 def test_alert_on_a_flow_view(browser):
-    with serving(*LOOPBACK, **QUIET) as server, hooks() as receiver, running("simulate", "--target", f"127.0.0.1:{server.sflow}"):
+    with (
+        serving(*LOOPBACK, **QUIET) as server,
+        hooks() as receiver,
+        running("simulate", "--target", f"127.0.0.1:{server.sflow}"),
+    ):
         put(server, "/notification/noc/json", url=receiver.url("noc"))
         console = console_of(browser, server)
         console.open()
@@ -224,10 +304,16 @@ def test_alert_on_a_flow_view(browser):
         create_alert(console, "0.5")
         done(console, "Alert me on this view")
         message = receiver.wait("noc", 1)[0]
-        check("only flows of the view fire", all(one["labels"]["flowKey"].startswith("10.1.1.1,") for one in message["conditions"]), message)
+        check(
+            "only flows of the view fire",
+            all(one["labels"]["flowKey"].startswith("10.1.1.1,") for one in message["conditions"]),
+            message,
+        )
         console.open(message["url"].split("/html/")[1])
         console.wait_text("#notifications tbody tr", "noc", "firing")
-        equal("the incident has the flows of the view", {source for source, _ in pairs(console, "#flows")}, {"10.1.1.1"})
+        equal(
+            "the incident has the flows of the view", {source for source, _ in pairs(console, "#flows")}, {"10.1.1.1"}
+        )
         console.click("#actions button", "Acknowledge")
         console.wait_text("#figures", "acknowledged")
         console.click("#actions button", "Mute")
@@ -245,4 +331,8 @@ def test_alert_on_a_counter_view(browser):
         send_udp(server.sflow, [datagram("10.9.0.8", 1, counters_sample(1, 0, 2, generic_interface(2, 9 * 10**9)))])
         switch.fast = {1, 2}
         check("the port of the view fires", "leaf7 swp2" in json.dumps(receiver.wait("noc", 1)))
-        equal("and no other", {(event["agent"], event["dataSource"]) for event in server.json("/events/json")}, {("10.9.0.7", "2")})
+        equal(
+            "and no other",
+            {(event["agent"], event["dataSource"]) for event in server.json("/events/json")},
+            {("10.9.0.7", "2")},
+        )

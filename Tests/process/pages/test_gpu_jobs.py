@@ -27,11 +27,17 @@ def test_network_is_the_suspect(browser, directory):
         equal("inference has no step", [row[2] for row in console.rows("#jobs")].count("–"), 1)
         console.click("#jobs a", job["id"], leads_to="job.html")
         console.wait_text("#verdict", "Slowed", "instead of", "suspect", "Origin", origin)
-        console.page.wait("all charts have data", "document.querySelectorAll('canvas[aria-label*=latest]').length === 7")
+        console.page.wait(
+            "all charts have data", "document.querySelectorAll('canvas[aria-label*=latest]').length === 7"
+        )
         equal("its hosts", {row[0] for row in console.rows("#hosts")}, set(job["hosts"]))
         check("the topology marks the switch", fault["node"] in console.text("#fabric .node:is(.warn, .bad)"))
         console.page.type("#find", origin)
-        equal("the NIC's port has no rate", [row[2:4] for row in console.rows("#ports") if row[0] == origin], [["PFC pause", "–"]])
+        equal(
+            "the NIC's port has no rate",
+            [row[2:4] for row in console.rows("#ports") if row[0] == origin],
+            [["PFC pause", "–"]],
+        )
         console.click("#incidents a", job["id"], leads_to="incident.html")
         console.wait_text("#related", "Suspects", origin)
         console.click("#actions button", "Mute")
@@ -56,7 +62,11 @@ def test_not_the_network_on_a_phone(browser, directory):
         console.wait_text("#verdict", "Stalled", "GPUs are still busy", "no cause in the network", "Checked")
         equal("the job fits", console.page.value("document.documentElement.scrollWidth <= 390"), True)
         hosts = next(truth for truth in truths if truth["name"] != fault["job"])["hosts"].split(",")
-        equal("a workload", server.ask("/workload/llm-7b/json", "PUT", body=json.dumps({"hosts": hosts, "start": 0})).status, 204)
+        equal(
+            "a workload",
+            server.ask("/workload/llm-7b/json", "PUT", body=json.dumps({"hosts": hosts, "start": 0})).status,
+            204,
+        )
         console.open(f"jobs.html?find={hosts[-1]}")
         console.wait_text("#jobs tbody tr:only-child", "llm-7b", "running")
         console.search("llm", leads_to="job.html")

@@ -1,4 +1,5 @@
-"""Incidents in the console: Acknowledge, Mute and Close, heartbeats, and the page of a switch that has expired from the agents."""
+"""Incidents in the console: Acknowledge, Mute and Close, heartbeats, and the page of a switch that has expired from the
+agents."""
 
 import os
 import pathlib
@@ -16,7 +17,10 @@ def screenshot(console, name):
 
 def test_incidents(browser):
     # The agent must expire at the end, and not before, when a busy machine delays its polls.
-    with serving(*LOOPBACK, "--metrics-timeout-min", "15", "--metrics-timeout-max", "15", **QUIET) as server, hooks() as receiver:
+    with (
+        serving(*LOOPBACK, "--metrics-timeout-min", "15", "--metrics-timeout-max", "15", **QUIET) as server,
+        hooks() as receiver,
+    ):
         console = Console(browser.page(), f"http://127.0.0.1:{server.http}/")
         put(server, "/notification/noc/json", url=receiver.url("noc"))
         threshold(server, "noc")
@@ -32,7 +36,11 @@ def test_incidents(browser):
             console.confirm("Mute")
             console.wait_text("#incidents tbody tr", "muted")
             [mute] = server.json("/mute/json").values()
-            equal("the mute is for this port and kind", (mute["ports"], mute["kinds"], "end" in mute), (["10.9.0.7 2"], ["threshold"], True))
+            equal(
+                "the mute is for this port and kind",
+                (mute["ports"], mute["kinds"], "end" in mute),
+                (["10.9.0.7 2"], ["threshold"], True),
+            )
             console.wait_text("#mutes tbody tr", "threshold")
             screenshot(console, "list")
             console.click("#mutes button", "Delete")
@@ -59,5 +67,9 @@ def test_incidents(browser):
         console.page.type("[name=url]", receiver.url("watchdog"))
         console.page.type("[name=heartbeat]", "60")
         console.click("button", "Create alert")
-        equal("the heartbeat", wait_until("the destination", lambda: server.json("/notification/json").get("json"))["heartbeat"], 60)
+        equal(
+            "the heartbeat",
+            wait_until("the destination", lambda: server.json("/notification/json").get("json"))["heartbeat"],
+            60,
+        )
         equal("no errors in the browser", console.page.console, [])

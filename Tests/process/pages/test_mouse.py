@@ -17,10 +17,12 @@ def test_click_on_a_moving_page():
         page = browser.page()
         mouse = page.mouse
         for moment in ("mousePressed", "mouseReleased"):
+
             def moving(kind, x, y, moment=moment):
                 if kind == moment:
                     page.value("other.style.display = 'block'")
                 mouse(kind, x, y)
+
             page.mouse = moving
             page.go("data:text/html," + urllib.parse.quote(PAGE))
             page.click("#wanted")

@@ -1,5 +1,5 @@
-"""The page Protection in a real browser, in the middle of an attack on the simulated fabric: it is named, a person has it stopped, and one button
-takes everything back."""
+"""The page Protection in a real browser, in the middle of an attack on the simulated fabric: it is named, a person has
+it stopped, and one button takes everything back."""
 
 import pytest
 from weirtest import *
@@ -10,7 +10,20 @@ from weirtest.tables import Peer
 
 pytestmark = pytest.mark.timeout(200)
 
-SERVER = ["--demo", "--attack", "ntp", "--protect", "10.1.4.0/24", "--http-hostname", "127.0.0.1", "--bgp-start", "--bgp-address", "127.0.0.1", "--bgp-port", "0"]
+SERVER = [
+    "--demo",
+    "--attack",
+    "ntp",
+    "--protect",
+    "10.1.4.0/24",
+    "--http-hostname",
+    "127.0.0.1",
+    "--bgp-start",
+    "--bgp-address",
+    "127.0.0.1",
+    "--bgp-port",
+    "0",
+]
 ATTACKS = "document.querySelector('#attacks tbody').innerText"
 DATABASES = ROOT / "Tests/AddressDatabasesTests/Databases"
 GEOGRAPHY = ["--geo-country", DATABASES / "country.mmdb", "--geo-asn", DATABASES / "asn.mmdb"]
@@ -19,9 +32,19 @@ GEOGRAPHY = ["--geo-country", DATABASES / "country.mmdb", "--geo-asn", DATABASES
 def origins(browser):
     """Countries and networks of the senders, what was done, and how it was before."""
     senders = [f"{network}.{number}" for network in ["198.51.100", "192.0.2"] for number in [7, 25, 77, 200]]
-    with serving("--sflow-port", "0", "--protect", "203.0.113.0/24", "--http-hostname", "127.0.0.1", *GEOGRAPHY) as server, border(
-            server.sflow, Flood("tcp", "203.0.113.0/24", 50_000)) as edge:
-        body = {"groups": {"protect": {"prefixes": ["203.0.113.0/24"]}}, "mode": "automatic", "actions": ["limit", "discard"], "hold": 3, "patience": 2}
+    with (
+        serving(
+            "--sflow-port", "0", "--protect", "203.0.113.0/24", "--http-hostname", "127.0.0.1", *GEOGRAPHY
+        ) as server,
+        border(server.sflow, Flood("tcp", "203.0.113.0/24", 50_000)) as edge,
+    ):
+        body = {
+            "groups": {"protect": {"prefixes": ["203.0.113.0/24"]}},
+            "mode": "automatic",
+            "actions": ["limit", "discard"],
+            "hold": 3,
+            "patience": 2,
+        }
         equal("PUT", server.ask("/protection/json", "PUT", body=json.dumps(body)).status, 204)
         wait_until("detection runs", lambda: server.json("/protection/attacks/json")["detecting"], 30)
         time.sleep(12)
@@ -38,12 +61,23 @@ def origins(browser):
             for width, dark in [(1280, False), (1280, True), (390, False), (390, True)]:
                 page.look(width, dark=dark)
                 page.pump(0.5)
-                page.screenshot(pathlib.Path(pictures, f"protection-{width}-{'dark' if dark else 'light'}.png"), whole=True)
+                page.screenshot(
+                    pathlib.Path(pictures, f"protection-{width}-{'dark' if dark else 'light'}.png"), whole=True
+                )
             page.look(1280)
         edge.flows.pop()
-        page.wait("what was done stays", "/limit .sent to no router., discard after .*, limit after/.test(document.querySelector('#past tbody').innerText)", 60)
-        page.go(f"http://127.0.0.1:{server.http}/html/protection.html?from={attack['began'] - 300_000}&to={attack['began'] + 300_000}")
-        page.wait("the link of its alert shows the attack that has ended", "document.getElementById('what').innerText.includes('ntp to 203.0.113.7')")
+        page.wait(
+            "what was done stays",
+            "/limit .sent to no router., discard after .*, limit after/.test(document.querySelector('#past tbody').innerText)",
+            60,
+        )
+        page.go(
+            f"http://127.0.0.1:{server.http}/html/protection.html?from={attack['began'] - 300_000}&to={attack['began'] + 300_000}"
+        )
+        page.wait(
+            "the link of its alert shows the attack that has ended",
+            "document.getElementById('what').innerText.includes('ntp to 203.0.113.7')",
+        )
         equal("the console is silent", page.console, [])
 
 
@@ -54,15 +88,29 @@ def test_protection():
         origins(browser)
     with browsing() as browser, serving(*SERVER) as server:
         # A router that is not there.
-        equal("a neighbour", server.ask("/bgp/neighbor/edge1/json", "PUT", body='{"address":"127.0.0.9","as":65000}').status, 204)
+        equal(
+            "a neighbour",
+            server.ask("/bgp/neighbor/edge1/json", "PUT", body='{"address":"127.0.0.9","as":65000}').status,
+            204,
+        )
         page = browser.page()
         page.go(f"http://127.0.0.1:{server.http}/html/protection.html")
-        page.wait("the prefixes of the command are there", "document.querySelector('[name=prefixes]').value === '10.1.4.0/24'", 20)
-        page.value("(field => { field.value = 'ask'; field.dispatchEvent(new Event('input', {bubbles: true})); })(document.querySelector('[name=mode]'))")
+        page.wait(
+            "the prefixes of the command are there",
+            "document.querySelector('[name=prefixes]').value === '10.1.4.0/24'",
+            20,
+        )
+        page.value(
+            "(field => { field.value = 'ask'; field.dispatchEvent(new Event('input', {bubbles: true})); })(document.querySelector('[name=mode]'))"
+        )
         page.click("#define button.main")
         page.wait("the attack is named", f"{ATTACKS}.includes('ntp') && {ATTACKS}.includes('awaiting approval')", 60)
         page.wait("its senders are told", "document.querySelectorAll('#sources tbody tr').length > 5", 30)
-        equal("it is on the last host", page.value("document.querySelector('#attacks tbody button bdi').textContent"), "ntp to 10.1.4.4")
+        equal(
+            "it is on the last host",
+            page.value("document.querySelector('#attacks tbody button bdi').textContent"),
+            "ntp to 10.1.4.4",
+        )
         # From another page, on a phone.
         console = Console(page, f"http://127.0.0.1:{server.http}/")
         page.look(390, 700)
@@ -75,13 +123,25 @@ def test_protection():
         console.wait_text("dialog[open]", "traffic-rate 0")
         console.confirm("Mitigate")
         page.look(1280)
-        page.wait("without a session it is not active", f"{ATTACKS}.includes('not active') && {ATTACKS}.includes('edge1: session down')", 20)
+        page.wait(
+            "without a session it is not active",
+            f"{ATTACKS}.includes('not active') && {ATTACKS}.includes('edge1: session down')",
+            20,
+        )
         peer = Peer(int(server.ready["bgp"]), 65000, "127.0.0.9", flowspec=True)
-        page.wait("with one it is, and the page names the router", f"!{ATTACKS}.includes('not active') && {ATTACKS}.includes('sent to edge1')", 20)
+        page.wait(
+            "with one it is, and the page names the router",
+            f"!{ATTACKS}.includes('not active') && {ATTACKS}.includes('sent to edge1')",
+            20,
+        )
         console.click("#attacks button", "Withdraw")
         console.click("dialog[open] button", "Cancel")
         console.wait_text("#attack-banner", "Mitigation: active")
-        equal("Withdraw asks first", [attack["state"] for attack in server.json("/protection/attacks/json")["attacks"]], ["active"])
+        equal(
+            "Withdraw asks first",
+            [attack["state"] for attack in server.json("/protection/attacks/json")["attacks"]],
+            ["active"],
+        )
         if pictures:
             page.pump(8)
             for dark in (False, True):
@@ -95,8 +155,16 @@ def test_protection():
         console.click("#withdraw")
         console.confirm("Withdraw all")
         wait_equal("everything is taken back", lambda: server.json("/bgp/flow/json"), {}, 20)
-        page.wait("the router may retain the rule", "document.querySelector('#mitigation-warnings').innerText.includes('edge1 may apply ddos_discard_ntp')", 20)
+        page.wait(
+            "the router may retain the rule",
+            "document.querySelector('#mitigation-warnings').innerText.includes('edge1 may apply ddos_discard_ntp')",
+            20,
+        )
         equal("and the mode is watch", server.json("/protection/json")["mode"], "watch")
         console.click("#attacks a[title='Show this moment']", leads_to="flows.html")
-        equal("an attack opens at its moment", [cell.split()[0] for cell in console.rows("#flows")[0][:3]], ["10.1.4.4", "udp", "123"])
+        equal(
+            "an attack opens at its moment",
+            [cell.split()[0] for cell in console.rows("#flows")[0][:3]],
+            ["10.1.4.4", "udp", "123"],
+        )
         equal("the console is silent", page.console, [])

@@ -1,5 +1,5 @@
-"""The page Topology with many kinds of fabrics: tiers by role, rings and rows in their shape, and hundreds of nodes that remain
-readable, on a screen and on a phone."""
+"""The page Topology with many kinds of fabrics: tiers by role, rings and rows in their shape, and hundreds of nodes
+that remain readable, on a screen and on a phone."""
 
 import itertools
 
@@ -20,11 +20,20 @@ def numbered(name: str, count: int) -> list[str]:
 
 
 ROWS: dict[str, tuple[list[Link], list[list[str]]]] = {
-    "as many leaves as spines": (between(["leaf1", "leaf2"], ["spine1", "spine2"]), [["spine1", "spine2"], ["leaf1", "leaf2"]]),
-    "fewer leaves than spines": (between(["leaf1", "leaf2"], numbered("spine", 4)), [numbered("spine", 4), ["leaf1", "leaf2"]]),
+    "as many leaves as spines": (
+        between(["leaf1", "leaf2"], ["spine1", "spine2"]),
+        [["spine1", "spine2"], ["leaf1", "leaf2"]],
+    ),
+    "fewer leaves than spines": (
+        between(["leaf1", "leaf2"], numbered("spine", 4)),
+        [numbered("spine", 4), ["leaf1", "leaf2"]],
+    ),
     "three tiers, and a firewall without a role": (
-        between(["tor1", "tor2"], ["agg1", "agg2"]) + between(["agg1", "agg2"], ["core1"]) + [("fw", "agg1"), ("tor1", "tor2")],
-        [["core1"], ["agg1", "agg2"], ["fw", "tor1", "tor2"]]),
+        between(["tor1", "tor2"], ["agg1", "agg2"])
+        + between(["agg1", "agg2"], ["core1"])
+        + [("fw", "agg1"), ("tor1", "tor2")],
+        [["core1"], ["agg1", "agg2"], ["fw", "tor1", "tor2"]],
+    ),
     "four switches in a row": (list(itertools.pairwise(SWITCHES[:4])), [SWITCHES[:4]]),
     "a ring of four": (list(zip(SWITCHES[:4], SWITCHES[1:4] + SWITCHES[:1])), [["sw1", "sw2"], ["sw4", "sw3"]]),
     "a full mesh": ([(a, b) for a in SWITCHES for b in SWITCHES if a < b], [SWITCHES[:3], SWITCHES[3:]]),
@@ -34,8 +43,12 @@ ROWS: dict[str, tuple[list[Link], list[list[str]]]] = {
 PODS = range(1, 13)
 LARGE: dict[str, list[Link]] = {
     "two hundred leaves below eight spines": between(numbered("leaf", 200), numbered("spine", 8)),
-    "twelve pods below sixteen superspines": [link for pod in PODS for link in between(
-        numbered(f"p{pod}-leaf", 16), numbered(f"p{pod}-spine", 4)) + between(numbered(f"p{pod}-spine", 4), numbered("superspine", 16))],
+    "twelve pods below sixteen superspines": [
+        link
+        for pod in PODS
+        for link in between(numbered(f"p{pod}-leaf", 16), numbered(f"p{pod}-spine", 4))
+        + between(numbered(f"p{pod}-spine", 4), numbered("superspine", 16))
+    ],
     "a row of a hundred": list(itertools.pairwise(numbered("sw", 100))),
 }
 
@@ -60,16 +73,24 @@ FAULTS = """(() => {
 
 
 def document(pairs: list[Link]) -> dict[str, dict[str, dict[str, str]]]:
-    return {"links": {f"L{number}": {"node1": a, "port1": f"p{number}", "node2": b, "port2": f"q{number}"}
-                      for number, (a, b) in enumerate(pairs, 1)}}
+    return {
+        "links": {
+            f"L{number}": {"node1": a, "port1": f"p{number}", "node2": b, "port2": f"q{number}"}
+            for number, (a, b) in enumerate(pairs, 1)
+        }
+    }
 
 
 def draw(server: Server, page: Page, pairs: list[Link]) -> None:
     nodes = {node for pair in pairs for node in pair}
     equal("the topology is taken", server.ask("/topology/json", "PUT", body=json.dumps(document(pairs))).status, 204)
     version = server.json("/topology/json")["version"]
-    page.wait("it is drawn", f"document.getElementById('document').dataset.version === '{version}'"
-              f" && document.querySelectorAll('svg.fabric a.node').length === {len(nodes)}", 20)
+    page.wait(
+        "it is drawn",
+        f"document.getElementById('document').dataset.version === '{version}'"
+        f" && document.querySelectorAll('svg.fabric a.node').length === {len(nodes)}",
+        20,
+    )
 
 
 def test_topology() -> None:

@@ -31,7 +31,9 @@ def test_totals(browser, directory):
         console.open("flows.html")
         seconds = server.json("/history/flows/ALL/json")["recordedSeconds"]
 
-        rates, note = explore(console, f"keys=transport&unit=frames&agents={net.agents_of('mlag')}&filter=udp and 10.1.0.0/16")
+        rates, note = explore(
+            console, f"keys=transport&unit=frames&agents={net.agents_of('mlag')}&filter=udp and 10.1.0.0/16"
+        )
         mean, truth = float(console.download("#flows", directory)[0]["Mean (pps)"]), net.truth["mlag"] / seconds
         check("traffic that enters at six ports of two switches", abs(mean - truth) < 0.03 * truth, (mean, truth))
         check("is no lower bound", "≥" not in "".join(rates) and "port" not in note, (rates, note))
@@ -39,11 +41,18 @@ def test_totals(browser, directory):
         rates, note = explore(console, f"keys=transport&unit=frames&agents={net.agents_of('sprayed')}")
         check("rates at ports of unknown role are", all(rate.startswith("≥ ") for rate in rates), rates)
         low, high = re.search(r"between ([\d.]+) kpps and ([\d.]+) kpps", note).groups()
-        check("and the note has the bounds of the total", float(low) < net.truth["sprayed"] / seconds / 1000 < 1.1 * float(high), note)
+        check(
+            "and the note has the bounds of the total",
+            float(low) < net.truth["sprayed"] / seconds / 1000 < 1.1 * float(high),
+            note,
+        )
 
         for query, reason in [
-                ("keys=agent", "path"), ("keys=source&filter=inputifindex=49", "path"), ("keys=source&unit=avg:bytes", "path"),
-                ("keys=source&filter=src 10.0.0.1", "no edge port")]:
+            ("keys=agent", "path"),
+            ("keys=source&filter=inputifindex=49", "path"),
+            ("keys=source&unit=avg:bytes", "path"),
+            ("keys=source&filter=src 10.0.0.1", "no edge port"),
+        ]:
             _, note = explore(console, f"{query}&agents={net.agents_of('vxlan')}")
             check(f"{query}: the busiest port", "busiest port" in note and reason in note, note)
         equal("no errors in the browser", console.page.console, [])

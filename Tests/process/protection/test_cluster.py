@@ -1,5 +1,5 @@
-"""A cluster protects as one server does: two routers have the rule against an attack, keep it while the leading coordinator is killed, and lose it when
-the attack has ended; one of them is away meanwhile. Nothing is told twice."""
+"""A cluster protects as one server does: two routers have the rule against an attack, keep it while the leading
+coordinator is killed, and lose it when the attack has ended; one of them is away meanwhile. Nothing is told twice."""
 
 import pytest
 from weirtest.clusters import *
@@ -42,16 +42,29 @@ def put(server, path, body):
 
 
 def told(server):
-    return [event["thresholdID"] for event in reversed(server.json("/events/json")) if event["thresholdID"] != "protection_growth"]
+    return [
+        event["thresholdID"]
+        for event in reversed(server.json("/events/json"))
+        if event["thresholdID"] != "protection_growth"
+    ]
 
 
 @contextlib.contextmanager
 def plant():
     """Two coordinators that speak BGP, a worker, an ingest node, and two routers."""
     with temporary_directory() as directory, contextlib.ExitStack() as stack:
+
         def start(address, bgp_port=0):
             node = Coordinator(
-                f"file:{directory}/store", "--http-hostname", "127.0.0.1", "--bgp-start", "--bgp-address", address, "--bgp-port", bgp_port)
+                f"file:{directory}/store",
+                "--http-hostname",
+                "127.0.0.1",
+                "--bgp-start",
+                "--bgp-address",
+                address,
+                "--bgp-port",
+                bgp_port,
+            )
             stack.callback(node.kill)
             node.start_again = lambda: start(address, node.ready["bgp"])
             return node
@@ -78,16 +91,36 @@ def test_cluster():
         other = next(coordinator for coordinator in coordinators if coordinator is not leader)
         for router in routers:
             put(other, f"/bgp/neighbor/{router.name}/json", router.definition())
-        put(other, "/protection/json", {"groups": {"site": {"prefixes": ["192.0.2.0/24"]}}, "mode": "automatic", "hold": 5})
+        put(
+            other,
+            "/protection/json",
+            {"groups": {"site": {"prefixes": ["192.0.2.0/24"]}}, "mode": "automatic", "hold": 5},
+        )
         for coordinator in coordinators:
-            wait_until("there are sessions", lambda coordinator=coordinator: all(
-                neighbor["state"]["session"] == "established" for neighbor in coordinator.json("/bgp/neighbor/json").values()), 60)
-        learned = {"site": {str(int(time.time()) // 3600 * 3_600_000 - 3_600_000): {"hosts": {"dns": {"packets": 100, "bits": 80_000, "sources": 3}}}}}
+            wait_until(
+                "there are sessions",
+                lambda coordinator=coordinator: all(
+                    neighbor["state"]["session"] == "established"
+                    for neighbor in coordinator.json("/bgp/neighbor/json").values()
+                ),
+                60,
+            )
+        learned = {
+            "site": {
+                str(int(time.time()) // 3600 * 3_600_000 - 3_600_000): {
+                    "hosts": {"dns": {"packets": 100, "bits": 80_000, "sources": 3}}
+                }
+            }
+        }
         put(other, "/protection/baseline/json", learned)
         edge.flows.append(Flood("ntp", "192.0.2.7", 500_000))
         for router in routers:
             wait_equal(f"{router.name} has the rule", lambda router=router: list(router.routes("flowspec")), [RULE], 60)
-        equal("who follows asks who leads", [one["name"] for one in other.json("/protection/attacks/json")["attacks"]], ["ntp_192.0.2.7"])
+        equal(
+            "who follows asks who leads",
+            [one["name"] for one in other.json("/protection/attacks/json")["attacks"]],
+            ["ntp_192.0.2.7"],
+        )
         looks = [Looks(router) for router in routers]
         leader.kill()
         wait_until("the other one leads", lambda: other.leads, 90)
@@ -101,15 +134,24 @@ def test_cluster():
         equal("what was learned is there", other.json("/protection/baseline/json"), learned)
         # Routers keep the rules of a speaker that has died for two minutes, unless it is back before (RFC 4724).
         again = leader.start_again()
-        wait_until("the killed one is back", lambda: all(
-            neighbor["state"]["session"] == "established" for neighbor in again.json("/bgp/neighbor/json").values()), 60)
+        wait_until(
+            "the killed one is back",
+            lambda: all(
+                neighbor["state"]["session"] == "established" for neighbor in again.json("/bgp/neighbor/json").values()
+            ),
+            60,
+        )
         away = routers[1]
         away.stop()
         edge.flows.pop()
         wait_equal("the rule ends with the attack", lambda: list(routers[0].routes("flowspec")), [], 60)
         equal("which is told", told(other), ["protection_begin", "protection_end"])
         away.start()
-        wait_until("the router is back", lambda: other.json(f"/bgp/neighbor/{away.name}/json")["state"]["session"] == "established", 60)
+        wait_until(
+            "the router is back",
+            lambda: other.json(f"/bgp/neighbor/{away.name}/json")["state"]["session"] == "established",
+            60,
+        )
         equal("a router that was away has no rule either", list(away.routes("flowspec")), [])
 
 
@@ -117,23 +159,54 @@ def test_cluster():
 def test_decisions_and_dead_coordinators(victim):
     if not GoBGP.is_there():
         return skip("protection by a cluster", "gobgpd is not there")
-    with plant() as (coordinators, routers, port), border(port, *(Flood("ntp", f"192.0.2.{host}", 200_000) for host in (7, 8))):
+    with (
+        plant() as (coordinators, routers, port),
+        border(port, *(Flood("ntp", f"192.0.2.{host}", 200_000) for host in (7, 8))),
+    ):
         dying, survivor = sorted(coordinators, key=lambda coordinator: coordinator.leads != (victim == "leader"))
         put(survivor, "/bgp/neighbor/gobgp/json", routers[0].definition())
         for coordinator in coordinators:
             wait_until("there is a session", lambda coordinator=coordinator: all_established(coordinator), 60)
-        put(survivor, "/protection/json", {
-            "groups": {"site": {"prefixes": ["192.0.2.0/24"]}}, "mode": "automatic", "actions": ["blackhole"], "blackhole": "198.51.100.66"})
-        wait_equal("both targets are blackholed", lambda: sorted(routers[0].routes()), ["192.0.2.7/32", "192.0.2.8/32"], 60)
-        equal("an operator ignores one attack", survivor.ask("/protection/attacks/ntp_192.0.2.8/json", "DELETE").status, 204)
+        put(
+            survivor,
+            "/protection/json",
+            {
+                "groups": {"site": {"prefixes": ["192.0.2.0/24"]}},
+                "mode": "automatic",
+                "actions": ["blackhole"],
+                "blackhole": "198.51.100.66",
+            },
+        )
+        wait_equal(
+            "both targets are blackholed", lambda: sorted(routers[0].routes()), ["192.0.2.7/32", "192.0.2.8/32"], 60
+        )
+        equal(
+            "an operator ignores one attack",
+            survivor.ask("/protection/attacks/ntp_192.0.2.8/json", "DELETE").status,
+            204,
+        )
         wait_equal("its route is withdrawn", lambda: sorted(routers[0].routes()), ["192.0.2.7/32"], 60)
         dying.kill()
         wait_until("the survivor leads", lambda: survivor.leads, 90)
-        wait_equal("the decision lasts", lambda: {
-            one["name"]: one["state"] for one in survivor.json("/protection/attacks/json")["attacks"] if one["now"]["packets"] > 100_000},
-            {"ntp_192.0.2.7": "active", "ntp_192.0.2.8": "watching"}, 60)
+        wait_equal(
+            "the decision lasts",
+            lambda: {
+                one["name"]: one["state"]
+                for one in survivor.json("/protection/attacks/json")["attacks"]
+                if one["now"]["packets"] > 100_000
+            },
+            {"ntp_192.0.2.7": "active", "ntp_192.0.2.8": "watching"},
+            60,
+        )
         equal("emergency stop", survivor.ask("/protection/mitigations/json", "DELETE").status, 204)
-        stale = wait_until("the dead coordinator's route is reported", lambda: [
-            one for one in survivor.json("/protection/attacks/json")["stale"] if one["name"] == "ddos_blackhole_ntp_192.0.2.7"], 30)
+        stale = wait_until(
+            "the dead coordinator's route is reported",
+            lambda: [
+                one
+                for one in survivor.json("/protection/attacks/json")["stale"]
+                if one["name"] == "ddos_blackhole_ntp_192.0.2.7"
+            ],
+            30,
+        )
         check("with the time until which it may last", stale[0]["until"] / 1000 > time.time() + 60, stale)
         equal("the router does retain it", sorted(routers[0].routes()), ["192.0.2.7/32"])

@@ -1,5 +1,6 @@
-"""How long it takes from an attack's first packet to the event and to the rule at a router, by its size and the sampling rate, and what FastNetMon
-(Debian package, if it is on the path) takes with the same datagrams. ATTACKS=30 measures more of them."""
+"""How long it takes from an attack's first packet to the event and to the rule at a router, by its size and the
+sampling rate, and what FastNetMon (Debian package, if it is on the path) takes with the same datagrams. ATTACKS=30
+measures more of them."""
 
 import queue
 import shutil
@@ -13,11 +14,25 @@ from weirtest.routers import GoBGP
 ATTACKS = int(os.environ.get("ATTACKS", "2"))
 
 pytestmark = pytest.mark.timeout(280 if ATTACKS < 5 else 36000)
-SPEAKING = ["--http-hostname", "127.0.0.1", "--bgp-start", "--bgp-address", "127.0.0.1", "--bgp-port", "0", "--sflow-port", "0"]
+SPEAKING = [
+    "--http-hostname",
+    "127.0.0.1",
+    "--bgp-start",
+    "--bgp-address",
+    "127.0.0.1",
+    "--bgp-port",
+    "0",
+    "--sflow-port",
+    "0",
+]
 # One in so many packets is sampled, and Gbit/s.
 SIZES = [(rate, gigabits) for rate in (1_000, 10_000) for gigabits in (1, 10, 100)] if ATTACKS >= 5 else [(1_000, 10)]
 # A little of each, to all addresses of the network, as there always is.
-ORDINARY = [Flood("tcp", "192.0.2.0/24", 50_000), Flood("dns", "192.0.2.0/24", 200), Flood("quic", "192.0.2.0/24", 10_000)]
+ORDINARY = [
+    Flood("tcp", "192.0.2.0/24", 50_000),
+    Flood("dns", "192.0.2.0/24", 200),
+    Flood("quic", "192.0.2.0/24", 10_000),
+]
 FASTNETMON = """
 logging_level = info
 disable_usage_report = on
@@ -49,7 +64,8 @@ cli_stats_ipv6_file_path = {folder}/stats6
 
 
 class Arrivals:
-    """When something was first told of each address. Lines are read by a thread of their own, so that each has its time."""
+    """When something was first told of each address. Lines are read by a thread of their own, so that each has its
+    time."""
 
     def __init__(self):
         self.times, self._news = {}, queue.Queue()
@@ -78,7 +94,10 @@ def follow_rules(router, rules):
     """What GoBGP says as it happens."""
     monitor = subprocess.Popen(
         ["gobgp", "-u", router.commands, "-p", str(router.api), "monitor", "global", "rib", "-a", "ipv4-flowspec"],
-        stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
+        stdout=subprocess.PIPE,
+        stderr=subprocess.DEVNULL,
+        text=True,
+    )
 
     def read():
         for line in monitor.stdout:
@@ -116,7 +135,10 @@ def show(who, rate, gigabits, seconds):
     if len(seconds) < ATTACKS:
         return figure(name, f"only {len(seconds)} of {ATTACKS} seen")
     ordered = sorted(seconds)
-    figure(name, f"median {1000 * statistics.median(ordered):.0f}, p99 {1000 * ordered[int(0.99 * (len(ordered) - 1) + 0.999)]:.0f}")
+    figure(
+        name,
+        f"median {1000 * statistics.median(ordered):.0f}, p99 {1000 * ordered[int(0.99 * (len(ordered) - 1) + 0.999)]:.0f}",
+    )
 
 
 def weir():
@@ -126,10 +148,23 @@ def weir():
         monitor = None
         try:
             if router:
-                equal("PUT", server.ask("/bgp/neighbor/gobgp/json", "PUT", body=json.dumps(router.definition())).status, 204)
-                wait_until("a session", lambda: server.json("/bgp/neighbor/gobgp/json")["state"]["session"] == "established", 60)
+                equal(
+                    "PUT",
+                    server.ask("/bgp/neighbor/gobgp/json", "PUT", body=json.dumps(router.definition())).status,
+                    204,
+                )
+                wait_until(
+                    "a session",
+                    lambda: server.json("/bgp/neighbor/gobgp/json")["state"]["session"] == "established",
+                    60,
+                )
                 monitor = follow_rules(router, rules)
-            body = {"groups": {"site": {"prefixes": ["192.0.2.0/24"]}}, "mode": "automatic", "hold": 1, "maxRules": 1000}
+            body = {
+                "groups": {"site": {"prefixes": ["192.0.2.0/24"]}},
+                "mode": "automatic",
+                "hold": 1,
+                "maxRules": 1000,
+            }
             equal("PUT", server.ask("/protection/json", "PUT", body=json.dumps(body)).status, 204)
             follower = threading.Thread(target=follow_events, args=(server, events, ends), daemon=True)
             follower.start()
@@ -137,7 +172,9 @@ def weir():
             for rate, gigabits in SIZES:
                 events.times.clear()
                 rules.times.clear()
-                seen, ruled = attack(server.sflow, rate, gigabits, [events, rules] if router else [events, events], first)
+                seen, ruled = attack(
+                    server.sflow, rate, gigabits, [events, rules] if router else [events, events], first
+                )
                 first += ATTACKS
                 show("event", rate, gigabits, seen)
                 if router:
@@ -170,7 +207,10 @@ def fastnetmon():
         notify.chmod(0o755)
         with open(folder / "log", "w") as log:
             process = subprocess.Popen(
-                ["fastnetmon", f"--configuration_file={folder}/conf", f"--log_file={folder}/fastnetmon.log"], stdout=log, stderr=log)
+                ["fastnetmon", f"--configuration_file={folder}/conf", f"--log_file={folder}/fastnetmon.log"],
+                stdout=log,
+                stderr=log,
+            )
         ends = threading.Event()
 
         def read():

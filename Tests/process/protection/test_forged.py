@@ -7,7 +7,12 @@ import socket
 from weirtest import datagram, equal, serving, wait_equal, wait_until
 from weirtest.floods import Border, Flood, border
 
-POLICY = {"groups": {"site": {"prefixes": ["192.0.2.0/24"]}}, "mode": "automatic", "actions": ["blackhole"], "blackhole": "198.51.100.66"}
+POLICY = {
+    "groups": {"site": {"prefixes": ["192.0.2.0/24"]}},
+    "mode": "automatic",
+    "actions": ["blackhole"],
+    "blackhole": "198.51.100.66",
+}
 
 
 def forged(agent: str, kind: str, target: str, rate: int) -> bytes:
@@ -22,14 +27,19 @@ def attacks(server):
 
 
 def test_one_datagram_is_no_attack():
-    with serving("--http-hostname", "127.0.0.1", "--sflow-port", "0") as server, border(server.sflow, Flood("ntp", "192.0.2.7", 5_000)) as edge:
+    with (
+        serving("--http-hostname", "127.0.0.1", "--sflow-port", "0") as server,
+        border(server.sflow, Flood("ntp", "192.0.2.7", 5_000)) as edge,
+    ):
         equal("the policy is accepted", server.ask("/protection/json", "PUT", body=json.dumps(POLICY)).status, 204)
         edge.flows.append(Flood("syn", "192.0.2.200", 500_000))
         wait_equal("detection is running", lambda: attacks(server), ["syn_192.0.2.200"], 30)
         edge.flows.pop()
         datagrams = [
-            forged("10.99.0.1", "cldap", "192.0.2.0/24", 2**31), forged("10.99.0.2", "ntp", "192.0.2.7", 2**31),
-            forged("10.99.0.3", "ssdp", "192.0.2.8", 65_536)]
+            forged("10.99.0.1", "cldap", "192.0.2.0/24", 2**31),
+            forged("10.99.0.2", "ntp", "192.0.2.7", 2**31),
+            forged("10.99.0.3", "ssdp", "192.0.2.8", 65_536),
+        ]
         # Copies arrive at once and later, beyond the five seconds in which sequence numbers identify duplicates.
         with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as sender:
             for ticks in (1, 30, 700, 200):
@@ -38,5 +48,7 @@ def test_one_datagram_is_no_attack():
                 goal = edge.sequence + ticks
                 wait_until("the router's datagrams go on", lambda goal=goal: edge.sequence >= goal, 60)
         edge.flows.append(Flood("dns", "192.0.2.201", 500_000))
-        wait_until("a real attack is mitigated", lambda: "ddos_blackhole_dns_192.0.2.201" in server.json("/bgp/route/json"), 30)
+        wait_until(
+            "a real attack is mitigated", lambda: "ddos_blackhole_dns_192.0.2.201" in server.json("/bgp/route/json"), 30
+        )
         equal("the forged datagrams were no attack", sorted(attacks(server)), ["dns_192.0.2.201", "syn_192.0.2.200"])

@@ -12,14 +12,36 @@ from weirtest.floods import Border, Flood, border
 pytestmark = pytest.mark.timeout(120)
 
 SYSLOG = re.compile(
-    r"<129>1 \d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z \S+ weir - attack - event=begin name=ssdp_192\.0\.2\.7 target=192\.0\.2\.7 kind=ssdp group=protect packets=\d+ .*")
+    r"<129>1 \d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z \S+ weir - attack - event=begin name=ssdp_192\.0\.2\.7 target=192\.0\.2\.7 kind=ssdp group=protect packets=\d+ .*"
+)
 
 
 def certificate(directory):
     """A certificate for 127.0.0.1 that signs itself."""
     subprocess.run(
-        ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-days", "2", "-subj", "/CN=log",
-         "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", f"{directory}/key", "-out", f"{directory}/cert"], check=True, capture_output=True)
+        [
+            "openssl",
+            "req",
+            "-x509",
+            "-newkey",
+            "ec",
+            "-pkeyopt",
+            "ec_paramgen_curve:prime256v1",
+            "-nodes",
+            "-days",
+            "2",
+            "-subj",
+            "/CN=log",
+            "-addext",
+            "subjectAltName=IP:127.0.0.1",
+            "-keyout",
+            f"{directory}/key",
+            "-out",
+            f"{directory}/cert",
+        ],
+        check=True,
+        capture_output=True,
+    )
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(f"{directory}/cert", f"{directory}/key")
     return context
@@ -28,6 +50,7 @@ def certificate(directory):
 @contextlib.contextmanager
 def listening(heard, context):
     """Servers on loopback; yields the address of each by name."""
+
     class Stream(socketserver.BaseRequestHandler):
         def handle(self):
             text = b""
@@ -49,8 +72,11 @@ def listening(heard, context):
             pass
 
     servers = {
-        "udp": socketserver.UDPServer(("127.0.0.1", 0), Packet), "tcp": socketserver.ThreadingTCPServer(("127.0.0.1", 0), Stream),
-        "tls": socketserver.ThreadingTCPServer(("127.0.0.1", 0), Stream), "http": http.server.ThreadingHTTPServer(("127.0.0.1", 0), Hook)}
+        "udp": socketserver.UDPServer(("127.0.0.1", 0), Packet),
+        "tcp": socketserver.ThreadingTCPServer(("127.0.0.1", 0), Stream),
+        "tls": socketserver.ThreadingTCPServer(("127.0.0.1", 0), Stream),
+        "http": http.server.ThreadingHTTPServer(("127.0.0.1", 0), Hook),
+    }
     servers["tls"].socket = context.wrap_socket(servers["tls"].socket, server_side=True)
     for name, server in servers.items():
         server.name = name
@@ -79,7 +105,9 @@ def astronomical_numbers():
             attacks = server.json("/protection/attacks/json")["attacks"]
         finally:
             forger.stop()
-        check("more than any integer is told as well", any(attack["peak"]["bits"] > 2**63 for attack in attacks), attacks)
+        check(
+            "more than any integer is told as well", any(attack["peak"]["bits"] > 2**63 for attack in attacks), attacks
+        )
 
 
 def test_notifications():
@@ -89,23 +117,55 @@ def test_notifications():
         template = pathlib.Path(directory, "template")
         template.write_text('{"text":"${event}: ${kind} to ${target}, ${unknown}"}')
         tell = [word for address in addresses.values() for word in ("--protect-tell", address)]
-        with serving(
-                "--http-hostname", "127.0.0.1", "--sflow-port", "0", "--protect", "192.0.2.0/24", *tell, "--protect-template", template, "--protect-ca",
-                f"{directory}/cert") as server, border(server.sflow, Flood("ssdp", "192.0.2.7", 1_000_000)):
+        with (
+            serving(
+                "--http-hostname",
+                "127.0.0.1",
+                "--sflow-port",
+                "0",
+                "--protect",
+                "192.0.2.0/24",
+                *tell,
+                "--protect-template",
+                template,
+                "--protect-ca",
+                f"{directory}/cert",
+            ) as server,
+            border(server.sflow, Flood("ssdp", "192.0.2.7", 1_000_000)),
+        ):
             wait_until("all are told", lambda: heard.keys() == addresses.keys(), 60)
-            equal("the hook gets what the template says", heard["http"][0], '{"text":"begin: ssdp to 192.0.2.7, ${unknown}"}')
+            equal(
+                "the hook gets what the template says",
+                heard["http"][0],
+                '{"text":"begin: ssdp to 192.0.2.7, ${unknown}"}',
+            )
             check("syslog over UDP", SYSLOG.fullmatch(heard["udp"][0]), heard["udp"])
             for name in ["tcp", "tls"]:
                 length, _, text = heard[name][0].partition(" ")
                 check(f"syslog over {name.upper()}", SYSLOG.fullmatch(text) and int(length) == len(text), heard[name])
             text = server.get("/prometheus/protection/txt").text
-            for line in ['sflow_protection_attacks{kind="ssdp"} 1.0', 'sflow_protection_attacks_total{kind="ssdp"} 1.0', 'sflow_protection_attacks{kind="ntp"} 0.0',
-                         'sflow_ddos_protect_controls{status="active"} 0.0', "sflow_ddos_protect_connections_current 0.0"]:
+            for line in [
+                'sflow_protection_attacks{kind="ssdp"} 1.0',
+                'sflow_protection_attacks_total{kind="ssdp"} 1.0',
+                'sflow_protection_attacks{kind="ntp"} 0.0',
+                'sflow_ddos_protect_controls{status="active"} 0.0',
+                "sflow_ddos_protect_connections_current 0.0",
+            ]:
                 check(f"Prometheus: {line}", f"\n{line}\n" in text, text)
             events = server.json("/events/json?thresholdID=protection_begin")
-            equal("an event", [(event["flowKey"], event["metric"], event["threshold"]) for event in events], [("192.0.2.7,ssdp,protect", "ssdp", 20000)])
+            equal(
+                "an event",
+                [(event["flowKey"], event["metric"], event["threshold"]) for event in events],
+                [("192.0.2.7,ssdp,protect", "ssdp", 20000)],
+            )
     with serving("--sflow-port", "0") as server:
-        for method, path in [("PUT", "/protection/json"), ("DELETE", "/protection/measures/json"), ("POST", "/protection/attacks/ntp_192.0.2.7/json")]:
-            equal(f"{method} {path} needs a token where others can ask", server.ask(path, method, body="{}").status, 403)
+        for method, path in [
+            ("PUT", "/protection/json"),
+            ("DELETE", "/protection/measures/json"),
+            ("POST", "/protection/attacks/ntp_192.0.2.7/json"),
+        ]:
+            equal(
+                f"{method} {path} needs a token where others can ask", server.ask(path, method, body="{}").status, 403
+            )
     with running("serve", "--protect-tell", "smoke://here", "--http-port", "0", "--sflow-port", "0") as program:
         equal("an address that means nothing is refused", program.wait_exit(), 1)

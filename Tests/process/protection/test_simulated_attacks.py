@@ -1,5 +1,5 @@
-"""The attacks of the simulated fabric are seen as what they are, over IPv4 and IPv6, and soon: from captures, with the truth that was written beside
-them."""
+"""The attacks of the simulated fabric are seen as what they are, over IPv4 and IPv6, and soon: from captures, with the
+truth that was written beside them."""
 
 import datetime
 import re
@@ -11,8 +11,27 @@ pytestmark = pytest.mark.timeout(200)
 
 NAMES = {"gre": "protocol-47"}
 ATTACKS = [
-    *(f"{kind}{version}" for kind in ["dns", "ntp", "cldap", "memcached", "ssdp", "udp", "syn", "synack", "ack", "icmp", "fragment", "gre"]
-      for version in ["", ":ipv6"]), "ntp:carpet", "udp:ipv6:carpet"]
+    *(
+        f"{kind}{version}"
+        for kind in [
+            "dns",
+            "ntp",
+            "cldap",
+            "memcached",
+            "ssdp",
+            "udp",
+            "syn",
+            "synack",
+            "ack",
+            "icmp",
+            "fragment",
+            "gre",
+        ]
+        for version in ["", ":ipv6"]
+    ),
+    "ntp:carpet",
+    "udp:ipv6:carpet",
+]
 PROTECTED = {"10.1.4.0/24": "10.1.4.0/24", "FD00:1:4::/64": "FD00:1:4::/48"}
 # The simulated hosts have 1 Gbit/s, which is ordinary for these kinds elsewhere.
 LIMITS = {kind: {"packets": 10_000} for kind in ["udp", "ack", "protocol-47"]}
@@ -20,7 +39,12 @@ LIMITS = {kind: {"packets": 10_000} for kind in ["udp", "ack", "protocol-47"]}
 
 def simulated(path, attack, seconds):
     """Writes a capture; returns the attack's target and the milliseconds of its begin."""
-    done = subprocess.run([weir(), "simulate", "--write", path, "--attack", attack, "--duration", str(seconds)], capture_output=True, text=True, check=False)
+    done = subprocess.run(
+        [weir(), "simulate", "--write", path, "--attack", attack, "--duration", str(seconds)],
+        capture_output=True,
+        text=True,
+        check=False,
+    )
     if done.returncode:
         raise AssertionError(done.stderr)
     truth = next(line for line in done.stdout.splitlines() if line.startswith("attack "))
@@ -39,7 +63,9 @@ def told(path, define):
 def test_simulated_attacks():
     with temporary_directory() as directory:
         path, define = f"{directory}/attack.pcap", pathlib.Path(directory, "define.json")
-        define.write_text(json.dumps({"protection": {"groups": {"rack": {"prefixes": list(PROTECTED.values())}}, "limits": LIMITS}}))
+        define.write_text(
+            json.dumps({"protection": {"groups": {"rack": {"prefixes": list(PROTECTED.values())}}, "limits": LIMITS}})
+        )
         for attack in ATTACKS:
             target, begin = simulated(path, attack, 14)
             kind = NAMES.get(attack.split(":")[0], attack.split(":")[0])

@@ -1,4 +1,5 @@
-"""Tests that end in every possible way. test_retries.py runs them through the test runner; pytest does not collect this file."""
+"""Tests that end in every possible way. test_retries.py runs them through the test runner; pytest does not collect this
+file."""
 
 import os
 import pathlib

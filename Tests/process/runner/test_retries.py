@@ -21,7 +21,9 @@ def runner(directory, statement):
     environment = {name: value for name, value in os.environ.items() if name != "SEED"}
     environment |= {"PYTHONPATH": f"{ROOT}/Tests:{ROOT}/Tests/process", "TEST_GRACE_SECONDS": "5"}
     program = f"{PROLOGUE}; {statement}; tests.retry_timeouts(); sys.exit(tests.results.close())"
-    done = subprocess.run([sys.executable, "-c", program, directory], env=environment, stdout=subprocess.PIPE, text=True, check=False)
+    done = subprocess.run(
+        [sys.executable, "-c", program, directory], env=environment, stdout=subprocess.PIPE, text=True, check=False
+    )
     print(done.stdout)
     return done.returncode, done.stdout
 
@@ -42,7 +44,13 @@ def test_timeout_is_retried_with_the_same_seed(directory):
     assert (status, output.splitlines()[-2:]) == (0, ["Retries after a timeout: 1", "2 passed, 0 failed, 1 skipped"])
     first, second = attempts(directory)["test_timeout_once"]
     assert first == second
-    for text in ("output of the first attempt", "the expected value", "speed=7", "an optional check: no such tool", "everything: no such tool"):
+    for text in (
+        "output of the first attempt",
+        "the expected value",
+        "speed=7",
+        "an optional check: no such tool",
+        "everything: no such tool",
+    ):
         assert text in output
 
 
@@ -55,7 +63,10 @@ def test_second_timeout_fails(directory):
 def test_errors_are_never_retried(directory):
     names = re.findall(r"def (test_error_\w+)", EXAMPLES.read_text())
     status, output = run_examples(directory, "test_error_")
-    assert (status, output.splitlines()[-2:]) == (1, ["Retries after a timeout: 0", f"0 passed, {len(names)} failed, 0 skipped"])
+    assert (status, output.splitlines()[-2:]) == (
+        1,
+        ["Retries after a timeout: 0", f"0 passed, {len(names)} failed, 0 skipped"],
+    )
     assert {name: len(lines) for name, lines in attempts(directory).items()} == dict.fromkeys(names, 1)
     assert "output before the kill" in output
     assert "207 instead of 205" in output
@@ -87,17 +98,28 @@ SWIFT_ERRORS = [
 ]
 
 
-@pytest.mark.parametrize(("issues", "ending", "retries"), [
-    (SWIFT_TIMEOUTS, "exit 1", 1), (SWIFT_TIMEOUTS, "kill -KILL $$", 0), *(([*SWIFT_TIMEOUTS, error], "exit 1", 0) for error in SWIFT_ERRORS),
-], ids=["timeouts", "killed", "false condition", "no value", "no effect", "wrong result", "other error"])
+@pytest.mark.parametrize(
+    ("issues", "ending", "retries"),
+    [
+        (SWIFT_TIMEOUTS, "exit 1", 1),
+        (SWIFT_TIMEOUTS, "kill -KILL $$", 0),
+        *(([*SWIFT_TIMEOUTS, error], "exit 1", 0) for error in SWIFT_ERRORS),
+    ],
+    ids=["timeouts", "killed", "false condition", "no value", "no effect", "wrong result", "other error"],
+)
 def test_swift_tests(directory, issues, ending, retries):
     """The stand-in for the Swift tests fails only the first time, so a retry turns the run green."""
     lines = [f"✘ Test a() recorded an issue at A.swift:4:31: {issue}" for issue in issues]
-    lines += [f"✘ Test {name} failed after 0.001 seconds with {len(issues)} issues." for name in ("a()", "run with 2 tests in 0 suites")]
+    lines += [
+        f"✘ Test {name} failed after 0.001 seconds with {len(issues)} issues."
+        for name in ("a()", "run with 2 tests in 0 suites")
+    ]
     log = directory / "log"
     log.write_text("\n".join(lines) + "\n")
     script = f"if cat {log}; then rm {log}; {ending}; fi; echo '✔ Test run with 2 tests in 0 suites passed after 0.001 seconds.'"
-    status, output = runner(directory, f"run.SWIFT_TESTS = ['sh', '-c', {script!r}]; tests.swift_tests('swift test', may_retry=True)")
+    status, output = runner(
+        directory, f"run.SWIFT_TESTS = ['sh', '-c', {script!r}]; tests.swift_tests('swift test', may_retry=True)"
+    )
     totals = "2 passed, 0 failed, 0 skipped" if retries else "1 passed, 1 failed, 0 skipped"
     assert (status, output.splitlines()[-2:]) == (1 - retries, [f"Retries after a timeout: {retries}", totals])
     assert "Time limit was exceeded" in output

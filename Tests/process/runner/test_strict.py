@@ -60,18 +60,30 @@ def test_process_tests(directory):
     status, output = run_examples(directory, "", TESTS, setup=allowed)
     assert (status, output.splitlines()[-1]) == (1, "1 passed, 4 failed, 4 skipped")
     assert unlisted(output) == [
-        "test_examples.py::test_all_checks (second: no data)", "test_examples.py::test_call (no permission)",
-        "test_examples.py::test_check (second: no data)", "test_examples.py::test_expected_failure (known fault)"]
+        "test_examples.py::test_all_checks (second: no data)",
+        "test_examples.py::test_call (no permission)",
+        "test_examples.py::test_check (second: no data)",
+        "test_examples.py::test_expected_failure (known fault)",
+    ]
 
 
 def test_swift_tests_and_steps(directory):
     (directory / "log").write_text(SWIFT_LOG)
     work = (
         f"run.SWIFT_TESTS = ['cat', '{directory}/log']; tests.swift_tests('swift test'); "
-        "tests.step('linter', 'no-such-linter', limit=10); tests.step('script', 'sh', '-c', 'echo no data; exit 77', limit=10)")
+        "tests.step('linter', 'no-such-linter', limit=10); tests.step('script', 'sh', '-c', 'echo no data; exit 77', limit=10)"
+    )
     status, output = runner(directory, f"{strict(directory)}; {work}")
-    assert (status, unlisted(output)) == (1, [
-        "cancelled() (no tool)", "disabled()", "linter (no-such-linter is not installed)", "script (no data)", "speed() (debug build)"])
+    assert (status, unlisted(output)) == (
+        1,
+        [
+            "cancelled() (no tool)",
+            "disabled()",
+            "linter (no-such-linter is not installed)",
+            "script (no data)",
+            "speed() (debug build)",
+        ],
+    )
     for setup in ("pass", strict(directory, "messages = ['', 'debug build', 'no *', '* is not installed']")):
         status, output = runner(directory, f"{setup}; {work}")
         assert (status, output.splitlines()[-1]) == (0, "1 passed, 0 failed, 5 skipped")
@@ -89,16 +101,42 @@ def test_list_of_the_workflow(directory):
     """It is valid, and only the workflow may skip what needs privileges."""
     for lists, status in [("", 1), (f"pathlib.Path('{ROOT}/.github/allowed-skips.toml')", 0)]:
         skip = "run.Skip('a', 'no permission to create a network namespace')"
-        assert runner(directory, f"tests.allowed_skips = run.read_allowed_skips([run.ALLOWED_SKIPS, {lists}]); tests.check_skips([{skip}])")[0] == status
+        assert (
+            runner(
+                directory,
+                f"tests.allowed_skips = run.read_allowed_skips([run.ALLOWED_SKIPS, {lists}]); tests.check_skips([{skip}])",
+            )[0]
+            == status
+        )
 
 
-@pytest.mark.parametrize(("entry", "message"), [
-    ("messages = ['a']", "reason"), ("reason = ''\nmessages = ['a']", "empty reason"), ("reason = 'a'\nmessages = '*'", "must be lists"),
-    ("reason = 'a'\nmessages = ['a']\nwhen = 'never'", "unknown condition"), ("reason = 'a'\nmessages = ['a']\ntest = ['b']", "'test'"),
-], ids=["no reason", "empty reason", "text for a list", "unknown condition", "unknown key"])
+@pytest.mark.parametrize(
+    ("entry", "message"),
+    [
+        ("messages = ['a']", "reason"),
+        ("reason = ''\nmessages = ['a']", "empty reason"),
+        ("reason = 'a'\nmessages = '*'", "must be lists"),
+        ("reason = 'a'\nmessages = ['a']\nwhen = 'never'", "unknown condition"),
+        ("reason = 'a'\nmessages = ['a']\ntest = ['b']", "'test'"),
+    ],
+    ids=["no reason", "empty reason", "text for a list", "unknown condition", "unknown key"],
+)
 def test_malformed_list_prevents_the_run(directory, entry, message):
     (directory / "allowed.toml").write_text(f"[[skip]]\n{entry}\n")
     done = subprocess.run(
-        [sys.executable, ROOT / "Tests/run.py", "--allow-skips", directory / "allowed.toml", "-k", "no_such_test", "--program", "/bin/sh"],
-        env=os.environ | {"PYTHONPATH": f"{ROOT}/Tests/process", "SWIFT_SCRATCH": str(directory)}, capture_output=True, text=True, check=False)
+        [
+            sys.executable,
+            ROOT / "Tests/run.py",
+            "--allow-skips",
+            directory / "allowed.toml",
+            "-k",
+            "no_such_test",
+            "--program",
+            "/bin/sh",
+        ],
+        env=os.environ | {"PYTHONPATH": f"{ROOT}/Tests/process", "SWIFT_SCRATCH": str(directory)},
+        capture_output=True,
+        text=True,
+        check=False,
+    )
     assert (done.returncode, done.stdout) == (1, "") and message in done.stderr

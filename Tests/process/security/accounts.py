@@ -21,7 +21,9 @@ setHttpHandler(request => (request.body || JSON.parse(request.query.requests[0])
 
 
 def command(*arguments, stdin=""):
-    return subprocess.run([weir(), *map(str, arguments)], input=stdin, capture_output=True, text=True, timeout=60, check=False)
+    return subprocess.run(
+        [weir(), *map(str, arguments)], input=stdin, capture_output=True, text=True, timeout=60, check=False
+    )
 
 
 def add_token(file, name, role):
@@ -75,6 +77,27 @@ def certificate(directory, name):
     """A self-signed certificate for localhost and its key."""
     files = directory / f"{name}.pem", directory / f"{name}.key"
     subprocess.run(
-        ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-days", "2", "-subj", f"/CN={name}",
-         "-addext", "subjectAltName=DNS:localhost,IP:127.0.0.1", "-out", files[0], "-keyout", files[1]], check=True, capture_output=True)
+        [
+            "openssl",
+            "req",
+            "-x509",
+            "-newkey",
+            "ec",
+            "-pkeyopt",
+            "ec_paramgen_curve:prime256v1",
+            "-nodes",
+            "-days",
+            "2",
+            "-subj",
+            f"/CN={name}",
+            "-addext",
+            "subjectAltName=DNS:localhost,IP:127.0.0.1",
+            "-out",
+            files[0],
+            "-keyout",
+            files[1],
+        ],
+        check=True,
+        capture_output=True,
+    )
     return files

@@ -8,7 +8,9 @@ from security.accounts import leader_and_follower
 
 
 def mute(server, name):
-    wait_equal(f"PUT {name}", lambda: server.ask(f"/mute/{name}/json", "PUT", body='{"switches":"leaf1"}').status, 204, 30)
+    wait_equal(
+        f"PUT {name}", lambda: server.ask(f"/mute/{name}/json", "PUT", body='{"switches":"leaf1"}').status, 204, 30
+    )
 
 
 def check_continues(server, before):
@@ -18,7 +20,11 @@ def check_continues(server, before):
     equal("the entries are unchanged", [entry for entry in others if entry["path"] != latest["path"]], before)
     check("IDs increase", latest["path"] == "/mute/later/json" and latest["id"] > before[0]["id"], latest)
     check("the log begins before the restart", int(answer.headers["weir-audit-since"]) <= before[-1]["timestamp"])
-    equal("the mutes are stored too", server.json("/mute/json"), {name: {"switches": ["leaf1"]} for name in ["first", "later"]})
+    equal(
+        "the mutes are stored too",
+        server.json("/mute/json"),
+        {name: {"switches": ["leaf1"]} for name in ["first", "later"]},
+    )
 
 
 def test_restart_after_a_crash(directory):

@@ -26,55 +26,100 @@ def test_users_file_commands(directory):
     equal("a new file is private", file.stat().st_mode & 0o777, 0o600)
     check("it holds hashes only", PASSWORD not in file.read_text() and token not in file.read_text(), file.read_text())
     (directory / "htpasswd").write_text(file.read_text().splitlines()[0].removesuffix(":write") + "\n")
-    verified = subprocess.run(["htpasswd", "-vb", directory / "htpasswd", "alice", PASSWORD], check=False, capture_output=True)
+    verified = subprocess.run(
+        ["htpasswd", "-vb", directory / "htpasswd", "alice", PASSWORD], check=False, capture_output=True
+    )
     check("htpasswd verifies the hash", verified.returncode == 0, verified)
     file.chmod(0o640)
     add_user(file, "alice", "admin")
     equal("an edit keeps the mode", file.stat().st_mode & 0o777, 0o640)
     equal("users", command("user", "list", "--users-file", file).stdout.split(), ["NAME", "ROLE", "alice", "admin"])
-    equal("tokens", command("token", "list", "--users-file", file).stdout.split(), ["NAME", "ROLE", "prometheus", "read"])
-    equal("removing twice", [command("user", "remove", "alice", "--users-file", file).returncode for _ in range(2)], [0, 1])
+    equal(
+        "tokens", command("token", "list", "--users-file", file).stdout.split(), ["NAME", "ROLE", "prometheus", "read"]
+    )
+    equal(
+        "removing twice",
+        [command("user", "remove", "alice", "--users-file", file).returncode for _ in range(2)],
+        [0, 1],
+    )
     equal("a role is required", command("token", "add", "x", "--users-file", file).returncode, 2)
-    check("no prompt without a terminal", "--password-stdin" in command("user", "add", "x", "--role", "read", "--users-file", file).stderr)
+    check(
+        "no prompt without a terminal",
+        "--password-stdin" in command("user", "add", "x", "--role", "read", "--users-file", file).stderr,
+    )
 
     file.write_text("bob:hunter2\n")
     for path, words in [(file, "line 1"), (directory / "missing", "No such file")]:
         done = command("serve", "--http-port", "0", "--sflow-port", "0", "--users-file", path)
-        check(f"the server does not start: {words}", done.returncode == 1 and words in done.stderr and "hunter2" not in done.stderr, done)
+        check(
+            f"the server does not start: {words}",
+            done.returncode == 1 and words in done.stderr and "hunter2" not in done.stderr,
+            done,
+        )
 
 
 def test_credentials_and_reload(directory):
     file = directory / "users"
     subprocess.run(["htpasswd", "-cbB", file, "bob", PASSWORD], check=True, capture_output=True)
     with serving("--sflow-port", "0", "--users-file", file) as server:
+
         def status(headers):
             return server.ask("/agents/json", headers=headers).status
 
-        equal("a line of htpasswd gives the role read", server.ask("/session/json", headers=basic("bob")).json["role"], "read")
+        equal(
+            "a line of htpasswd gives the role read",
+            server.ask("/session/json", headers=basic("bob")).json["role"],
+            "read",
+        )
         challenges = server.ask("/agents/json").headers.get_all("www-authenticate")
         equal("both schemes are offered", [one.split()[0] for one in challenges], ["Basic", "Bearer"])
-        for wrong in [basic("bob", "x"), basic("nobody"), bearer("x"), bearer(""), {"Authorization": "Basic !"}, {"Cookie": "weir_session=.."}]:
+        for wrong in [
+            basic("bob", "x"),
+            basic("nobody"),
+            bearer("x"),
+            bearer(""),
+            {"Authorization": "Basic !"},
+            {"Cookie": "weir_session=.."},
+        ]:
             equal(f"{wrong}", status(wrong), 401)
         page = server.ask("/html/flows.html?keys=a", headers={"Accept": "text/html"})
-        equal("a browser is sent to the login page", page.headers["location"], "./../html/login.html?next=html%2Fflows.html%3Fkeys%3Da")
+        equal(
+            "a browser is sent to the login page",
+            page.headers["location"],
+            "./../html/login.html?next=html%2Fflows.html%3Fkeys%3Da",
+        )
 
         token, session = add_token(file, "tool", "read"), cookie_of(log_in(server, "bob"))
         equal("a new token and a session work at once", [status(bearer(token)), status(session)], [200, 200])
-        equal("another site cannot use the session for the API", status(session | {"Sec-Fetch-Site": "cross-site"}), 401)
+        equal(
+            "another site cannot use the session for the API", status(session | {"Sec-Fetch-Site": "cross-site"}), 401
+        )
         add_user(file, "bob", "write", "another password")
         equal("a new password ends the old one and its sessions", [status(basic("bob")), status(session)], [401, 401])
-        file.write_text("".join(line for line in file.read_text().splitlines(True) if not line.startswith("tool")) + "typo\n")
-        equal("a revocation takes effect despite a typo", [status(bearer(token)), status(basic("bob", "another password"))], [401, 200])
+        file.write_text(
+            "".join(line for line in file.read_text().splitlines(True) if not line.startswith("tool")) + "typo\n"
+        )
+        equal(
+            "a revocation takes effect despite a typo",
+            [status(bearer(token)), status(basic("bob", "another password"))],
+            [401, 200],
+        )
         file.unlink()
         equal("a missing file opens nothing", [status({}), status(basic("bob", "another password"))], [401, 200])
 
 
 def test_anonymous_read(directory):
     add_token(directory / "users", "tool", "admin")
-    with serving("--sflow-port", "0", "--http-hostname", "127.0.0.1", "--users-file", directory / "users", "--anonymous-read") as server:
+    with serving(
+        "--sflow-port", "0", "--http-hostname", "127.0.0.1", "--users-file", directory / "users", "--anonymous-read"
+    ) as server:
         equal("reading", server.ask("/agents/json").status, 200)
         equal("writing, even on loopback", server.ask("/flow/a/json", "PUT", body='{"value":"bytes"}').status, 401)
-        equal("wrong credentials do not fall back to anonymous", server.ask("/agents/json", headers=bearer("x")).status, 401)
+        equal(
+            "wrong credentials do not fall back to anonymous",
+            server.ask("/agents/json", headers=bearer("x")).status,
+            401,
+        )
 
 
 def test_rate_limit_and_cache(directory):
@@ -93,9 +138,15 @@ def test_rate_limit_and_cache(directory):
 
 
 def test_logins_from_one_address(directory):
-    line = subprocess.run(["htpasswd", "-nbB", "-C", "10", "user", PASSWORD], check=True, capture_output=True, text=True).stdout.strip()
+    line = subprocess.run(
+        ["htpasswd", "-nbB", "-C", "10", "user", PASSWORD], check=True, capture_output=True, text=True
+    ).stdout.strip()
     (directory / "users").write_text("".join(f"{number}{line}\n" for number in range(40)))
-    with serving("--sflow-port", "0", "--users-file", directory / "users") as server, concurrent.futures.ThreadPoolExecutor(40) as pool:
+    with (
+        serving("--sflow-port", "0", "--users-file", directory / "users") as server,
+        concurrent.futures.ThreadPoolExecutor(40) as pool,
+    ):
+
         def statuses(names):
             return list(pool.map(lambda name: log_in(server, name).status, names))
 
@@ -125,11 +176,18 @@ def test_session_is_valid_at_every_coordinator(directory):
         foreign = follower.ask("/flow/a/json", "POST", session | {"Origin": "https://example.org"}, '{"value":"bytes"}')
         equal("a page of another site cannot use it", foreign.status, 403)
         leader.kill()
-        equal("nor does a new coordinator end it", cluster.add_coordinator("coordinator-3").ask("/session/json", headers=session).status, 200)
+        equal(
+            "nor does a new coordinator end it",
+            cluster.add_coordinator("coordinator-3").ask("/session/json", headers=session).status,
+            200,
+        )
 
 
 def test_single_sign_on():
-    with serving("--sflow-port", "0", "--auth-proxy", "127.0.0.2", "--auth-proxy-roles", "noc=protect,dev team=write") as server:
+    with serving(
+        "--sflow-port", "0", "--auth-proxy", "127.0.0.2", "--auth-proxy-roles", "noc=protect,dev team=write"
+    ) as server:
+
         def session(source, *headers):
             connection = http.client.HTTPConnection("127.0.0.1", server.http, source_address=(source, 0), timeout=30)
             connection.putrequest("GET", "/session/json")
@@ -145,23 +203,45 @@ def test_single_sign_on():
         equal("and only one", session("127.0.0.2", user, ("X-Forwarded-User", "root")), 400)
         for groups, role in {"": "read", "admin": "read", "x, dev team": "write", "dev team,noc": "protect"}.items():
             equal(f"groups '{groups}'", session("127.0.0.2", user, ("X-Forwarded-Groups", groups))["role"], role)
-        equal("the client's address", session("127.0.0.2", user, ("X-Forwarded-For", "10.0.0.1, 192.0.2.9"))["address"], "192.0.2.9")
+        equal(
+            "the client's address",
+            session("127.0.0.2", user, ("X-Forwarded-For", "10.0.0.1, 192.0.2.9"))["address"],
+            "192.0.2.9",
+        )
 
 
 def test_audit_log_and_secrets(directory):
     file, md5, hook = directory / "users", "md5-secret-of-the-router", "http://127.0.0.1:9/services/hook-secret"
     add_user(file, "alice", "protect")
     token = add_token(file, "tool", "write")
-    options = ["--sflow-port", "0", "--users-file", file, "--http-log", "--log-level", "trace", "--protect-tell", hook, *BGP]
+    options = [
+        "--sflow-port",
+        "0",
+        "--users-file",
+        file,
+        "--http-log",
+        "--log-level",
+        "trace",
+        "--protect-tell",
+        hook,
+        *BGP,
+    ]
     with serving(*options) as server:
         session = cookie_of(log_in(server, "alice"))
         for headers, method, path, body in [
-                (bearer(token), "PUT", "/threshold/t/json", '{"metric":"ifinutilization","value":80}'),
-                (bearer(token), "PUT", "/threshold/t/json", '{"metric":"ifinutilization","value":80}'),
-                (basic("alice"), "PUT", "/threshold/t/json", '{"metric":"ifinutilization","value":90}'),
-                (session, "PUT", "/bgp/neighbor/n/json", json.dumps({"address": "127.0.0.9", "localAs": 65000, "id": "192.0.2.2", "password": md5})),
-                (session, "PUT", "/bgp/route/json", '{"a":' + ROUTE + "}"), (session, "DELETE", "/bgp/route/a/json", None),
-                (session, "DELETE", "/bgp/neighbor/n/json", None)]:
+            (bearer(token), "PUT", "/threshold/t/json", '{"metric":"ifinutilization","value":80}'),
+            (bearer(token), "PUT", "/threshold/t/json", '{"metric":"ifinutilization","value":80}'),
+            (basic("alice"), "PUT", "/threshold/t/json", '{"metric":"ifinutilization","value":90}'),
+            (
+                session,
+                "PUT",
+                "/bgp/neighbor/n/json",
+                json.dumps({"address": "127.0.0.9", "localAs": 65000, "id": "192.0.2.2", "password": md5}),
+            ),
+            (session, "PUT", "/bgp/route/json", '{"a":' + ROUTE + "}"),
+            (session, "DELETE", "/bgp/route/a/json", None),
+            (session, "DELETE", "/bgp/neighbor/n/json", None),
+        ]:
             answer = server.ask(path, method, headers, body)
             check(f"{method} {path}", answer.status == 204, answer.text)
         equal("a refused change", server.ask("/bgp/route/b/json", "PUT", bearer(token), ROUTE).status, 403)
@@ -169,15 +249,39 @@ def test_audit_log_and_secrets(directory):
 
         audit = server.ask("/audit/json", headers=session)
         entries = audit.json[::-1]
-        equal("who changed what", [(one["user"], one["authentication"], one["method"], one["path"]) for one in entries], [
-            ("tool", "token", "PUT", "/threshold/t/json"), ("alice", "password", "PUT", "/threshold/t/json"),
-            ("alice", "session", "PUT", "/bgp/neighbor/n/json"), ("alice", "session", "PUT", "/bgp/route/json"),
-            ("alice", "session", "DELETE", "/bgp/route/a/json"), ("alice", "session", "DELETE", "/bgp/neighbor/n/json")])
-        equal("previous values", (entries[0]["previous"], entries[1]["previous"]["value"], entries[1]["value"]["value"]), (None, 80, 90))
-        equal("of routes", (entries[3]["previous"], entries[4]["previous"]["nexthop"], entries[4]["value"]), ({"a": None}, "198.51.100.66", None))
-        check("from where and when", all(one["address"] == "127.0.0.1" and one["timestamp"] >= int(audit.headers["weir-audit-since"]) for one in entries))
+        equal(
+            "who changed what",
+            [(one["user"], one["authentication"], one["method"], one["path"]) for one in entries],
+            [
+                ("tool", "token", "PUT", "/threshold/t/json"),
+                ("alice", "password", "PUT", "/threshold/t/json"),
+                ("alice", "session", "PUT", "/bgp/neighbor/n/json"),
+                ("alice", "session", "PUT", "/bgp/route/json"),
+                ("alice", "session", "DELETE", "/bgp/route/a/json"),
+                ("alice", "session", "DELETE", "/bgp/neighbor/n/json"),
+            ],
+        )
+        equal(
+            "previous values",
+            (entries[0]["previous"], entries[1]["previous"]["value"], entries[1]["value"]["value"]),
+            (None, 80, 90),
+        )
+        equal(
+            "of routes",
+            (entries[3]["previous"], entries[4]["previous"]["nexthop"], entries[4]["value"]),
+            ({"a": None}, "198.51.100.66", None),
+        )
+        check(
+            "from where and when",
+            all(
+                one["address"] == "127.0.0.1" and one["timestamp"] >= int(audit.headers["weir-audit-since"])
+                for one in entries
+            ),
+        )
         server.terminate()
-        equal("each is in the log", sum("Audit" in line and "previous=" in line for line in server.errors), len(entries))
+        equal(
+            "each is in the log", sum("Audit" in line and "previous=" in line for line in server.errors), len(entries)
+        )
         shown = "\n".join([audit.text, *server.errors, *server.output, command("serve", *options, "--dump").stdout])
         secrets = [PASSWORD, token, md5, "hook-secret", session["Cookie"], basic("alice")["Authorization"][6:], "$2y$"]
         equal("no secret is shown", [secret for secret in secrets if secret in shown], [])
@@ -192,5 +296,7 @@ def test_warning_without_users(directory):
 
 
 def test_properties_of_applications_may_share_a_prefix_with_security_settings():
-    equal("as released", command("serve", "--check", "-Dauth.realm=x", "-Dusers.group=y", "-Dtoken.url=z").returncode, 0)
+    equal(
+        "as released", command("serve", "--check", "-Dauth.realm=x", "-Dusers.group=y", "-Dtoken.url=z").returncode, 0
+    )
     equal("a misspelt security setting is still an error", command("serve", "--check", "-Dusers.fle=x").returncode, 2)

@@ -20,8 +20,24 @@ def open_stream(node, path, secret=None):
     """The status with which a node answers a client that opens a stream between nodes and ends it at once."""
     headers = ["-H", "weir-protocol: 3"] + (["-H", f"authorization: Bearer {secret}"] if secret else [])
     return subprocess.run(
-        ["curl", "-s", "--http2-prior-knowledge", "-o", "/dev/null", "-w", "%{http_code}", "-X", "POST", *headers,
-         f"http://127.0.0.1:{node.cluster}{path}"], capture_output=True, text=True, timeout=30, check=False).stdout
+        [
+            "curl",
+            "-s",
+            "--http2-prior-knowledge",
+            "-o",
+            "/dev/null",
+            "-w",
+            "%{http_code}",
+            "-X",
+            "POST",
+            *headers,
+            f"http://127.0.0.1:{node.cluster}{path}",
+        ],
+        capture_output=True,
+        text=True,
+        timeout=30,
+        check=False,
+    ).stdout
 
 
 def has_complete_results(cluster):
@@ -35,15 +51,32 @@ def test_secret_is_required_and_can_be_rotated(directory):
         cluster.add_ingest("ingest-1", "--demo")
         wait_until("the cluster works", lambda: has_complete_results(cluster), 30)
         leader = next(node for node in cluster.coordinators if node.leads)
-        streams = [(node, f"/weir/{name}") for node in cluster.coordinators for name in ["forward", "member", "events", "routes", "time"]]
+        streams = [
+            (node, f"/weir/{name}")
+            for node in cluster.coordinators
+            for name in ["forward", "member", "events", "routes", "time"]
+        ]
         streams += [(cluster.workers[0], f"/weir/{name}") for name in ["envelopes", "ask", "shards"]]
-        equal("no stream opens without it", {open_stream(*stream, secret) for stream in streams for secret in [None, OTHER]}, {"401"})
+        equal(
+            "no stream opens without it",
+            {open_stream(*stream, secret) for stream in streams for secret in [None, OTHER]},
+            {"401"},
+        )
         equal("probes stay open", {node.probe("/healthz") for node in cluster.nodes()}, {200})
         with running("worker", *cluster.addresses) as stranger:
-            wait_until("a worker without it is told why", lambda: any("--cluster-secret-file" in line for line in stranger.errors))
-        for lines, statuses in [([SECRET, OTHER], ["200", "200"]), ([OTHER, SECRET], ["200", "200"]), ([OTHER], ["401", "200"])]:
+            wait_until(
+                "a worker without it is told why",
+                lambda: any("--cluster-secret-file" in line for line in stranger.errors),
+            )
+        for lines, statuses in [
+            ([SECRET, OTHER], ["200", "200"]),
+            ([OTHER, SECRET], ["200", "200"]),
+            ([OTHER], ["401", "200"]),
+        ]:
             written(file, *lines)
-            equal(f"secrets {lines}", [open_stream(leader, "/weir/time", secret) for secret in [SECRET, OTHER]], statuses)
+            equal(
+                f"secrets {lines}", [open_stream(leader, "/weir/time", secret) for secret in [SECRET, OTHER]], statuses
+            )
             wait_until("results stay complete", lambda: has_complete_results(cluster))
         check("no log shows it", SECRET not in cluster.log() and OTHER not in cluster.log())
 
@@ -69,7 +102,9 @@ def test_introducing_the_secret_node_by_node(directory):
                     cluster.wait_map(2, 60)
                     wait_until(f"complete results after {node.name}", lambda: has_complete_results(cluster), 30)
                     check("no node rejects another", "Rejected a connection" not in cluster.log(), cluster.log)
-        equal("in the end it is required", {open_stream(node, "/weir/forward") for node in cluster.coordinators}, {"401"})
+        equal(
+            "in the end it is required", {open_stream(node, "/weir/forward") for node in cluster.coordinators}, {"401"}
+        )
 
 
 def test_warning_about_an_open_cluster_port(directory):

@@ -15,7 +15,10 @@ BEFORE, AFTER = "\u0600", "\u0301"
 
 def get(server, target, *fields):
     """Sends raw UTF-8, which http.client refuses. Returns the body."""
-    with socket.create_connection(("127.0.0.1", server.http), timeout=30) as connection, connection.makefile("rb") as response:
+    with (
+        socket.create_connection(("127.0.0.1", server.http), timeout=30) as connection,
+        connection.makefile("rb") as response,
+    ):
         connection.sendall("\r\n".join([f"GET {target} HTTP/1.0", *fields, "", ""]).encode())
         return response.read().decode().partition("\r\n\r\n")[2]
 
@@ -43,8 +46,14 @@ def test_a_commented_line_of_the_users_file(directory):
 
 def test_archive_paths(directory):
     path = archive(directory / "a.tar.gz", (f"browse-master/a{BEFORE}/../b.js", b"0", ""))
-    done = subprocess.run([weir(), "app", "install", path, "--apps-dir", directory / "apps"], capture_output=True, text=True, timeout=60,
-                          env=os.environ | {"LC_ALL": "C.UTF-8"}, check=False)
+    done = subprocess.run(
+        [weir(), "app", "install", path, "--apps-dir", directory / "apps"],
+        capture_output=True,
+        text=True,
+        timeout=60,
+        env=os.environ | {"LC_ALL": "C.UTF-8"},
+        check=False,
+    )
     check("a parent directory is refused before tar extracts", "not allowed" in done.stderr, done)
 
 

@@ -44,19 +44,37 @@ def test_webhooks_lack_the_role_protect(directory):
     with serving(*LOOPBACK, "--apps-bgp", "no", *install(directory, relay=RELAY)) as server:
         wait_for_script(server, "relay")
         attack = f"http://127.0.0.1:{server.http}/protection/attacks/x/json"
-        equal("the operator is permitted, but there is no attack", server.ask("/protection/attacks/x/json", "POST").status, 404)
+        equal(
+            "the operator is permitted, but there is no attack",
+            server.ask("/protection/attacks/x/json", "POST").status,
+            404,
+        )
         with redirecting(attack) as (redirect, _):
-            for name, url, status in [("directly", attack, "403"), ("at a redirect", redirect, "307: redirects are not followed")]:
+            for name, url, status in [
+                ("directly", attack, "403"),
+                ("at a redirect", redirect, "307: redirects are not followed"),
+            ]:
                 defined, tested = relayed(
-                    server, ["PUT", "/notification/own/json", json.dumps({"url": url})], ["POST", "/notification/own/test/json"])
-                check(f"the webhook is refused {name}", defined[0] == 204 and f"HTTP status {status}" in tested[1], (defined, tested))
+                    server,
+                    ["PUT", "/notification/own/json", json.dumps({"url": url})],
+                    ["POST", "/notification/own/test/json"],
+                )
+                check(
+                    f"the webhook is refused {name}",
+                    defined[0] == 204 and f"HTTP status {status}" in tested[1],
+                    (defined, tested),
+                )
 
 
 def test_a_script_does_not_lend_its_role_to_a_webhook(directory):
     with serving(*LOOPBACK, *install(directory, relay=RELAY)) as server:
         wait_for_script(server, "relay")
         announcement = ["PUT", "/bgp/route/a/json", ROUTE]
-        equal("with the header of a notification", relayed(server, announcement, headers={"Weir-Role-Limit": "write"})[0][0], 403)
+        equal(
+            "with the header of a notification",
+            relayed(server, announcement, headers={"Weir-Role-Limit": "write"})[0][0],
+            403,
+        )
         equal("without it", relayed(server, announcement)[0][0], 204)
 
 
@@ -69,22 +87,37 @@ def test_scripts_cannot_shed_their_role_limit(directory):
             answers = relayed(server, ["POST", own + "/flow/x/json", ANNOUNCEMENT, headers], ["GET", own + "/version"])
             equal(f"with {headers} the body is only a body", [status for status, _ in answers], [400, 200])
             equal("nothing is announced", server.json("/bgp/route/json"), {})
-        disguised = server.ask(SCRIPT, "POST", None, json.dumps([["POST", own + "/flow/x/json", ANNOUNCEMENT, {"content-length;": ""}]]))
+        disguised = server.ask(
+            SCRIPT, "POST", None, json.dumps([["POST", own + "/flow/x/json", ANNOUNCEMENT, {"content-length;": ""}]])
+        )
         equal("a name with a semicolon fails the script's call", disguised.status, 500)
         equal("nothing is announced", server.json("/bgp/route/json"), {})
         with redirecting(own + "/protection/attacks/x/json") as (redirect, seen):
-            answers = relayed(server, ["POST", redirect, "", {"connection": "weir-role-limit", "Weir-Role-Limit": "protect"}])
+            answers = relayed(
+                server, ["POST", redirect, "", {"connection": "weir-role-limit", "Weir-Role-Limit": "protect"}]
+            )
             equal("a redirect retains the limit", answers[0][0], 403)
-            equal("a proxy would pass it on", (seen[0].get_all("weir-role-limit"), seen[0]["connection"]), (["write"], None))
+            equal(
+                "a proxy would pass it on",
+                (seen[0].get_all("weir-role-limit"), seen[0]["connection"]),
+                (["write"], None),
+            )
 
 
 def test_unrestricted_scripts_have_protect_but_not_admin(directory):
-    for options, operator in ([], {}), (["--auth-proxy", "127.0.0.1", "--auth-proxy-default-role", "admin"], {"X-Forwarded-User": "ada"}):
+    for options, operator in (
+        ([], {}),
+        (["--auth-proxy", "127.0.0.1", "--auth-proxy-default-role", "admin"], {"X-Forwarded-User": "ada"}),
+    ):
         with serving(*LOOPBACK, *options, *install(directory / str(len(options)), relay=RELAY)) as server:
             wait_for_script(server, "relay", operator)
             own = f"http://127.0.0.1:{server.http}"
             answers = relayed(
-                server, ["PUT", own + "/bgp/route/a/json", ROUTE, operator], ["GET", own + "/users/json", None, operator], headers=operator)
+                server,
+                ["PUT", own + "/bgp/route/a/json", ROUTE, operator],
+                ["GET", own + "/users/json", None, operator],
+                headers=operator,
+            )
             equal(f"with {options}", [status for status, _ in answers], [204, 403])
 
 

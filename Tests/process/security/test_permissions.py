@@ -9,9 +9,28 @@ import pytest
 from weirtest import check, equal, figure, serving, wait_until
 from weirtest.clusters import clustered
 
-from security.accounts import BGP, RELAY, ROLES, ROUTE, bearer, headers_by_role, install, leader_and_follower, wait_for_script
+from security.accounts import (
+    BGP,
+    RELAY,
+    ROLES,
+    ROUTE,
+    bearer,
+    headers_by_role,
+    install,
+    leader_and_follower,
+    wait_for_script,
+)
 
-OPEN = {"/version", "/status", "/login", "/logout", "/html/login.html", "/html/login.js", "/html/style.css", "/html/icon.svg"}
+OPEN = {
+    "/version",
+    "/status",
+    "/login",
+    "/logout",
+    "/html/login.html",
+    "/html/login.js",
+    "/html/style.css",
+    "/html/icon.svg",
+}
 SCRIPT = "/app/relay/scripts/main.js/json"
 
 
@@ -19,7 +38,12 @@ def expected_role(method, path):
     """The policy, stated independently of the routes' own declarations."""
     if path in OPEN:
         return None
-    if special := {"/users/json": "admin", "/history/capture/{agents}/pcapng": "admin", "/history/protection/json": "read", "/audit/json": "protect"}.get(path):
+    if special := {
+        "/users/json": "admin",
+        "/history/capture/{agents}/pcapng": "admin",
+        "/history/protection/json": "read",
+        "/audit/json": "protect",
+    }.get(path):
         return special
     if method == "GET" or path.startswith("/temporaryflow/"):
         return "read"
@@ -30,8 +54,17 @@ def operations(server, headers):
     """Method, path pattern, a path with example values, and the description of each route."""
     for pattern, methods in server.ask("/api-docs", headers=headers).json["paths"].items():
         for method, description in methods.items():
-            examples = {one["name"]: one.get("example", "x") for one in description.get("parameters", []) if one.get("in") == "path"}
-            yield method.upper(), pattern, re.sub(r"\{(\w+)\}", lambda name: urllib.parse.quote(examples[name[1]]), pattern), description
+            examples = {
+                one["name"]: one.get("example", "x")
+                for one in description.get("parameters", [])
+                if one.get("in") == "path"
+            }
+            yield (
+                method.upper(),
+                pattern,
+                re.sub(r"\{(\w+)\}", lambda name: urllib.parse.quote(examples[name[1]]), pattern),
+                description,
+            )
 
 
 def outcome(status, text):
@@ -71,20 +104,30 @@ def test_every_route_through_a_follower(directory):
     with clustered(workers=0, coordinators=2, options=["--users-file", directory / "users", *BGP]) as cluster:
         cluster.add_worker("worker-1")
         leader, follower = leader_and_follower(cluster, roles["read"])
-        wait_until("the follower has the map", lambda: follower.ask("/agents/json", headers=roles["read"]).status == 200, 30)
+        wait_until(
+            "the follower has the map", lambda: follower.ask("/agents/json", headers=roles["read"]).status == 200, 30
+        )
         check_every_route(follower, roles)
         equal("a change is accepted", follower.ask("/bgp/route/a/json", "PUT", roles["protect"], ROUTE).status, 204)
         for node in leader, follower:
             entry = node.ask("/audit/json", headers=roles["protect"]).json[0]
-            equal(f"{node.name} names the caller", (entry["user"], entry["path"], entry["address"]), ("protect", "/bgp/route/a/json", "127.0.0.1"))
+            equal(
+                f"{node.name} names the caller",
+                (entry["user"], entry["path"], entry["address"]),
+                ("protect", "/bgp/route/a/json", "127.0.0.1"),
+            )
 
 
 @pytest.mark.parametrize(
-    ("options", "caller", "role"), [([], "admin", "protect"), (["--apps-bgp", "no"], "admin", "write"), ([], "read", "write")],
-    ids=["default", "apps_bgp_no", "serving_a_reader"])
+    ("options", "caller", "role"),
+    [([], "admin", "protect"), (["--apps-bgp", "no"], "admin", "write"), ([], "read", "write")],
+    ids=["default", "apps_bgp_no", "serving_a_reader"],
+)
 def test_every_route_from_a_script(directory, options, caller, role):
     roles = headers_by_role(directory / "users")
-    with serving("--sflow-port", "0", "--users-file", directory / "users", *BGP, *install(directory, relay=RELAY), *options) as server:
+    with serving(
+        "--sflow-port", "0", "--users-file", directory / "users", *BGP, *install(directory, relay=RELAY), *options
+    ) as server:
         wait_for_script(server, "relay", roles["read"])
         wrong = []
         for method, pattern, path, description in operations(server, roles["admin"]):
@@ -93,19 +136,29 @@ def test_every_route_from_a_script(directory, options, caller, role):
             if "302" in description["responses"]:
                 del requests[1]  # the HTTP client of scripts cannot follow relative redirects
             answer = server.ask(f"{SCRIPT}?requests={urllib.parse.quote(json.dumps(requests))}", headers=roles[caller])
-            if answer.status != 200 or [outcome(*one) for one in answer.json] != [expected(role, expected_role(method, pattern))] * len(requests):
+            if answer.status != 200 or [outcome(*one) for one in answer.json] != [
+                expected(role, expected_role(method, pattern))
+            ] * len(requests):
                 wrong.append((method, path, answer.text))
         equal(f"the script has the role {role}", wrong, [])
 
 
 def test_scripts_cannot_bypass_apps_bgp_on_loopback(directory):
-    with serving("--sflow-port", "0", "--http-hostname", "127.0.0.1", "--apps-bgp", "no", *BGP, *install(directory, relay=RELAY)) as server:
+    with serving(
+        "--sflow-port", "0", "--http-hostname", "127.0.0.1", "--apps-bgp", "no", *BGP, *install(directory, relay=RELAY)
+    ) as server:
         wait_for_script(server, "relay")
         urls = [
-            base + path for base in ["", f"http://127.0.0.1:{server.http}", f"http://localhost:{server.http}"]
-            for path in ["/bgp/route/a/json", "/%62gp/route/a/json"]]
+            base + path
+            for base in ["", f"http://127.0.0.1:{server.http}", f"http://localhost:{server.http}"]
+            for path in ["/bgp/route/a/json", "/%62gp/route/a/json"]
+        ]
         requests = [["PUT", url, ROUTE, {"weir-role-limit": "admin"}] for url in urls]
-        equal("every spelling is refused", [status for status, _ in server.ask(SCRIPT, "POST", body=json.dumps(requests)).json], [403] * 6)
+        equal(
+            "every spelling is refused",
+            [status for status, _ in server.ask(SCRIPT, "POST", body=json.dumps(requests)).json],
+            [403] * 6,
+        )
         equal("nothing is announced", server.json("/bgp/route/json"), {})
         equal("the operator may", server.ask("/bgp/route/a/json", "PUT", body=ROUTE).status, 204)
 
@@ -114,11 +167,35 @@ def test_scripts_cannot_bypass_apps_bgp_on_loopback(directory):
 def test_path_spellings(version):
     with serving("--sflow-port", "0", *BGP) as server:
         for path, status in {
-                "/bgp/route/a/json": "403", "/%62gp/route/a/json": "403", "/%%36%32gp/route/a/json": "400", "/%2562gp/route/a/json": "404",
-                "//bgp/route/a/json": "404", "/flow/../bgp/route/a/json": "404", "/bgp%2Froute/a/json": "404"}.items():
+            "/bgp/route/a/json": "403",
+            "/%62gp/route/a/json": "403",
+            "/%%36%32gp/route/a/json": "400",
+            "/%2562gp/route/a/json": "404",
+            "//bgp/route/a/json": "404",
+            "/flow/../bgp/route/a/json": "404",
+            "/bgp%2Froute/a/json": "404",
+        }.items():
             done = subprocess.run(
-                ["curl", "-s", version, "--path-as-is", "-o", "/dev/null", "-w", "%{http_code}", "-X", "PUT", "-d", ROUTE,
-                 f"http://127.0.0.1:{server.http}{path}"], capture_output=True, text=True, timeout=30, check=False)
+                [
+                    "curl",
+                    "-s",
+                    version,
+                    "--path-as-is",
+                    "-o",
+                    "/dev/null",
+                    "-w",
+                    "%{http_code}",
+                    "-X",
+                    "PUT",
+                    "-d",
+                    ROUTE,
+                    f"http://127.0.0.1:{server.http}{path}",
+                ],
+                capture_output=True,
+                text=True,
+                timeout=30,
+                check=False,
+            )
             equal(path, done.stdout, status)
         equal("nothing is announced", server.json("/bgp/route/json"), {})
 
@@ -137,7 +214,9 @@ def test_routes_of_applications(directory):
         equal("a script does not lend its role to a writer", first_use.json[0][0], 403)
     with serving("--sflow-port", "0", *BGP, *scripts) as server:
         wait_for_script(server, "router")
-        answer = server.ask("/app/router/scripts/main.js/json", "POST", body=json.dumps([["PUT", "/bgp/route/a/json", ROUTE]]))
+        answer = server.ask(
+            "/app/router/scripts/main.js/json", "POST", body=json.dumps([["PUT", "/bgp/route/a/json", ROUTE]])
+        )
         equal("without users, applications work as released", answer.json[0][0], 204)
 
 
@@ -146,20 +225,37 @@ def test_inputs_of_mitigation(directory):
     (directory / "token").write_text(token)
     wide, topology = '{"all":["0.0.0.0/0"]}', '{"links":{}}'
     with serving("--sflow-port", "0", "--admin-token-file", directory / "token", *BGP) as server:
+
         def protect(mode):
             body = json.dumps({"group": "site", "mode": mode})
             equal(f"mode {mode}", server.ask("/protection/json", "PUT", bearer(token), body).status, 204)
 
         protect("watch")
-        equal("without mitigation the topology is open, as released", server.ask("/topology/json", "PUT", body=topology).status, 204)
+        equal(
+            "without mitigation the topology is open, as released",
+            server.ask("/topology/json", "PUT", body=topology).status,
+            204,
+        )
         protect("automatic")
         equal("the protected group cannot be created", server.ask("/group/site/json", "PUT", body=wide).status, 401)
-        equal("except with the token", server.ask("/group/site/json", "PUT", bearer(token), '{"web":["192.0.2.0/24"]}').status, 204)
+        equal(
+            "except with the token",
+            server.ask("/group/site/json", "PUT", bearer(token), '{"web":["192.0.2.0/24"]}').status,
+            204,
+        )
         for method, path, body in [
-                ("PUT", "/group/site/json", wide), ("POST", "/group/%73ite/json", wide), ("DELETE", "/group/site/json", None),
-                ("PUT", "/topology/json", topology), ("DELETE", "/topology/json", None)]:
+            ("PUT", "/group/site/json", wide),
+            ("POST", "/group/%73ite/json", wide),
+            ("DELETE", "/group/site/json", None),
+            ("PUT", "/topology/json", topology),
+            ("DELETE", "/topology/json", None),
+        ]:
             answer = server.ask(path, method, body=body)
-            check(f"{method} {path} needs protect, and says why", answer.status == 401 and "protect because" in answer.text, answer.text)
+            check(
+                f"{method} {path} needs protect, and says why",
+                answer.status == 401 and "protect because" in answer.text,
+                answer.text,
+            )
         equal("the group is unchanged", server.json("/group/site/json"), {"web": ["192.0.2.0/24"]})
         equal("other groups are open, as released", server.ask("/group/other/json", "PUT", body=wide).status, 204)
 
@@ -167,16 +263,25 @@ def test_inputs_of_mitigation(directory):
 @pytest.mark.parametrize("mode", ["reader", "read_only_server"])
 def test_temporary_flows(directory, mode):
     roles = headers_by_role(directory / "users")
-    options, headers = (["--users-file", directory / "users"], roles["read"]) if mode == "reader" else (["--http-readonly"], {})
+    options, headers = (
+        (["--users-file", directory / "users"], roles["read"]) if mode == "reader" else (["--http-readonly"], {})
+    )
     with serving("--demo", *options) as server:
+
         def define(**members):
-            return server.ask("/temporaryflow/json", "POST", headers, json.dumps({"keys": "ipsource", "value": "bytes"} | members))
+            return server.ask(
+                "/temporaryflow/json", "POST", headers, json.dumps({"keys": "ipsource", "value": "bytes"} | members)
+            )
 
         equal("a named flow is refused", server.ask("/flow/a/json", "PUT", headers, '{"value":"bytes"}').status, 403)
         name = define().json["name"]
         equal("equal definitions share a name", define().json["name"], name)
         wait_until("it has flows", lambda: server.ask(f"/activeflows/ALL/{name}/json", headers=headers).json)
-        equal("it can neither log nor export", [define(log=True).status, define(ipfixCollectors=["127.0.0.1"]).status], [400, 400])
+        equal(
+            "it can neither log nor export",
+            [define(log=True).status, define(ipfixCollectors=["127.0.0.1"]).status],
+            [400, 400],
+        )
         equal("their number is bounded", [define(t=t).status for t in range(100, 133)], [200] * 31 + [503] * 2)
         equal("one is removed", server.ask(f"/temporaryflow/{name}/json", "DELETE", headers).status, 204)
         equal("which makes room", define(t=200).status, 200)

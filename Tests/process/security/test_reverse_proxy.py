@@ -27,16 +27,26 @@ def test_nginx_lends_no_loopback_rights(directory, setup):
     proxy = Rest()
     proxy.http = free_port()
     with serving(*LOOPBACK, *BGP) as server:
-        paths = "".join(f"{name}_temp_path {directory};" for name in ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"])
+        paths = "".join(
+            f"{name}_temp_path {directory};" for name in ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"]
+        )
         (directory / "nginx.conf").write_text(f"""daemon off; master_process off; pid {directory}/pid; events {{}}
             http {{ access_log off; {paths} server {{ listen 127.0.0.1:{proxy.http}; {location.replace("8008", str(server.http))} }} }}""")
         with subprocess.Popen(["nginx", "-e", "stderr", "-c", directory / "nginx.conf"]) as nginx:
             try:
                 wait_until("nginx listens", lambda: is_listening(proxy.http))
                 for host in ["weir.example.com", "localhost"]:
-                    equal(f"the role as {host}", proxy.ask("/session/json", headers={"Host": host}).json.get("role"), "write")
+                    equal(
+                        f"the role as {host}",
+                        proxy.ask("/session/json", headers={"Host": host}).json.get("role"),
+                        "write",
+                    )
                     refused = proxy.ask("/bgp/route/a/json", "PUT", {"Host": host}, ROUTE)
-                    check("the 403 gives cause and remedy", refused.status == 403 and "proxy" in refused.text and "--users-file" in refused.text, refused.text)
+                    check(
+                        "the 403 gives cause and remedy",
+                        refused.status == 403 and "proxy" in refused.text and "--users-file" in refused.text,
+                        refused.text,
+                    )
             finally:
                 nginx.kill()
         equal("a direct client", server.ask("/bgp/route/a/json", "PUT", body=ROUTE).status, 204)
@@ -44,5 +54,8 @@ def test_nginx_lends_no_loopback_rights(directory, setup):
 
 def test_sign_on_sidecar():
     with serving(*LOOPBACK, "--auth-proxy", "127.0.0.1") as server:
-        statuses = [server.ask("/session/json", headers={"Host": host, "X-Forwarded-User": "alice"}).status for host in ["weir.example.com", "example.org"]]
+        statuses = [
+            server.ask("/session/json", headers={"Host": host, "X-Forwarded-User": "alice"}).status
+            for host in ["weir.example.com", "example.org"]
+        ]
         equal("only the external host is accepted", statuses, [200, 421])

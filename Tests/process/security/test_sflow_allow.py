@@ -8,7 +8,14 @@ from weirtest.clusters import clustered
 
 from security.accounts import command
 
-LISTS = ["--sflow-port", "0", "--sflow-allow", "127.0.0.0/31,2001:db8::/32", "--sflow-allow-agents", "192.0.2.0/24,2001:db8::1"]
+LISTS = [
+    "--sflow-port",
+    "0",
+    "--sflow-allow",
+    "127.0.0.0/31,2001:db8::/32",
+    "--sflow-allow-agents",
+    "192.0.2.0/24,2001:db8::1",
+]
 AUTOMATIC = '{"groups":{"site":{"prefixes":["203.0.113.0/24"]}},"mode":"automatic"}'
 
 
@@ -24,10 +31,22 @@ def counters(agent, sequence=1):
 
 
 def check_lists(server, port):
-    send(port, "127.0.0.1", counters("192.0.2.1"), counters("198.51.100.7"), counters("2001:db8::1"), counters("198.51.100.7", 2), b"junk")
+    send(
+        port,
+        "127.0.0.1",
+        counters("192.0.2.1"),
+        counters("198.51.100.7"),
+        counters("2001:db8::1"),
+        counters("198.51.100.7", 2),
+        b"junk",
+    )
     send(port, "127.0.0.2", counters("192.0.2.2"))
     names = ["received", "passed_on", "refused.source_not_allowed", "refused.agent_not_allowed"]
-    wait_equal("all are counted", lambda: [server.json("/analyzer/json")["stages"]["ingest"][name] for name in names], [6, 2, 1, 3])
+    wait_equal(
+        "all are counted",
+        lambda: [server.json("/analyzer/json")["stages"]["ingest"][name] for name in names],
+        [6, 2, 1, 3],
+    )
     wait_equal("only allowed agents exist", lambda: sorted(server.json("/agents/json")), ["192.0.2.1", "2001:DB8::1"])
     equal("nothing waits", server.json("/analyzer/json")["stages"]["shards"]["waiting"], 0)
     check("Prometheus has the count", "source_not_allowed" in server.get("/prometheus/analyzer/txt").text)
@@ -44,7 +63,11 @@ def test_single_process():
             send(server.sflow, "127.0.0.1", *(counters(f"10.0.0.{first + number}") for number in range(50)))
             wait_equal("forged agents are counted", lambda: server.analyzer()["sFlowDatagramsRejected"], 54 + first)
         agents = [one["agent"] for one in server.analyzer()["rejected"]]
-        check("the list is bounded, and keeps a device that sends repeatedly", len(agents) == 32 and "198.51.100.7" in agents, agents)
+        check(
+            "the list is bounded, and keeps a device that sends repeatedly",
+            len(agents) == 32 and "198.51.100.7" in agents,
+            agents,
+        )
 
 
 def test_cluster():
@@ -56,7 +79,11 @@ def has_warned(program):
     return any("--sflow-allow" in line for line in program.errors)
 
 
-@pytest.mark.parametrize("options", [[], ["--sflow-allow", "127.0.0.1"], ["--sflow-allow-agents", "192.0.2.1"]], ids=["none", "sources", "agents"])
+@pytest.mark.parametrize(
+    "options",
+    [[], ["--sflow-allow", "127.0.0.1"], ["--sflow-allow-agents", "192.0.2.1"]],
+    ids=["none", "sources", "agents"],
+)
 def test_automatic_mode_warns_without_a_list(options):
     with serving("--sflow-port", "0", "--http-hostname", "127.0.0.1", *options) as server:
         equal("no warning without mitigation", server.json("/warnings/json"), [])

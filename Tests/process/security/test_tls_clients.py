@@ -19,7 +19,9 @@ def secured(directory):
     cert, key = certificate(directory, "first")
     token = add_token(directory / "users", "tool", "read")
     (directory / "token").write_text(token + "\n")
-    with serving("--demo", "--users-file", directory / "users", "--http-tls-cert", cert, "--http-tls-key", key) as server:
+    with serving(
+        "--demo", "--users-file", directory / "users", "--http-tls-cert", cert, "--http-tls-key", key
+    ) as server:
         server.cert, server.key, server.token, server.url = cert, key, token, f"https://localhost:{server.http}"
         yield server
 
@@ -27,7 +29,11 @@ def secured(directory):
 def curl(*arguments):
     return subprocess.run(
         ["curl", "-s", "-o", "/dev/null", "-w", "%{http_code} %{http_version}", *map(str, arguments)],
-        capture_output=True, text=True, timeout=30, check=False).stdout
+        capture_output=True,
+        text=True,
+        timeout=30,
+        check=False,
+    ).stdout
 
 
 def test_curl(secured, directory):
@@ -35,7 +41,11 @@ def test_curl(secured, directory):
     trusting = ["--cacert", secured.cert, f"{secured.url}/agents/json"]
     equal("HTTP/2 by ALPN", curl(*trusting, "--oauth2-bearer", secured.token), "200 2")
     equal("HTTP/1.1", curl(*trusting, "--http1.1", "-u", f"alice:{PASSWORD}"), "200 1.1")
-    equal("TLS 1.2, after a challenge", curl(*trusting, "--tls-max", "1.2", "--anyauth", "--http1.1", "-u", f"alice:{PASSWORD}"), "200 1.1")
+    equal(
+        "TLS 1.2, after a challenge",
+        curl(*trusting, "--tls-max", "1.2", "--anyauth", "--http1.1", "-u", f"alice:{PASSWORD}"),
+        "200 1.1",
+    )
     equal("no credentials", curl(*trusting), "401 2")
     equal("no plain HTTP", curl(f"http://localhost:{secured.http}/version"), "000 0")
 
@@ -50,15 +60,29 @@ def test_unusable_files(directory):
 def test_certificates_are_replaced_under_load(secured, directory):
     def load(*options):
         return subprocess.Popen(
-            ["h2load", *options, "-H", f"authorization: Bearer {secured.token}", f"https://127.0.0.1:{secured.http}/session/json"],
-            stdout=subprocess.PIPE, text=True)
+            [
+                "h2load",
+                *options,
+                "-H",
+                f"authorization: Bearer {secured.token}",
+                f"https://127.0.0.1:{secured.http}/session/json",
+            ],
+            stdout=subprocess.PIPE,
+            text=True,
+        )
 
     def served():
         return ssl.get_server_certificate(("127.0.0.1", secured.http))
 
     pairs = [[file.read_text() for file in certificate(directory, name)] for name in ("second", "third")]
     # Long-lived HTTP/2 connections, and 50 new HTTP/1.1 connections per second.
-    clients, count = [load("-c", "4", "-m", "8", "-D", "3"), load("--h1", "-c", "150", "-n", "1500", "-r", "5", "--rate-period", "100ms")], 0
+    clients, count = (
+        [
+            load("-c", "4", "-m", "8", "-D", "3"),
+            load("--h1", "-c", "150", "-n", "1500", "-r", "5", "--rate-period", "100ms"),
+        ],
+        0,
+    )
     while count < 2 or any(client.poll() is None for client in clients):
         (cert, key), before = pairs[count % 2], served()
         secured.cert.write_text(cert)
@@ -69,7 +93,11 @@ def test_certificates_are_replaced_under_load(secured, directory):
     figure("certificate replacements", count)
     for client in clients:
         report = client.communicate()[0]
-        check("no request fails", re.search(r" [1-9]\d* succeeded, 0 failed, 0 errored", report) and " 0 4xx, 0 5xx" in report, report)
+        check(
+            "no request fails",
+            re.search(r" [1-9]\d* succeeded, 0 failed, 0 errored", report) and " 0 4xx, 0 5xx" in report,
+            report,
+        )
 
 
 def test_doctor(secured, directory):
@@ -86,19 +114,34 @@ def test_prometheus(secured, directory):
     """The shipped configuration, edited as its comments say."""
     text = (ROOT / "deploy/prometheus/prometheus.yml").read_text()
     for old, new in {
-            "# authorization:": "authorization:", "# tls_config:": "tls_config:", "scheme: http": "scheme: https", "url: http:": "url: https:",
-            "/etc/prometheus/weir.token": str(directory / "token"), "/etc/prometheus/weir-ca.pem": str(secured.cert),
-            "localhost:8008": f"localhost:{secured.http}", "scrape_interval: 15s": "scrape_interval: 2s", "scrape_interval: 30s": "scrape_interval: 2s",
-            "  - rules.yml": ""}.items():
+        "# authorization:": "authorization:",
+        "# tls_config:": "tls_config:",
+        "scheme: http": "scheme: https",
+        "url: http:": "url: https:",
+        "/etc/prometheus/weir.token": str(directory / "token"),
+        "/etc/prometheus/weir-ca.pem": str(secured.cert),
+        "localhost:8008": f"localhost:{secured.http}",
+        "scrape_interval: 15s": "scrape_interval: 2s",
+        "scrape_interval: 30s": "scrape_interval: 2s",
+        "  - rules.yml": "",
+    }.items():
         text = text.replace(old, new)
     (directory / "prometheus.yml").write_text(text)
     # A single server has no cluster job.
     jobs = set(re.findall(r"job_name: (\S+)", text)) - {"weir-cluster"}
     port = free_port()
     prometheus = subprocess.Popen(
-        ["prometheus", f"--config.file={directory}/prometheus.yml", f"--storage.tsdb.path={directory}/tsdb", f"--web.listen-address=127.0.0.1:{port}"],
-        stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        [
+            "prometheus",
+            f"--config.file={directory}/prometheus.yml",
+            f"--storage.tsdb.path={directory}/tsdb",
+            f"--web.listen-address=127.0.0.1:{port}",
+        ],
+        stdout=subprocess.DEVNULL,
+        stderr=subprocess.DEVNULL,
+    )
     try:
+
         def scraped():
             answer = request(port, "/api/v1/targets")
             targets = answer.json["data"]["activeTargets"] if answer.status == 200 else []
@@ -112,7 +155,9 @@ def test_prometheus(secured, directory):
 
 
 def log_in(page, name, password=PASSWORD):
-    page.wait("the login page", "document.readyState === 'complete' && document.querySelector('[name=password]') !== null")
+    page.wait(
+        "the login page", "document.readyState === 'complete' && document.querySelector('[name=password]') !== null"
+    )
     page.type("[name=username]", name)
     page.type("[name=password]", password)
     page.press("Enter", 13)
@@ -129,18 +174,31 @@ def test_chromium_logs_in_and_a_reader_uses_the_console(secured, directory, brow
     page.command("Security.setIgnoreCertificateErrors", {"ignore": True})
     page.go(f"{secured.url}/html/flows.html?keys=ipsource")
     log_in(page, "alice", "wrong")
-    page.wait("a wrong password is reported", "document.getElementById('refusal').textContent.includes('wrong user name or password')")
+    page.wait(
+        "a wrong password is reported",
+        "document.getElementById('refusal').textContent.includes('wrong user name or password')",
+    )
     screenshot(page, "login")
     log_in(page, "alice")
-    page.wait("the requested page shows a new flow query", "location.search.includes('ipsource') && document.querySelector('#flows tbody .bar') !== null", 30)
+    page.wait(
+        "the requested page shows a new flow query",
+        "location.search.includes('ipsource') && document.querySelector('#flows tbody .bar') !== null",
+        30,
+    )
     page.wait("and the user", "document.querySelector('.account').textContent.includes('alice (read)')")
     screenshot(page, "logged-in")
-    equal("the cookie is for HTTPS only", [(one["secure"], one["httpOnly"]) for one in page.command("Network.getCookies")["cookies"]], [(True, True)])
+    equal(
+        "the cookie is for HTTPS only",
+        [(one["secure"], one["httpOnly"]) for one in page.command("Network.getCookies")["cookies"]],
+        [(True, True)],
+    )
 
     for link in page.value("[...document.querySelectorAll('nav a')].map(link => link.href)"):
         page.go(link)
         page.wait(f"{link} has loaded its data", "document.querySelector('.health.good') !== null", 30)
-        equal(f"{link}: refused requests", {url for url, status in page.statuses.items() if status in (401, 403)}, set())
+        equal(
+            f"{link}: refused requests", {url for url, status in page.statuses.items() if status in (401, 403)}, set()
+        )
 
     page.wait("the button", "document.querySelector('.account button') !== null")
     page.click(".account button")
@@ -160,5 +218,7 @@ def test_console_shows_the_warning_about_open_sflow(browser):
         equal("automatic mode", server.ask("/protection/json", "PUT", body=body).status, 204)
         page = browser.page()
         page.go(f"http://127.0.0.1:{server.http}/html/protection.html")
-        check("the banner", page.wait("a banner", "document.getElementById('warnings').innerText").count("--sflow-allow"))
+        check(
+            "the banner", page.wait("a banner", "document.getElementById('warnings').innerText").count("--sflow-allow")
+        )
         screenshot(page, "open-sflow")

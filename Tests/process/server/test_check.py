@@ -6,7 +6,17 @@ import pytest
 from security.accounts import add_token, certificate
 from weirtest import capture, check, datagram, equal, serving, wait_until, weir
 
-SERVE = ["serve", "--http-hostname", "127.0.0.1", "--http-port", "0", "--sflow-address", "127.0.0.1", "--sflow-port", "0"]
+SERVE = [
+    "serve",
+    "--http-hostname",
+    "127.0.0.1",
+    "--http-port",
+    "0",
+    "--sflow-address",
+    "127.0.0.1",
+    "--sflow-port",
+    "0",
+]
 NODE = ["--cluster-hostname", "127.0.0.1", "--cluster-port", "0"]
 COORDINATOR = ["coordinator", *NODE, "--http-hostname", "127.0.0.1", "--http-port", "0"]
 JOIN = [*NODE, "--coordinator", "127.0.0.1:1"]
@@ -38,7 +48,9 @@ INVALID = {
 
 
 def run(directory, *arguments):
-    return subprocess.run([weir(), *map(str, arguments)], check=False, capture_output=True, text=True, timeout=60, cwd=directory)
+    return subprocess.run(
+        [weir(), *map(str, arguments)], check=False, capture_output=True, text=True, timeout=60, cwd=directory
+    )
 
 
 def contents(directory):
@@ -48,7 +60,9 @@ def contents(directory):
 @pytest.mark.parametrize("case", INVALID)
 def test_fails_where_a_start_fails(case, directory):
     (directory / "bad").write_text("{ not valid\n")
-    (directory / "export.json").write_text('{"flows": {"f": {"keys": "stack", "value": "bytes", "ipfixCollectors": "127.0.0.1"}}}')
+    (directory / "export.json").write_text(
+        '{"flows": {"f": {"keys": "stack", "value": "bytes", "ipfixCollectors": "127.0.0.1"}}}'
+    )
     (directory / "two.json").write_text('{"flows": {"a": {"value": "bytes"}, "b": {"value": "frames"}}}')
     before = contents(directory)
     checked = run(directory, *INVALID[case], "--check")
@@ -67,11 +81,30 @@ def test_warns_where_a_start_warns(directory):
         (directory / name).write_text("{ not valid\n")
     (directory / "define.json").write_text('{"flows": {"typo": {"keys": "ipsorce", "value": "bytes"}}}')
     before = contents(directory)
-    done = run(directory, *SERVE, "--check", "--data-dir", "data", "--define", "define.json", "--geo-country", "country.mmdb",
-               "--geo-asn", "asn.mmdb", "--oui-names", "oui.txt", "--script-file", "gone.js")
+    done = run(
+        directory,
+        *SERVE,
+        "--check",
+        "--data-dir",
+        "data",
+        "--define",
+        "define.json",
+        "--geo-country",
+        "country.mmdb",
+        "--geo-asn",
+        "asn.mmdb",
+        "--oui-names",
+        "oui.txt",
+        "--script-file",
+        "gone.js",
+    )
     equal("--check succeeds", (done.returncode, done.stdout), (0, "ok\n"))
     for text in "flows.json: is corrupt", "did you mean ipsource?", "country.mmdb", "asn.mmdb", "oui.txt", "gone.js":
-        check(f"it warns about {text}", any(line.startswith("weir: warning: ") and text in line for line in done.stderr.splitlines()), done.stderr)
+        check(
+            f"it warns about {text}",
+            any(line.startswith("weir: warning: ") and text in line for line in done.stderr.splitlines()),
+            done.stderr,
+        )
     equal("the corrupt file stays in place", contents(directory), before)
 
 
@@ -86,10 +119,27 @@ def test_beside_a_running_server(directory):
         equal("a definition is stored", server.ask("/flow/old/json", "PUT", body='{"value": "frames"}').status, 204)
         wait_until("and so is its audit entry", (directory / "data/audit-0.json").exists)
         before = contents(directory)
-        common = ["--http-port", server.http, "--define", "define.json", "--users-file", "users", "--http-tls-cert", cert, "--http-tls-key", key]
-        for arguments in (["serve", *common, "--sflow-port", server.sflow, "--data-dir", "data"],
-                          ["serve", *common, "--replay", "a.pcap", "--data-dir", "not/yet/there"],
-                          ["coordinator", *common, "--cluster-secret-file", "secret", "--cluster-port", server.http]):
+        common = [
+            "--http-port",
+            server.http,
+            "--define",
+            "define.json",
+            "--users-file",
+            "users",
+            "--http-tls-cert",
+            cert,
+            "--http-tls-key",
+            key,
+        ]
+        for arguments in (
+            ["serve", *common, "--sflow-port", server.sflow, "--data-dir", "data"],
+            ["serve", *common, "--replay", "a.pcap", "--data-dir", "not/yet/there"],
+            ["coordinator", *common, "--cluster-secret-file", "secret", "--cluster-port", server.http],
+        ):
             done = run(directory, *arguments, "--check")
-            equal(f"{arguments[0]} {arguments[-2]} {arguments[-1]}", (done.returncode, done.stdout, done.stderr), (0, "ok\n", ""))
+            equal(
+                f"{arguments[0]} {arguments[-2]} {arguments[-1]}",
+                (done.returncode, done.stdout, done.stderr),
+                (0, "ok\n", ""),
+            )
         equal("nothing has changed", contents(directory), before)

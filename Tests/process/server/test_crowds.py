@@ -1,4 +1,5 @@
-"""More clients than there is room for: whoever merely holds a connection keeps nobody out, and no number of them ends the server."""
+"""More clients than there is room for: whoever merely holds a connection keeps nobody out, and no number of them ends
+the server."""
 
 import resource
 
@@ -42,7 +43,9 @@ def test_idle_ones_make_room():
         wait_equal("new ones are let in beside idle ones", lambda: server.ask("/status").status, 200)
         idle += [connect(server) for _ in range(4 * CONNECTIONS)]
         wait_equal("however many there are", lambda: server.ask("/status").status, 200)
-        counted = wait_until("the figures can be asked for", lambda: server.ask("/analyzer/json").json.get("httpConnectionsCurrent"))
+        counted = wait_until(
+            "the figures can be asked for", lambda: server.ask("/analyzer/json").json.get("httpConnectionsCurrent")
+        )
         check("the limit is kept", counted <= CONNECTIONS + CONNECTIONS // 8, counted)
         check("idle connections make room", True)
         close(idle)
@@ -60,15 +63,23 @@ def test_those_who_wait_leave_places():
         check("with the reason", "--http-connections-max" in refused.json["error"]["message"], refused.text)
         # What has been promised and does not come holds a place as well.
         uploads = [connect(server, request("/flow/f/json", "PUT", "Content-Length: 9\r\n")) for _ in range(CONNECTIONS)]
-        wait_equal("without any place left, a connection is refused by an answer", lambda: server.ask("/status").status, 503)
+        wait_equal(
+            "without any place left, a connection is refused by an answer", lambda: server.ask("/status").status, 503
+        )
         last = connect(server)
         said = everything(last)
-        check("which comes by itself and says why", said.startswith("HTTP/1.1 503 ") and "--http-connections-max" in said, said)
+        check(
+            "which comes by itself and says why",
+            said.startswith("HTTP/1.1 503 ") and "--http-connections-max" in said,
+            said,
+        )
         wait_until("the log tells the operator", lambda: any("Rejecting requests" in line for line in server.errors))
         close(uploads)
         wait_equal("a place that is left is free at once", lambda: server.ask("/status").status, 200)
         books = server.analyzer()["stages"]["http"]
-        check("refusals are counted", books["refused.tooManyConnections"] >= 2 and books["refused.overloaded"] == 1, books)
+        check(
+            "refusals are counted", books["refused.tooManyConnections"] >= 2 and books["refused.overloaded"] == 1, books
+        )
         close(polls + [last])
 
 
@@ -78,7 +89,11 @@ def test_dead_links_are_noticed():
         poll = connect(server, request("/events/json?eventID=-1&timeout=600"))
         wait_equal("it waits", lambda: current(server), 2)
         ends = f":{server.http:04X} ", f":{poll.getsockname()[1]:04X} "
-        lines = [line.split() for name in ["tcp", "tcp6"] for line in pathlib.Path("/proc/net", name).read_text().splitlines()]
+        lines = [
+            line.split()
+            for name in ["tcp", "tcp6"]
+            for line in pathlib.Path("/proc/net", name).read_text().splitlines()
+        ]
         timers = [line[5] for line in lines if line[1].endswith(ends[0].strip()) and line[2].endswith(ends[1].strip())]
         # Timer 2 is that of keep-alive (proc_net_tcp.txt of the kernel); its time is in hundredths of a second.
         check("a waiting client is asked whether it is there", len(timers) == 1 and timers[0].startswith("02:"), timers)
@@ -87,7 +102,8 @@ def test_dead_links_are_noticed():
 
 
 def test_few_descriptors():
-    """A limit that cannot be raised, and more clients than that; one processor, so that work is queued and the system looks for threads."""
+    """A limit that cannot be raised, and more clients than that; one processor, so that work is queued and the system
+    looks for threads."""
     files = 256
 
     def restrict():
@@ -95,7 +111,9 @@ def test_few_descriptors():
         os.sched_setaffinity(0, [min(os.sched_getaffinity(0))])
 
     with serving("--demo", preexec_fn=restrict) as server:
-        clients = [connect(server, b"" if number % 64 else request("/dump/ALL/ALL/json")) for number in range(2 * files)]
+        clients = [
+            connect(server, b"" if number % 64 else request("/dump/ALL/ALL/json")) for number in range(2 * files)
+        ]
         end = fairtime.now() + 3
         while fairtime.now() < end:
             server.ask("/dump/ALL/ifname/json")
@@ -104,13 +122,21 @@ def test_few_descriptors():
         check("more clients than descriptors leave some free", descriptors < files * 3 // 4, descriptors)
         close(clients)
         equal("and SIGTERM ends the server with 0", server.terminate(), 0)
-    with running("serve", "--http-port", "0", preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_NOFILE, (32, 32))) as program:
+    with running(
+        "serve", "--http-port", "0", preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_NOFILE, (32, 32))
+    ) as program:
         equal("with hardly any it does not start", program.wait_exit(), 1)
         check("and says why", "ulimit" in " ".join(program.errors), program.errors)
 
 
 def test_raised_limit():
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-    with serving("--sflow-port", "0", preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_NOFILE, (min(soft, 1024), hard))) as server:
+    with serving(
+        "--sflow-port", "0", preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_NOFILE, (min(soft, 1024), hard))
+    ) as server:
         limits = pathlib.Path(f"/proc/{server.process.pid}/limits").read_text()
-        equal("the soft limit of open files is raised", next(line.split()[3] for line in limits.splitlines() if "open files" in line), str(hard))
+        equal(
+            "the soft limit of open files is raised",
+            next(line.split()[3] for line in limits.splitlines() if "open files" in line),
+            str(hard),
+        )

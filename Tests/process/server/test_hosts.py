@@ -7,23 +7,40 @@ from weirtest import *
 
 
 def require_namespaces():
-    if not (shutil.which("ip") and subprocess.run(["unshare", "-nm", "true"], capture_output=True, check=False).returncode == 0):
+    if not (
+        shutil.which("ip")
+        and subprocess.run(["unshare", "-nm", "true"], capture_output=True, check=False).returncode == 0
+    ):
         pytest.skip("needs iproute2 and the permission to create namespaces")
 
 
 def command(setup, *arguments):
     """`weir serve` after a shell command."""
-    return ["unshare", "-nm", "sh", "-ec", f'ip link set lo up; {setup}; exec "$@"', "-", weir(), "serve", *map(str, arguments)]
+    return [
+        "unshare",
+        "-nm",
+        "sh",
+        "-ec",
+        f'ip link set lo up; {setup}; exec "$@"',
+        "-",
+        weir(),
+        "serve",
+        *map(str, arguments),
+    ]
 
 
 def isolated(setup, *arguments):
     """The server's listening sockets, or its errors if it does not start."""
     require_namespaces()
-    with subprocess.Popen(command(setup, *arguments), stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as process:
+    with subprocess.Popen(
+        command(setup, *arguments), stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True
+    ) as process:
         try:
             if not process.stdout.readline().startswith("ready "):
                 return process.stderr.read()
-            sockets = subprocess.run(["nsenter", "-n", "-t", str(process.pid), "ss", "-Hltun"], capture_output=True, text=True, check=True).stdout
+            sockets = subprocess.run(
+                ["nsenter", "-n", "-t", str(process.pid), "ss", "-Hltun"], capture_output=True, text=True, check=True
+            ).stdout
             return sorted(line.split()[4] for line in sockets.splitlines())
         finally:
             process.kill()
@@ -31,21 +48,34 @@ def isolated(setup, *arguments):
 
 def test_ipv4_only():
     setup = "ip link add eth0 type veth peer name eth1; ip address add 192.0.2.1/24 dev eth0"
-    equal("all addresses", [socket.rpartition(":")[2] for socket in isolated(setup, "--bgp-start")], ["1179", "6343", "8008"])
+    equal(
+        "all addresses",
+        [socket.rpartition(":")[2] for socket in isolated(setup, "--bgp-start")],
+        ["1179", "6343", "8008"],
+    )
     if has_ipv6():
-        equal("the IPv6 loopback address", isolated(setup, "--bgp-start", "--bgp-address", "::1", "--http-hostname", "::1", "--sflow-address", "::1"),
-              ["[::1]:1179", "[::1]:6343", "[::1]:8008"])
+        equal(
+            "the IPv6 loopback address",
+            isolated(setup, "--bgp-start", "--bgp-address", "::1", "--http-hostname", "::1", "--sflow-address", "::1"),
+            ["[::1]:1179", "[::1]:6343", "[::1]:8008"],
+        )
 
 
 def test_sflow_host_name(directory):
     (directory / "hosts").write_text("2001:db8::7 collector\n127.0.0.7 collector\n")
     setup = f"mount --bind {directory}/hosts /etc/hosts"
-    equal("a name", isolated(setup, "--http-hostname", "127.0.0.1", "--sflow-address", "collector"), ["127.0.0.1:8008", "127.0.0.7:6343"])
+    equal(
+        "a name",
+        isolated(setup, "--http-hostname", "127.0.0.1", "--sflow-address", "collector"),
+        ["127.0.0.1:8008", "127.0.0.7:6343"],
+    )
     errors = isolated(setup, "--sflow-address", "nowhere.invalid")
     check("an unknown name", "cannot resolve host nowhere.invalid" in errors, errors)
 
 
-@pytest.mark.parametrize(("membership", "limit"), [("0::/a/b/c", "a/memory.max"), ("4:cpu,memory:/a/b/c", "memory/a/memory.limit_in_bytes")])
+@pytest.mark.parametrize(
+    ("membership", "limit"), [("0::/a/b/c", "a/memory.max"), ("4:cpu,memory:/a/b/c", "memory/a/memory.limit_in_bytes")]
+)
 def test_parent_cgroup(directory, membership, limit):
     require_namespaces()
     (directory / "cgroup").write_text(membership + "\n")
@@ -53,7 +83,10 @@ def test_parent_cgroup(directory, membership, limit):
     (directory / "groups" / limit).write_text(f"{4 << 20}\n")
     setup = f"mount --bind {directory}/groups /sys/fs/cgroup; mount --bind {directory}/cgroup /proc/$$/cgroup"
     log = directory / "log"
-    with log.open("w") as errors, subprocess.Popen(command(setup, "--demo"), stdout=subprocess.DEVNULL, stderr=errors) as process:
+    with (
+        log.open("w") as errors,
+        subprocess.Popen(command(setup, "--demo"), stdout=subprocess.DEVNULL, stderr=errors) as process,
+    ):
         try:
             wait_until("the limit is reached", lambda: "Memory limit reached" in log.read_text(), 30)
             check("it is three quarters of the parent's", f"limitBytes={3 << 20} " in log.read_text(), log.read_text)

@@ -1,4 +1,5 @@
-"""Memory and time that clients cost who ask for much and take nothing of it: bounded while they are there, and given back when they have left."""
+"""Memory and time that clients cost who ask for much and take nothing of it: bounded while they are there, and given
+back when they have left."""
 
 from weirtest import *
 
@@ -19,12 +20,20 @@ def ask_and_not_read(server, target):
 def test_readers_who_do_not_read():
     with serving("--sflow-port", "0") as server:
         prefixes = [f"{n >> 16 & 255}.{n >> 8 & 255}.{n & 255}.0/24" for n in range(PREFIXES)]
-        equal("a long list can be put", server.ask("/group/long/json", "PUT", body=json.dumps({"listed": prefixes})).status, 204)
+        equal(
+            "a long list can be put",
+            server.ask("/group/long/json", "PUT", body=json.dumps({"listed": prefixes})).status,
+            204,
+        )
         answer = server.ask("/group/long/json")
         equal("and is there as a whole", answer.json["listed"], prefixes)
         equal("with its length", int(answer.headers["content-length"]), len(answer.body))
         packed = server.ask("/group/long/json", headers={"Accept-Encoding": "gzip"})
-        check("compressed, too", gunzip(packed.body) == answer.body and len(packed.body) < len(answer.body) / 3, len(packed.body))
+        check(
+            "compressed, too",
+            gunzip(packed.body) == answer.body and len(packed.body) < len(answer.body) / 3,
+            len(packed.body),
+        )
         before = server.resident_megabytes()
         figure("rss_mb_before", round(before))
         clients = [ask_and_not_read(server, "/group/long/json") for _ in range(READERS)]
@@ -39,6 +48,7 @@ def test_readers_who_do_not_read():
 
 def http2_requests(target):
     """An HTTP/2 connection's first bytes (RFC 9113, RFC 7541): settings, then as many requests as one may have."""
+
     def frame(kind, flags, stream, payload=b""):
         return struct.pack(">I", len(payload))[1:] + struct.pack(">BBI", kind, flags, stream) + payload
 

@@ -1,5 +1,5 @@
-"""The memory limit: a flood of forged agent addresses, each with one datagram, beside agents that go on sending. The process stays
-below its limit, the real agents stay whole, and answers tell that something was dropped."""
+"""The memory limit: a flood of forged agent addresses, each with one datagram, beside agents that go on sending. The
+process stays below its limit, the real agents stay whole, and answers tell that something was dropped."""
 
 from weirtest.traffic import *
 
@@ -11,7 +11,9 @@ def flood(server, real):
     """Forged agents, and among them all real ones again and again."""
     largest = 0.0
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as sender:
-        template = bytearray(datagram("10.0.0.0", 1, counters_sample(1, 0, 1, generic_interface(1, in_octets=1), port_name("eth0"))))
+        template = bytearray(
+            datagram("10.0.0.0", 1, counters_sample(1, 0, 1, generic_interface(1, in_octets=1), port_name("eth0")))
+        )
         for number in range(FORGED):
             # The address stands behind the version and its own type.
             struct.pack_into(">I", template, 8, 0x0B000000 + number)
@@ -40,7 +42,9 @@ def test_memory_limit():
         figure("largest_rss_mb", round(largest))
         check(f"{FORGED} forged agents do not drive the process beyond its limit", largest <= 1.05 * limit, largest)
         answer = server.get("/metric/ALL/max:ifindex/json")
-        check("answers tell of it", (answer.headers["weir-dropped"] or "").startswith("agents="), answer.headers.items())
+        check(
+            "answers tell of it", (answer.headers["weir-dropped"] or "").startswith("agents="), answer.headers.items()
+        )
         missing = {agent.address for agent in real} - set(server.json("/agents/json"))
         equal("the real agents are all there", missing, set())
         late = Agent(len(real))

@@ -12,9 +12,19 @@ def check_rejection(server, port, **node):
     send_udp(port, [datagram("10.9.0.1", 1)])
     wait_until("the datagram is rejected", lambda: server.json("/analyzer/json")["sFlowDatagramsRejected"])
     setup = server.json("/setup/json")
-    equal("the listener", (setup["source"], setup["listeners"]), ("udp", [{"port": port, "addresses": ["127.0.0.1"]} | node]))
-    equal("the device", setup["rejected"], [{"source": "127.0.0.1", "agent": "10.9.0.1", "reason": "source_not_allowed", "datagrams": 1}])
-    check("the first finding names the allow list", "--sflow-allow" in setup["findings"][0]["summary"], setup["findings"])
+    equal(
+        "the listener",
+        (setup["source"], setup["listeners"]),
+        ("udp", [{"port": port, "addresses": ["127.0.0.1"]} | node]),
+    )
+    equal(
+        "the device",
+        setup["rejected"],
+        [{"source": "127.0.0.1", "agent": "10.9.0.1", "reason": "source_not_allowed", "datagrams": 1}],
+    )
+    check(
+        "the first finding names the allow list", "--sflow-allow" in setup["findings"][0]["summary"], setup["findings"]
+    )
 
 
 def test_single_server():

@@ -35,7 +35,11 @@ class Fabric(NamedTuple):
 def simulated(folder: str | pathlib.Path, seconds: int = 60) -> Fabric:
     path = pathlib.Path(folder, f"fabric-{seconds}.pcap")
     written = subprocess.run(
-        [weir(), "simulate", "--write", str(path), "--duration", str(seconds)], check=True, capture_output=True, text=True).stdout
+        [weir(), "simulate", "--write", str(path), "--duration", str(seconds)],
+        check=True,
+        capture_output=True,
+        text=True,
+    ).stdout
     return Fabric(path, int(written.split("datagrams=")[1]), ["10.0.1.1", "10.0.1.2", "10.0.0.1", "10.0.0.2"])
 
 

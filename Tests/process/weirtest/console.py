@@ -18,26 +18,40 @@ class Console:
 
     def settle(self, page=""):
         """Waits until every part of the page has its data."""
-        self.page.wait(f"{page} has loaded", f"location.pathname.endsWith({json.dumps(page)}) && document.readyState === 'complete'"
-                       " && !window.isLeft && document.querySelector('.health.good') && !document.querySelector('[aria-busy=true]')", 60)
+        self.page.wait(
+            f"{page} has loaded",
+            f"location.pathname.endsWith({json.dumps(page)}) && document.readyState === 'complete'"
+            " && !window.isLeft && document.querySelector('.health.good') && !document.querySelector('[aria-busy=true]')",
+            60,
+        )
 
     def text(self, selector):
-        return self.page.value(f"[...document.querySelectorAll({json.dumps(selector)})].map(e => e.innerText ?? e.textContent).join('\\n')")
+        return self.page.value(
+            f"[...document.querySelectorAll({json.dumps(selector)})].map(e => e.innerText ?? e.textContent).join('\\n')"
+        )
 
     def wait_text(self, selector, *texts, seconds=30):
-        self.page.wait(f"{selector} shows {texts}", f"[...document.querySelectorAll({json.dumps(selector)})]"
-                       f".some(e => {json.dumps(texts)}.every(text => (e.innerText ?? e.textContent).includes(text)))", seconds)
+        self.page.wait(
+            f"{selector} shows {texts}",
+            f"[...document.querySelectorAll({json.dumps(selector)})]"
+            f".some(e => {json.dumps(texts)}.every(text => (e.innerText ?? e.textContent).includes(text)))",
+            seconds,
+        )
 
     def rows(self, selector):
         """The visible cells of a table."""
-        return self.page.value(f"""[...document.querySelectorAll({json.dumps(selector + ' tbody tr')})]
+        return self.page.value(f"""[...document.querySelectorAll({json.dumps(selector + " tbody tr")})]
             .map(row => [...row.cells].filter(cell => cell.checkVisibility()).map(cell => cell.innerText.trim()))""")
 
     def click(self, selector, text="", row="", leads_to=None):
-        """Clicks the first element with this text, in a table row with the text `row`. It must be reachable without scrolling sideways."""
+        """Clicks the first element with this text, in a table row with the text `row`. It must be reachable without
+        scrolling sideways."""
         self.page.value(f"window.isLeft = {json.dumps(bool(leads_to))}")
-        self.page.click_element(f"{selector} '{text}'", f"""[...document.querySelectorAll({json.dumps(selector)})].find(e => e.checkVisibility()
-            && e.textContent.includes({json.dumps(text)}) && (e.closest('tr')?.innerText ?? '').includes({json.dumps(row)}))""")
+        self.page.click_element(
+            f"{selector} '{text}'",
+            f"""[...document.querySelectorAll({json.dumps(selector)})].find(e => e.checkVisibility()
+            && e.textContent.includes({json.dumps(text)}) && (e.closest('tr')?.innerText ?? '').includes({json.dumps(row)}))""",
+        )
         self.clicks += 1
         if leads_to is not None:
             self.settle(leads_to)
@@ -47,8 +61,10 @@ class Console:
 
     def drag(self, selector, start, end):
         """Drags between two shares of an element's width. It counts as a click."""
-        left, width, y = self.page.value(f"""(e => {{ e.scrollIntoView({{block: 'center'}}); const r = e.getBoundingClientRect();
+        left, width, y = (
+            self.page.value(f"""(e => {{ e.scrollIntoView({{block: 'center'}}); const r = e.getBoundingClientRect();
             return [r.x, r.width, r.y + r.height / 2]; }})(document.querySelector({json.dumps(selector)}))""")
+        )
         for kind, share in [("mousePressed", start), ("mouseMoved", end), ("mouseReleased", end)]:
             self.page.mouse(kind, left + share * width, y)
         self.clicks += 1
@@ -69,7 +85,10 @@ class Console:
         """The rows of a table's CSV file."""
         self.page.command("Page.setDownloadBehavior", {"behavior": "allow", "downloadPath": str(directory)})
         self.click(f"{selector} button.csv")
-        [path] = wait_until("the file is downloaded", lambda: [path for path in pathlib.Path(directory).glob("*.csv") if path.stat().st_size > 0])
+        [path] = wait_until(
+            "the file is downloaded",
+            lambda: [path for path in pathlib.Path(directory).glob("*.csv") if path.stat().st_size > 0],
+        )
         with path.open(encoding="utf-8-sig", newline="") as file:
             rows = list(csv.DictReader(file))
         path.unlink()

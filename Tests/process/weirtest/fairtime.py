@@ -1,8 +1,8 @@
 """A clock for deadlines, which runs more slowly while this machine is overloaded.
 
-A deadline such as ten seconds assumes a machine with time for the test. Linux reports for how long tasks have waited for a
-processor (/proc/pressure/cpu, since 4.20). This time hardly counts here, so that other work on the machine does not make tests
-fail, while on an idle machine a second is a second. Without that file it always is.
+A deadline such as ten seconds assumes a machine with time for the test. Linux reports for how long tasks have waited
+for a processor (/proc/pressure/cpu, since 4.20). This time hardly counts here, so that other work on the machine does
+not make tests fail, while on an idle machine a second is a second. Without that file it always is.
 """
 
 import re

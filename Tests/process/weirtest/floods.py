@@ -1,4 +1,5 @@
-"""Floods of each kind as a border router samples them, beside ordinary traffic: what comes out is known, since what goes in is."""
+"""Floods of each kind as a border router samples them, beside ordinary traffic: what comes out is known, since what
+goes in is."""
 
 import ipaddress
 import random
@@ -9,11 +10,23 @@ UDP, TCP, ICMP, ICMP6, GRE = 17, 6, 1, 58, 47
 SYN, RST, PSH, ACK = 0x02, 0x04, 0x08, 0x10
 # By the names that Weir gives them: protocol, source port, TCP flags, bytes on the wire.
 KINDS = {
-    "dns": (UDP, 53, 0, 1400), "ntp": (UDP, 123, 0, 486), "cldap": (UDP, 389, 0, 1400), "memcached": (UDP, 11211, 0, 1400),
-    "ssdp": (UDP, 1900, 0, 340), "udp": (UDP, None, 0, 800), "quic": (UDP, 443, 0, 1400), "syn": (TCP, None, SYN, 64),
-    "synack": (TCP, 443, SYN | ACK, 64), "ack": (TCP, None, ACK, 64), "icmp": (ICMP, None, 0, 64), "fragment": (UDP, None, 0, 1400),
-    "protocol-47": (GRE, None, 0, 1400), "tcp": (TCP, 443, PSH | ACK, 1500), "rst": (TCP, None, RST, 64),
-    "pshack": (TCP, None, PSH | ACK, 300)}
+    "dns": (UDP, 53, 0, 1400),
+    "ntp": (UDP, 123, 0, 486),
+    "cldap": (UDP, 389, 0, 1400),
+    "memcached": (UDP, 11211, 0, 1400),
+    "ssdp": (UDP, 1900, 0, 340),
+    "udp": (UDP, None, 0, 800),
+    "quic": (UDP, 443, 0, 1400),
+    "syn": (TCP, None, SYN, 64),
+    "synack": (TCP, 443, SYN | ACK, 64),
+    "ack": (TCP, None, ACK, 64),
+    "icmp": (ICMP, None, 0, 64),
+    "fragment": (UDP, None, 0, 1400),
+    "protocol-47": (GRE, None, 0, 1400),
+    "tcp": (TCP, 443, PSH | ACK, 1500),
+    "rst": (TCP, None, RST, 64),
+    "pshack": (TCP, None, PSH | ACK, 300),
+}
 
 
 def frame(kind, source, target, draw, source_port=None):
@@ -25,7 +38,9 @@ def frame(kind, source, target, draw, source_port=None):
     data = {
         UDP: lambda: struct.pack(">HHHH", source_port, draw.randrange(1024, 65536), size - 38, 0),
         TCP: lambda: struct.pack(">HHIIBBHHH", source_port, 80, draw.getrandbits(32), 1, 0x50, flags, 65535, 0, 0),
-        ICMP: lambda: bytes([8, 0, 0, 0, 0, 1, 0, 1]), ICMP6: lambda: bytes([128, 0, 0, 0, 0, 1, 0, 1]), GRE: lambda: bytes([0, 0, 8, 0]),
+        ICMP: lambda: bytes([8, 0, 0, 0, 0, 1, 0, 1]),
+        ICMP6: lambda: bytes([128, 0, 0, 0, 0, 1, 0, 1]),
+        GRE: lambda: bytes([0, 0, 8, 0]),
     }[protocol]()
     # A packet without data has the length of its headers, whatever Ethernet fills up.
     payload = len(data) if size == 64 else size - (58 if is_ipv6 else 38)
@@ -38,7 +53,9 @@ def frame(kind, source, target, draw, source_port=None):
         network = struct.pack(">IHBB", 6 << 28, payload + len(following), protocol, 60) + b"".join(packed) + following
     else:
         offset = 0x2000 | 185 if kind == "fragment" else 0
-        network = struct.pack(">BBHHHBBH", 0x45, 0, 20 + payload, draw.getrandbits(16), offset, 60, protocol, 0) + b"".join(packed)
+        network = struct.pack(
+            ">BBHHHBBH", 0x45, 0, 20 + payload, draw.getrandbits(16), offset, 60, protocol, 0
+        ) + b"".join(packed)
     return (link + network + (bytes(40) if kind == "fragment" else data + bytes(20)))[:128], size
 
 
@@ -80,12 +97,16 @@ class Border(threading.Thread):
             last = time.monotonic()
             while not self._end.wait(self.TICK):
                 now = time.monotonic()
-                waiting = [sample for flow in list(self.flows) for sample in self.taken(flow, min(now - last, self.LATENESS_MAX))]
+                waiting = [
+                    sample
+                    for flow in list(self.flows)
+                    for sample in self.taken(flow, min(now - last, self.LATENESS_MAX))
+                ]
                 last = now
                 # One without samples says that the router is there.
                 for first in range(0, max(1, len(waiting)), 6):
                     self.sequence += 1
-                    data = datagram(self.agent, self.sequence, *waiting[first:first + 6], uptime=int(1000 * now))
+                    data = datagram(self.agent, self.sequence, *waiting[first : first + 6], uptime=int(1000 * now))
                     sender.sendto(data, ("127.0.0.1", self.port))
 
     def taken(self, flow, seconds):
@@ -98,7 +119,10 @@ class Border(threading.Thread):
     def encoded(self, header, size):
         self.samples += 1
         record = framed(1, struct.pack(">IIII", 1, size, 4, len(header)) + header + bytes(-len(header) % 4))
-        return framed(1, struct.pack(">IIIIIIII", self.samples, 1, self.rate, self.samples * self.rate % 2**32, 0, 1, 2, 1) + record)
+        return framed(
+            1,
+            struct.pack(">IIIIIIII", self.samples, 1, self.rate, self.samples * self.rate % 2**32, 0, 1, 2, 1) + record,
+        )
 
     def stop(self):
         self._end.set()

@@ -1,4 +1,5 @@
-"""Hosts on a bridge, each in its own network namespace, whose links a test can cut. Nothing is connected to the machine's network."""
+"""Hosts on a bridge, each in its own network namespace, whose links a test can cut. Nothing is connected to the
+machine's network."""
 
 import contextlib
 import ctypes
@@ -50,7 +51,9 @@ def bridged_hosts(count: int) -> list[Host]:
     ip("link add bridge0 address 02:00:00:00:00:01 up type bridge")
     ip(f"address add {hosts[0].address}/24 dev bridge0")
     for host in hosts[1:]:
-        ip(f"link add {host.port} master bridge0 up type veth peer name eth0 netns /proc/{os.getpid()}/fd/{host.namespace}")
+        ip(
+            f"link add {host.port} master bridge0 up type veth peer name eth0 netns /proc/{os.getpid()}/fd/{host.namespace}"
+        )
         with host.entered():
             ip(f"address add {host.address}/24 dev eth0")
             ip("link set eth0 up")

@@ -1,10 +1,11 @@
-"""pytest plugin: runs each test in its own process and session, with a deadline in fair time, and classifies its failure.
+"""pytest plugin: runs each test in its own process and session, with a deadline in fair time, and classifies its
+failure.
 
-Tests start threads, change the environment and start servers. In a separate process none of that can affect the next test, and
-the session shows which processes a test has left running.
+Tests start threads, change the environment and start servers. In a separate process none of that can affect the next
+test, and the session shows which processes a test has left running.
 
-The reports get these properties, which Tests/run.py reads from the JUnit report: `id`, `figure`, `skipped check`, and `failure`,
-which is `timeout` only if a deadline expired and nothing else went wrong.
+The reports get these properties, which Tests/run.py reads from the JUnit report: `id`, `figure`, `skipped check`, and
+`failure`, which is `timeout` only if a deadline expired and nothing else went wrong.
 """
 
 import contextlib
@@ -86,7 +87,10 @@ def run_isolated(item):
             reports = reports_of_lost_test(item, problem, time.monotonic() - started)
         else:
             result.seek(0)
-            reports = [item.config.hook.pytest_report_from_serializable(config=item.config, data=data) for data in pickle.load(result)]
+            reports = [
+                item.config.hook.pytest_report_from_serializable(config=item.config, data=data)
+                for data in pickle.load(result)
+            ]
     main, teardown = reports[-2:]
     if leftovers:
         add_failure(main, "Processes were left running:\n" + "\n".join(leftovers))
@@ -114,8 +118,11 @@ def reports_of_lost_test(item, problem, seconds):
     output = item.config.pluginmanager.getplugin("capturemanager").read_global_capture()
     sections = [("Captured stdout call", output.out), ("Captured stderr call", output.err)]
     return [
-        pytest.TestReport(item.nodeid, item.location, {}, "failed", problem, "call", sections, seconds, is_timeout=False),
-        pytest.TestReport(item.nodeid, item.location, {}, "passed", None, "teardown", sections)]
+        pytest.TestReport(
+            item.nodeid, item.location, {}, "failed", problem, "call", sections, seconds, is_timeout=False
+        ),
+        pytest.TestReport(item.nodeid, item.location, {}, "passed", None, "teardown", sections),
+    ]
 
 
 def child_main(item, seconds, lifeline, result):
@@ -129,7 +136,10 @@ def child_main(item, seconds, lifeline, result):
         reports = runtestprotocol(item, log=False)
         signal.setitimer(signal.ITIMER_REAL, 0)
         add_checks(item, *reports[-2:])
-        pickle.dump([item.config.hook.pytest_report_to_serializable(config=item.config, report=report) for report in reports], result)
+        pickle.dump(
+            [item.config.hook.pytest_report_to_serializable(config=item.config, report=report) for report in reports],
+            result,
+        )
         result.flush()
         sys.stdout.flush()
         status = 0
@@ -158,7 +168,8 @@ def set_deadline(seconds):
 
 
 def add_checks(item, main, teardown):
-    """Merges what the test has recorded with `check`, `skip` and `figure`, and the state of its programs, into its reports."""
+    """Merges what the test has recorded with `check`, `skip` and `figure`, and the state of its programs, into its
+    reports."""
     record = weirtest.record
     if teardown.failed:
         # One result per test; pytest would count a failed teardown as a second one.
@@ -171,9 +182,14 @@ def add_checks(item, main, teardown):
         # A program that has died also makes the test wait in vain, which must not pass for a timeout.
         if program.has_crashed or (main.failed and program.has_failed_unnoticed):
             command = " ".join(program.process.args[1:])
-            add_failure(main, f"weir {command} died (status {program.process.returncode}):\n" + "\n".join(program.errors[-100:]))
+            add_failure(
+                main, f"weir {command} died (status {program.process.returncode}):\n" + "\n".join(program.errors[-100:])
+            )
     if main.passed and record.skipped and not record.checks:
-        main.outcome, main.longrepr = "skipped", (str(item.path), item.location[1] + 1, "Skipped: " + "; ".join(record.skipped))
+        main.outcome, main.longrepr = (
+            "skipped",
+            (str(item.path), item.location[1] + 1, "Skipped: " + "; ".join(record.skipped)),
+        )
     teardown.user_properties += [("skipped check", text) for text in record.skipped]
     teardown.user_properties += [("figure", text) for text in record.figures]
 

@@ -16,7 +16,11 @@ from typing import Any
 
 def environment(**variables: Any) -> dict[str, str]:
     """This process's environment with the given proxies and trust store instead of its own."""
-    own = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy") and not name.startswith("SSL_CERT_")}
+    own = {
+        name: value
+        for name, value in os.environ.items()
+        if not name.lower().endswith("_proxy") and not name.startswith("SSL_CERT_")
+    }
     return own | {name: str(value) for name, value in variables.items()}
 
 
@@ -25,8 +29,30 @@ def issue(directory: pathlib.Path, name: str, issuer: str | None = None) -> tupl
     certificate, key = directory / f"{name}.pem", directory / f"{name}.key"
     signer = ["-CA", f"{directory}/{issuer}.pem", "-CAkey", f"{directory}/{issuer}.key"] if issuer else []
     subprocess.run(
-        ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-days", "2", "-subj", f"/CN={name}", *signer,
-         "-addext", f"subjectAltName=DNS:{name},IP:127.0.0.1,IP:127.0.0.2", "-out", str(certificate), "-keyout", str(key)], check=True, capture_output=True)
+        [
+            "openssl",
+            "req",
+            "-x509",
+            "-newkey",
+            "ec",
+            "-pkeyopt",
+            "ec_paramgen_curve:prime256v1",
+            "-nodes",
+            "-days",
+            "2",
+            "-subj",
+            f"/CN={name}",
+            *signer,
+            "-addext",
+            f"subjectAltName=DNS:{name},IP:127.0.0.1,IP:127.0.0.2",
+            "-out",
+            str(certificate),
+            "-keyout",
+            str(key),
+        ],
+        check=True,
+        capture_output=True,
+    )
     return certificate, key
 
 
@@ -45,7 +71,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def record(self) -> None:
         body = self.rfile.read(int(self.headers.get("content-length", 0))).decode()
-        self.server.requests.append(Request(self.command, self.path, {name.lower(): value for name, value in self.headers.items()}, body))
+        self.server.requests.append(
+            Request(self.command, self.path, {name.lower(): value for name, value in self.headers.items()}, body)
+        )
 
     def do_GET(self) -> None:
         self.record()
@@ -81,7 +109,9 @@ class WebServer(http.server.ThreadingHTTPServer):
 
 
 @contextlib.contextmanager
-def web_server(host: str = "127.0.0.1", certificate: tuple[pathlib.Path, pathlib.Path] | None = None) -> Iterator[WebServer]:
+def web_server(
+    host: str = "127.0.0.1", certificate: tuple[pathlib.Path, pathlib.Path] | None = None
+) -> Iterator[WebServer]:
     with WebServer((host, 0), Handler) as server:
         server.requests, server.url = [], f"{'https' if certificate else 'http'}://{host}:{server.server_port}"
         if certificate:

@@ -9,6 +9,7 @@ PREFIX = "/observe/weir/"
 
 class PrefixProxy(http.server.ThreadingHTTPServer):
     """A typical reverse proxy: it removes the prefix from the paths, and has nothing outside it."""
+
     daemon_threads = True
 
     def __init__(self, upstream):
@@ -21,12 +22,14 @@ class PrefixProxy(http.server.ThreadingHTTPServer):
             def do_GET(self):
                 if not self.path.startswith(PREFIX):
                     return self.answer(404, [], b"not below the prefix")
-                if prepared := self.server.prepared.get(self.path[len(PREFIX) - 1:]):
+                if prepared := self.server.prepared.get(self.path[len(PREFIX) - 1 :]):
                     return self.answer(200, *prepared)
                 length = int(self.headers.get("content-length") or 0)
                 connection = http.client.HTTPConnection("127.0.0.1", upstream, timeout=60)
                 try:
-                    connection.request(self.command, self.path[len(PREFIX) - 1:], self.rfile.read(length) if length else None)
+                    connection.request(
+                        self.command, self.path[len(PREFIX) - 1 :], self.rfile.read(length) if length else None
+                    )
                     answer = connection.getresponse()
                     self.answer(answer.status, answer.getheaders(), answer.read())
                 finally:

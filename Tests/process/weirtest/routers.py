@@ -1,5 +1,5 @@
-"""Real BGP routers on loopback addresses, as Debian has them: GoBGP, FRR, BIRD and ExaBGP. Each connects to a Weir at 127.0.0.1 and says
-what it has been told; Tests/run.sh unpacks their programs."""
+"""Real BGP routers on loopback addresses, as Debian has them: GoBGP, FRR, BIRD and ExaBGP. Each connects to a Weir at
+127.0.0.1 and says what it has been told; Tests/run.sh unpacks their programs."""
 
 import itertools
 import json
@@ -59,8 +59,13 @@ class Router:
     def start(self):
         with open(self.directory / "log", "ab") as log:
             self.process = subprocess.Popen(
-                self.command(), stdin=subprocess.DEVNULL, stdout=log, stderr=log, env={**os.environ, **self.environment()},
-                cwd=self.directory)
+                self.command(),
+                stdin=subprocess.DEVNULL,
+                stdout=log,
+                stderr=log,
+                env={**os.environ, **self.environment()},
+                cwd=self.directory,
+            )
 
     def stop(self):
         if self.process.poll() is None:
@@ -99,9 +104,11 @@ class GoBGP(Router):
         families = "\n".join(
             f'[[neighbors.afi-safis]]\n[neighbors.afi-safis.config]\nafi-safi-name = "{family}"\n'
             "[neighbors.afi-safis.mp-graceful-restart.config]\nenabled = true"
-            for family in ("ipv4-unicast", "ipv6-unicast", "ipv4-flowspec", "ipv6-flowspec"))
+            for family in ("ipv4-unicast", "ipv6-unicast", "ipv4-flowspec", "ipv6-flowspec")
+        )
         self.api = free_port(self.commands)
-        neighbors = "\n".join(f"""
+        neighbors = "\n".join(
+            f"""
 [[neighbors]]
 [neighbors.config]
 neighbor-address = "{address}"
@@ -120,7 +127,9 @@ ttl-min = 255
 [neighbors.graceful-restart.config]
 enabled = true
 restart-time = 60
-{families}""" for address, port in self.weirs)
+{families}"""
+            for address, port in self.weirs
+        )
         config = self.directory / "gobgpd.toml"
         config.write_text(f"""
 [global.config]
@@ -134,12 +143,21 @@ local-address-list = ["{self.address}"]
 
     def ask(self, *words):
         answer = subprocess.run(
-            ["gobgp", "-u", self.commands, "-p", str(self.api), "-j", *words], capture_output=True, text=True, timeout=60, check=False)
-        return json.loads(answer.stdout) if answer.returncode == 0 and answer.stdout.strip().startswith(("{", "[")) else {}
+            ["gobgp", "-u", self.commands, "-p", str(self.api), "-j", *words],
+            capture_output=True,
+            text=True,
+            timeout=60,
+            check=False,
+        )
+        return (
+            json.loads(answer.stdout) if answer.returncode == 0 and answer.stdout.strip().startswith(("{", "[")) else {}
+        )
 
     def routes(self, family="ipv4"):
         """Attributes by type, by prefix or rule as GoBGP writes it."""
-        table = self.ask("global", "rib", "-a", {"flowspec": "ipv4-flowspec", "flowspec6": "ipv6-flowspec"}.get(family, family))
+        table = self.ask(
+            "global", "rib", "-a", {"flowspec": "ipv4-flowspec", "flowspec6": "ipv6-flowspec"}.get(family, family)
+        )
         return {prefix: {entry["type"]: entry for entry in paths[0]["attrs"]} for prefix, paths in table.items()}
 
     def knows(self):
@@ -147,7 +165,10 @@ local-address-list = ["{self.address}"]
 
     def rules(self):
         found = {**self.routes("flowspec"), **self.routes("flowspec6")}
-        return {re.search(r"destination: ([^/]*)", rule)[1]: f"{rule} {json.dumps(attributes)}" for rule, attributes in found.items()}
+        return {
+            re.search(r"destination: ([^/]*)", rule)[1]: f"{rule} {json.dumps(attributes)}"
+            for rule, attributes in found.items()
+        }
 
 
 class GoBGP6(GoBGP):
@@ -164,8 +185,11 @@ class BIRD(Router):
 
     def command(self):
         config = self.directory / "bird.conf"
-        channels = "\n".join(f"{family} {{ import all; export none; }};" for family in ("ipv4", "ipv6", "flow4", "flow6"))
-        sessions = "".join(f"""
+        channels = "\n".join(
+            f"{family} {{ import all; export none; }};" for family in ("ipv4", "ipv6", "flow4", "flow6")
+        )
+        sessions = "".join(
+            f"""
 protocol bgp weir{number} {{
   local {self.address} port {self.port} as {self.system};
   neighbor {address} port {port or 1} as {WEIR_AS};
@@ -178,7 +202,9 @@ protocol bgp weir{number} {{
   graceful restart on;
   {channels}
 }}
-""" for number, (address, port) in enumerate(self.weirs))
+"""
+            for number, (address, port) in enumerate(self.weirs)
+        )
         config.write_text(f"""
 router id 10.0.0.4;
 protocol device {{}}
@@ -189,14 +215,18 @@ flow6 table flowtab6;
 
     def ask(self, *words):
         return subprocess.run(
-            ["birdc", "-s", self.directory / "ctl", *words], capture_output=True, text=True, timeout=60, check=False).stdout
+            ["birdc", "-s", self.directory / "ctl", *words], capture_output=True, text=True, timeout=60, check=False
+        ).stdout
 
     def shown(self):
         """All that it has been told, as text."""
         return self.ask("show", "route", "all")
 
     def rules(self):
-        return {re.search(r"dst ([^/]*)", rule)[1]: rule for rule in re.split(r"^(?=flow[46] )", self.shown(), flags=re.M)[1:]}
+        return {
+            re.search(r"dst ([^/]*)", rule)[1]: rule
+            for rule in re.split(r"^(?=flow[46] )", self.shown(), flags=re.M)[1:]
+        }
 
     def knows(self):
         """Prefixes, and rules as BIRD writes them."""
@@ -213,15 +243,20 @@ class FRR(Router):
         config = self.directory / "bgpd.conf"
         active = "\n".join(
             f" address-family {family}\n  neighbor {address} activate\n exit-address-family"
-            for family in ("ipv4 unicast", "ipv6 unicast", "ipv4 flowspec") for address, _ in self.weirs)
-        neighbors = "".join(f"""
+            for family in ("ipv4 unicast", "ipv6 unicast", "ipv4 flowspec")
+            for address, _ in self.weirs
+        )
+        neighbors = "".join(
+            f"""
  neighbor {address} remote-as {WEIR_AS}
  neighbor {address} port {port or 1}
  neighbor {address} update-source {self.address}
  neighbor {address} disable-connected-check
  neighbor {address} timers connect 1
 {f" neighbor {address} passive" if port is None else ""}
-{f" neighbor {address} password {self.password}" if self.password else ""}""" for address, port in self.weirs)
+{f" neighbor {address} password {self.password}" if self.password else ""}"""
+            for address, port in self.weirs
+        )
         config.write_text(f"""
 router bgp {self.system}
  bgp router-id 10.0.0.3
@@ -232,8 +267,22 @@ router bgp {self.system}
 {active}
 """)
         return [
-            "bgpd", "-f", config, "-Z", "-S", "-l", self.address, "-p", str(self.port), "-P", "0", "--vty_socket", self.directory,
-            "-i", self.directory / "pid"]
+            "bgpd",
+            "-f",
+            config,
+            "-Z",
+            "-S",
+            "-l",
+            self.address,
+            "-p",
+            str(self.port),
+            "-P",
+            "0",
+            "--vty_socket",
+            self.directory,
+            "-i",
+            self.directory / "pid",
+        ]
 
     def environment(self):
         return {"LD_LIBRARY_PATH": library_path(shutil.which("bgpd"))}
@@ -268,13 +317,18 @@ class ExaBGP(Router):
 
     @classmethod
     def is_there(cls):
-        found = subprocess.run([cls.program, "-c", "import exabgp"], capture_output=True, check=False) if super().is_there() else None
+        found = (
+            subprocess.run([cls.program, "-c", "import exabgp"], capture_output=True, check=False)
+            if super().is_there()
+            else None
+        )
         return found is not None and found.returncode == 0
 
     def command(self):
         (self.directory / "write.py").write_text(
             f"import os\nos.set_blocking(0, True)\nout = open('{self.directory}/updates', 'ab', buffering=0)\n"
-            "while data := os.read(0, 65536):\n    out.write(data)\n")
+            "while data := os.read(0, 65536):\n    out.write(data)\n"
+        )
         (self.directory / "updates").touch()
         config = self.directory / "exabgp.conf"
         config.write_text(f"""

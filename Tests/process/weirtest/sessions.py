@@ -1,4 +1,5 @@
-"""Finds and kills the processes of a session (setsid(2)). Every test and every step of a test run has its own session."""
+"""Finds and kills the processes of a session (setsid(2)). Every test and every step of a test run has its own
+session."""
 
 import contextlib
 import fcntl
@@ -12,7 +13,8 @@ from weirtest import fairtime
 
 
 def processes(session: int) -> dict[int, str]:
-    """The command lines of a session's processes by PID. Zombies are excluded: in a container they may never be reaped."""
+    """The command lines of a session's processes by PID. Zombies are excluded: in a container they may never be
+    reaped."""
     found = {}
     for path in pathlib.Path("/proc").glob("[0-9]*/stat"):
         try:

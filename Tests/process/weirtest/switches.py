@@ -19,9 +19,31 @@ def frame(source, destination, ttl=62, addresses=("10.1.0.1", "10.2.0.1")):
 
 def interface(index, received=0, sent=0, status=3, errors=0, discards=0):
     """if_counters of a 100 Gb/s port with frames of 1,000 bytes."""
-    return framed(1, struct.pack(
-        ">IIQIIQ6IQ6I", index, 6, 10**11, 1, status, 1000 * received, received % 2**32, 0, 0, 0, errors, 0, 1000 * sent, sent % 2**32, 0, 0,
-        discards, 0, 0))
+    return framed(
+        1,
+        struct.pack(
+            ">IIQIIQ6IQ6I",
+            index,
+            6,
+            10**11,
+            1,
+            status,
+            1000 * received,
+            received % 2**32,
+            0,
+            0,
+            0,
+            errors,
+            0,
+            1000 * sent,
+            sent % 2**32,
+            0,
+            0,
+            discards,
+            0,
+            0,
+        ),
+    )
 
 
 class Network:
@@ -48,13 +70,29 @@ class Network:
         self.samples.append((seconds, switch, build))
 
     def poll(self, seconds, switch, port, *records, **counters):
-        self.add(seconds, switch, lambda: counters_sample(
-            self.number(switch, port), 0, port, interface(port, **counters), port_name(f"swp{port}"), *records))
+        self.add(
+            seconds,
+            switch,
+            lambda: counters_sample(
+                self.number(switch, port), 0, port, interface(port, **counters), port_name(f"swp{port}"), *records
+            ),
+        )
 
     def describe(self, seconds, switch, adapters=None):
-        listed = b"".join(struct.pack(">II", port, 1) + mac(address) + bytes(2) for port, address in (adapters or {}).items())
-        self.add(seconds, switch, lambda: counters_sample(
-            self.number(switch), 2, 1, host_description(switch), framed(2001, struct.pack(">I", len(adapters or {})) + listed)))
+        listed = b"".join(
+            struct.pack(">II", port, 1) + mac(address) + bytes(2) for port, address in (adapters or {}).items()
+        )
+        self.add(
+            seconds,
+            switch,
+            lambda: counters_sample(
+                self.number(switch),
+                2,
+                1,
+                host_description(switch),
+                framed(2001, struct.pack(">I", len(adapters or {})) + listed),
+            ),
+        )
 
     def switches(self, *names, seconds=0):
         for name in names:
@@ -66,8 +104,15 @@ class Network:
         records = [framed(1, struct.pack(">III", 1, 1018, 4) + opaque(header))]
         records += [framed(1001, struct.pack(">4I", vlan, 0, vlan, 0))] if vlan else []
         for seconds in times:
-            self.add(seconds, switch, lambda: framed(1, struct.pack(
-                ">8I", self.number(switch, port, "flow"), port, 1000, 0, 0, port, output, len(records)) + b"".join(records)))
+            self.add(
+                seconds,
+                switch,
+                lambda: framed(
+                    1,
+                    struct.pack(">8I", self.number(switch, port, "flow"), port, 1000, 0, 0, port, output, len(records))
+                    + b"".join(records),
+                ),
+            )
 
     def cable(self, a, b, macs, **options):
         """A routed link between two (switch, port), with traffic in both directions."""
@@ -75,9 +120,22 @@ class Network:
         self.receive(*b, frame(macs[0], macs[1]), **options)
 
     def write(self, path):
-        return capture(path, [
-            (seconds, self.agent(switch), datagram(self.agent(switch), self.number(switch, "datagram"), build(), uptime=self.uptime(switch, seconds)))
-            for seconds, switch, build in sorted(self.samples, key=lambda sample: sample[0])])
+        return capture(
+            path,
+            [
+                (
+                    seconds,
+                    self.agent(switch),
+                    datagram(
+                        self.agent(switch),
+                        self.number(switch, "datagram"),
+                        build(),
+                        uptime=self.uptime(switch, seconds),
+                    ),
+                )
+                for seconds, switch, build in sorted(self.samples, key=lambda sample: sample[0])
+            ],
+        )
 
 
 @contextlib.contextmanager
@@ -89,7 +147,10 @@ def replayed(path, *arguments):
 
 def cables(topology):
     """The links of a topology, whatever their names and the order of their ends."""
-    return {" ".join(sorted(f"{link['node' + n]}:{link['port' + n]}" for n in "12")) for link in topology.get("links", {}).values()}
+    return {
+        " ".join(sorted(f"{link['node' + n]}:{link['port' + n]}" for n in "12"))
+        for link in topology.get("links", {}).values()
+    }
 
 
 def problems(server):

@@ -1,5 +1,6 @@
-"""A router that is nothing but a table: it connects to a BGP speaker and announces as many prefixes as the internet has, or some chosen ones.
-The table is made here, always the same for a seed, with lengths, paths and shared attributes as in real ones."""
+"""A router that is nothing but a table: it connects to a BGP speaker and announces as many prefixes as the internet
+has, or some chosen ones. The table is made here, always the same for a seed, with lengths, paths and shared attributes
+as in real ones."""
 
 import ipaddress
 import random
@@ -9,8 +10,12 @@ import threading
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
-# Share of each length among the prefixes, in percent, and how many prefixes have the same attributes (mean of real tables).
-LENGTHS = {4: {24: 62, 23: 10, 22: 12, 21: 5, 20: 5, 19: 3, 18: 1.5, 17: 0.7, 16: 0.8}, 6: {48: 50, 44: 8, 40: 8, 36: 7, 32: 20, 29: 7}}
+# Share of each length among the prefixes, in percent, and how many prefixes have the same attributes (mean of real
+# tables).
+LENGTHS = {
+    4: {24: 62, 23: 10, 22: 12, 21: 5, 20: 5, 19: 3, 18: 1.5, 17: 0.7, 16: 0.8},
+    6: {48: 50, 44: 8, 40: 8, 36: 7, 32: 20, 29: 7},
+}
 PREFIXES_PER_ROUTE = 6
 
 
@@ -34,7 +39,9 @@ class Route(NamedTuple):
         if self.communities:
             found += attribute(0xC0, 8, struct.pack(f">{len(self.communities)}I", *self.communities))
         if version == 6:
-            found += attribute(0x80, 14, b"\0\x02\x01\x10" + socket.inet_pton(socket.AF_INET6, "100::1") + b"\0" + prefixes)
+            found += attribute(
+                0x80, 14, b"\0\x02\x01\x10" + socket.inet_pton(socket.AF_INET6, "100::1") + b"\0" + prefixes
+            )
         return found
 
 
@@ -48,12 +55,19 @@ def message(kind: int, body: bytes) -> bytes:
 
 def update(route: Route, prefixes: bytes, version: int = 4, withdrawn: bytes = b"") -> bytes:
     found = route.attributes(version, prefixes) if prefixes else b""
-    return message(2, struct.pack(">H", len(withdrawn)) + withdrawn + struct.pack(">H", len(found)) + found + (prefixes if version == 4 else b""))
+    return message(
+        2,
+        struct.pack(">H", len(withdrawn))
+        + withdrawn
+        + struct.pack(">H", len(found))
+        + found
+        + (prefixes if version == 4 else b""),
+    )
 
 
 def packed(network: ipaddress.IPv4Network | ipaddress.IPv6Network) -> bytes:
     """As updates name it: the length, and as many bytes as that needs."""
-    return bytes([network.prefixlen]) + network.network_address.packed[:(network.prefixlen + 7) // 8]
+    return bytes([network.prefixlen]) + network.network_address.packed[: (network.prefixlen + 7) // 8]
 
 
 def internet(version: int, count: int, seed: int = 1) -> Iterator[bytes]:
@@ -69,7 +83,7 @@ def internet(version: int, count: int, seed: int = 1) -> Iterator[bytes]:
     prefixes = []
     for length, size, following in zip(lengths, sizes, [*lengths[1:], 0]):
         place = (place + chance.randrange(gap + 1) + size - 1) // size * size
-        prefixes.append(bytes([length]) + place.to_bytes(bits // 8)[:(length + 7) // 8])
+        prefixes.append(bytes([length]) + place.to_bytes(bits // 8)[: (length + 7) // 8])
         # Many a prefix has more specific ones inside.
         if following <= length or chance.random() < 0.5:
             place += size
@@ -86,7 +100,15 @@ def internet(version: int, count: int, seed: int = 1) -> Iterator[bytes]:
 class Peer:
     """A session with the speaker at an address, from another one; it holds until `close`."""
 
-    def __init__(self, port: int, system: int, source: str, target: str = "127.0.0.1", flowspec: bool = False, paths: bool = False) -> None:
+    def __init__(
+        self,
+        port: int,
+        system: int,
+        source: str,
+        target: str = "127.0.0.1",
+        flowspec: bool = False,
+        paths: bool = False,
+    ) -> None:
         self.socket = socket.create_connection((target, port), timeout=60, source_address=(source, 0))
         families = [(1, 133)] if flowspec else [(1, 1), (2, 1)]
         capabilities = b"".join(struct.pack(">BBHBB", 1, 4, family, 0, kind) for family, kind in families)
@@ -94,8 +116,23 @@ class Peer:
             # Several routes to a prefix, each with an identifier before it (RFC 7911).
             capabilities += b"\x45\x08\0\x01\x01\x02\0\x02\x01\x02"
         capabilities += b"\x02\0\x41\x04" + struct.pack(">I", system)
-        self.socket.sendall(message(1, struct.pack(">BHH4sBBB", 4, min(system, 23456), 0, socket.inet_aton(source), len(capabilities) + 2, 2,
-                                                   len(capabilities)) + capabilities) + message(4, b""))
+        self.socket.sendall(
+            message(
+                1,
+                struct.pack(
+                    ">BHH4sBBB",
+                    4,
+                    min(system, 23456),
+                    0,
+                    socket.inet_aton(source),
+                    len(capabilities) + 2,
+                    2,
+                    len(capabilities),
+                )
+                + capabilities,
+            )
+            + message(4, b"")
+        )
         # The speaker's OPEN and first keepalive are the session. A hold time of 0 needs no others.
         self.said = b""
         while self.said.count(b"\xff" * 16) < 2:

@@ -1,4 +1,5 @@
-"""Workloads through the REST API: key functions as of a sample's time, hosts, persistence, limits, and a cluster with a failover."""
+"""Workloads through the REST API: key functions as of a sample's time, hosts, persistence, limits, and a cluster with a
+failover."""
 
 from history.test_flows import START, packet, totals
 from weirtest import *
@@ -33,7 +34,10 @@ def intervals(server, name):
 
 
 def many(numbers, **members):
-    return [{"name": f"w{n}", "addresses": [socket.inet_ntoa(struct.pack(">I", 0x0B000000 + n))], **members} for n in numbers]
+    return [
+        {"name": f"w{n}", "addresses": [socket.inet_ntoa(struct.pack(">I", 0x0B000000 + n))], **members}
+        for n in numbers
+    ]
 
 
 def fabric(directory):
@@ -55,10 +59,22 @@ def test_history_has_the_owner_of_its_time(directory):
     path, spine = fabric(directory)
 
     def verify(server):
-        equal("names", totals(server, f"keys=null:[workload:ipsource]:-&{MINUTE}", spine), {"a": 10_000, "b": 25_000, "-": 25_000})
+        equal(
+            "names",
+            totals(server, f"keys=null:[workload:ipsource]:-&{MINUTE}", spine),
+            {"a": 10_000, "b": 25_000, "-": 25_000},
+        )
         equal("labels", totals(server, f"keys=workload:ipsource:team&{MINUTE}", spine), {"red": 10_000})
-        equal("a filter", totals(server, f"keys=workload:ipdestination&filter=workload:ipsource=b&{MINUTE}", spine), {"storage": 25_000})
-        equal("beside the agent's names", totals(server, f"keys=workload:ipsource,null:[node:agent]:-&{MINUTE}", spine), {"a,-": 10_000, "b,-": 25_000})
+        equal(
+            "a filter",
+            totals(server, f"keys=workload:ipdestination&filter=workload:ipsource=b&{MINUTE}", spine),
+            {"storage": 25_000},
+        )
+        equal(
+            "beside the agent's names",
+            totals(server, f"keys=workload:ipsource,null:[node:agent]:-&{MINUTE}", spine),
+            {"a,-": 10_000, "b,-": 25_000},
+        )
 
     with replayed(path, "--data-dir", directory / "data") as server:
         put(server, "a", addresses=["10.1.0.1"], start=START + 5_000, labels={"team": "red"})
@@ -74,9 +90,17 @@ def test_history_has_the_owner_of_its_time(directory):
 def verify_hosts(server, spine):
     put(server, "first", hosts=["GPU1", "absent"], start=START + 10_000)
     put(server, "second", hosts=["gpu2.example.net", "gpu3"], start=START, end=START + 55_000)
-    wait_equal("a spine's samples have the owners of the hosts", lambda: totals(server, f"keys=workload:ipsource,workload:ipdestination&{MINUTE}", spine),
-               {"first,second": 20_000, "second,second": 25_000}, 40)
-    equal("learned addresses", server.json("/workload/first/json")["hostAddresses"], {"GPU1": ["10.1.0.1", "10.9.0.1"], "absent": []})
+    wait_equal(
+        "a spine's samples have the owners of the hosts",
+        lambda: totals(server, f"keys=workload:ipsource,workload:ipdestination&{MINUTE}", spine),
+        {"first,second": 20_000, "second,second": 25_000},
+        40,
+    )
+    equal(
+        "learned addresses",
+        server.json("/workload/first/json")["hostAddresses"],
+        {"GPU1": ["10.1.0.1", "10.9.0.1"], "absent": []},
+    )
     equal("search by a learned address", [one["name"] for one in listed(server, "search=10.2.0.1")], ["second"])
 
 
@@ -95,19 +119,42 @@ def test_requests():
         first = intervals(server, "a")
         put(server, "a", addresses=["2001:db8::/64"], labels={"team": "Vision"})
         equal("a repeated request changes nothing", intervals(server, "a"), first)
-        equal("search", [len(listed(server, f"search={text}")) for text in ("vISI", "2001:db8::5", "2001:db9::5", "x")], [1, 1, 0, 0])
+        equal(
+            "search",
+            [len(listed(server, f"search={text}")) for text in ("vISI", "2001:db8::5", "2001:db9::5", "x")],
+            [1, 1, 0, 0],
+        )
         put(server, "a", addresses=["10.0.0.1"], start=1000)
         put(server, "a", addresses=["10.0.0.2"], start=2000)
         put(server, "a", end=3000)
         equal("one assignment at a time", intervals(server, "a"), [(1000, 2000), (2000, 3000)])
-        equal("half-open intervals", [owner(server, "10.0.0.2", at) for at in (1999, 2000, 2999, 3000)], [None, "a", "a", None])
+        equal(
+            "half-open intervals",
+            [owner(server, "10.0.0.2", at) for at in (1999, 2000, 2999, 3000)],
+            [None, "a", "a", None],
+        )
         equal("by time", [one["start"] for one in listed(server, "from=2000&to=2001")], [2000])
         valid = {"name": "b", "addresses": ["10.0.0.1"]}
-        for wrong in [{"addresses": []}, {"addresses": ["10.0.0.0/33"]}, {"hosts": "x"}, {"start": 1e300}, {"start": -1}, {"start": 5, "end": 5},
-                      {"labels": {"a": []}}, {"name": "a\nb"}, {"name": "x" * 513}, {"adresses": []}, {"hosts": [f"{n:0400}" for n in range(2000)]}]:
+        for wrong in [
+            {"addresses": []},
+            {"addresses": ["10.0.0.0/33"]},
+            {"hosts": "x"},
+            {"start": 1e300},
+            {"start": -1},
+            {"start": 5, "end": 5},
+            {"labels": {"a": []}},
+            {"name": "a\nb"},
+            {"name": "x" * 513},
+            {"adresses": []},
+            {"hosts": [f"{n:0400}" for n in range(2000)]},
+        ]:
             equal(f"{wrong}"[:60], post(server, [valid, valid | {"name": "c"} | wrong]).status, 400)
         equal("nothing of an invalid request is applied", server.ask("/workload/b/json").status, 404)
-        equal("delete one", (server.ask("/workload/a/json?start=2000", "DELETE").status, intervals(server, "a")), (204, [(1000, 2000)]))
+        equal(
+            "delete one",
+            (server.ask("/workload/a/json?start=2000", "DELETE").status, intervals(server, "a")),
+            (204, [(1000, 2000)]),
+        )
         equal("delete all", [server.ask("/workload/a/json", "DELETE").status for _ in range(2)], [204, 404])
 
 
@@ -138,13 +185,21 @@ def test_memory_limit():
 
 def test_retention(directory):
     with replayed(fabric(directory)[0], "--workloads-retention", "1") as server:
-        post(server, [
-            {"name": "in-history", "addresses": ["10.0.0.1"], "start": 1, "end": START + 5000},
-            {"name": "superseded", "addresses": ["10.0.0.2"], "start": 1},
-            {"name": "old", "addresses": ["10.0.0.2"], "start": 2, "end": 3},
-            {"name": "open", "addresses": ["10.0.0.3", "10.0.0.4"], "start": 1},
-            {"name": "successor", "addresses": ["10.0.0.4"], "start": 2, "end": 3}])
-        wait_equal("what the history cannot need expires", lambda: {one["name"] for one in listed(server)}, {"in-history", "open", "successor"})
+        post(
+            server,
+            [
+                {"name": "in-history", "addresses": ["10.0.0.1"], "start": 1, "end": START + 5000},
+                {"name": "superseded", "addresses": ["10.0.0.2"], "start": 1},
+                {"name": "old", "addresses": ["10.0.0.2"], "start": 2, "end": 3},
+                {"name": "open", "addresses": ["10.0.0.3", "10.0.0.4"], "start": 1},
+                {"name": "successor", "addresses": ["10.0.0.4"], "start": 2, "end": 3},
+            ],
+        )
+        wait_equal(
+            "what the history cannot need expires",
+            lambda: {one["name"] for one in listed(server)},
+            {"in-history", "open", "successor"},
+        )
         equal("no previous owner returns", [owner(server, "10.0.0.2"), owner(server, "10.0.0.4")], [None, None])
 
 
@@ -153,13 +208,22 @@ def test_live_flows_across_a_failover():
         ingest = cluster.add_ingest("ingest-1", "--sflow-port", "0")
         wait_until("the ingest node has the map", lambda: ingest.probe("/readyz") == 200)
         follower, leader = sorted(cluster.coordinators, key=lambda node: node.leads)
-        follower.ask("/flow/owners/json", "PUT", body=json.dumps({"keys": "workload:ipsource,agent", "value": "frames", "t": 600}))
+        follower.ask(
+            "/flow/owners/json",
+            "PUT",
+            body=json.dumps({"keys": "workload:ipsource,agent", "value": "frames", "t": 600}),
+        )
         sequence = iter(range(1, 10**6))
 
         def agents_with(name):
             number = next(sequence)
-            send_udp(int(ingest.ready["sflow"]), [datagram(f"10.8.0.{n}", number, packet(number)) for n in range(1, 17)])
-            return sum(flow["key"].startswith(f"{name},") for flow in follower.json("/activeflows/ALL/owners/json?maxFlows=100"))
+            send_udp(
+                int(ingest.ready["sflow"]), [datagram(f"10.8.0.{n}", number, packet(number)) for n in range(1, 17)]
+            )
+            return sum(
+                flow["key"].startswith(f"{name},")
+                for flow in follower.json("/activeflows/ALL/owners/json?maxFlows=100")
+            )
 
         put(follower, "before", addresses=["10.0.0.1"])
         wait_equal("all workers have the assignment", lambda: agents_with("before"), 16)

@@ -46,7 +46,12 @@ def test_two_spellings_of_a_host(directory):
     with replayed(path) as server:
         put(server, "a", hosts=["gpu1"], start=START)
         put(server, "b", hosts=["gpu1.example.net"], start=START + 1000, end=START + 2000)
-        wait_equal("the first does not resume", lambda: [owner(server, address, START + at) for at in (500, 1500, 2500)], ["a", "b", None], 40)
+        wait_equal(
+            "the first does not resume",
+            lambda: [owner(server, address, START + at) for at in (500, 1500, 2500)],
+            ["a", "b", None],
+            40,
+        )
 
 
 def test_stale_pod(directory):
@@ -108,7 +113,11 @@ def test_lost_pages_are_reported(directory):
             path.unlink()
         put(server, "a", addresses=[X])
     with serving(*LOCAL, "--data-dir", directory) as server:
-        equal("the rest is partial", (len(listed(server)), server.json("/workloads/json")["status"]["complete"]), (1, False))
+        equal(
+            "the rest is partial",
+            (len(listed(server)), server.json("/workloads/json")["status"]["complete"]),
+            (1, False),
+        )
 
 
 def test_history_needs_the_assignments(directory):
@@ -117,8 +126,11 @@ def test_history_needs_the_assignments(directory):
     unreadable = directory / "workloads-0.json"
     unreadable.symlink_to(unreadable)
     with replayed(network.write(directory / "leaf.pcap"), "--data-dir", directory) as server:
+
         def statuses():
-            return [server.ask(f"/history/flows/ALL/json?keys={key}").status for key in ("ipsource", "workload:ipsource")]
+            return [
+                server.ask(f"/history/flows/ALL/json?keys={key}").status for key in ("ipsource", "workload:ipsource")
+            ]
 
         equal("before they are loaded", statuses(), [200, 503])
         unreadable.unlink()

@@ -24,7 +24,12 @@ class Handler(http.server.BaseHTTPRequestHandler):
         else:
             first = int(query.get("continue", "+0"))
             token = f"+{first + 2}" if first + 2 < len(self.server.pods) else ""
-            self.send({"metadata": {"resourceVersion": "listed", "continue": token}, "items": self.server.pods[first:first + 2]})
+            self.send(
+                {
+                    "metadata": {"resourceVersion": "listed", "continue": token},
+                    "items": self.server.pods[first : first + 2],
+                }
+            )
 
     def send(self, value):
         self.wfile.write(json.dumps(value).encode() + b"\n")
@@ -40,8 +45,18 @@ def watching(directory, pods, token="secret"):
         api.pods, api.events, api.versions = pods, queue.Queue(), []
         threading.Thread(target=api.serve_forever, daemon=True).start()
         try:
-            with serving(*LOCAL, "--data-dir", directory / "data", "--workloads-kubernetes", "--workloads-kubernetes-labels", "team",
-                         "--workloads-kubernetes-url", f"http://127.0.0.1:{api.server_port}", "--workloads-kubernetes-token-file", directory / "token") as server:
+            with serving(
+                *LOCAL,
+                "--data-dir",
+                directory / "data",
+                "--workloads-kubernetes",
+                "--workloads-kubernetes-labels",
+                "team",
+                "--workloads-kubernetes-url",
+                f"http://127.0.0.1:{api.server_port}",
+                "--workloads-kubernetes-token-file",
+                directory / "token",
+            ) as server:
                 yield api, server
         finally:
             api.events.put(None)
@@ -51,9 +66,17 @@ def watching(directory, pods, token="secret"):
 def pod(name, ip, controller=None, phase="Running", host_network=False, **metadata):
     owners = [{"kind": controller[0], "name": controller[1], "controller": True}] if controller else []
     return {
-        "metadata": {"name": name, "namespace": "ml", "uid": f"uid-{name}", "resourceVersion": name, "ownerReferences": owners, **metadata},
+        "metadata": {
+            "name": name,
+            "namespace": "ml",
+            "uid": f"uid-{name}",
+            "resourceVersion": name,
+            "ownerReferences": owners,
+            **metadata,
+        },
         "spec": {"nodeName": "n1", "hostNetwork": host_network},
-        "status": {"phase": phase, "podIP": ip, "podIPs": [{"ip": ip}], "startTime": "2025-01-01T00:00:00Z"}}
+        "status": {"phase": phase, "podIP": ip, "podIPs": [{"ip": ip}], "startTime": "2025-01-01T00:00:00Z"},
+    }
 
 
 def test_names(directory):
@@ -62,28 +85,58 @@ def test_names(directory):
         pod("web-5d9c-x", "10.0.0.1", ("ReplicaSet", "web-5d9c"), labels={"pod-template-hash": "5d9c", "team": "red"}),
         pod("backup-x", "10.0.0.2", ("Job", "backup-28928160"), creationTimestamp="2025-01-01T00:00:00Z"),
         pod("train-0", "10.0.0.3", ("PyTorchJob", "train"), annotations={networks: '[{"ips":["10.0.0.4","x"]}]'}),
-        pod("alone", "10.0.0.5", annotations={networks: "[{"}), pod("agent", "10.0.0.6", host_network=True),
-        pod("done", "10.0.0.7", phase="Succeeded"), {"metadata": 7}]
+        pod("alone", "10.0.0.5", annotations={networks: "[{"}),
+        pod("agent", "10.0.0.6", host_network=True),
+        pod("done", "10.0.0.7", phase="Succeeded"),
+        {"metadata": 7},
+    ]
     with watching(directory, pods) as (api, server):
         wait_equal("the watch starts at the version of the list", lambda: api.versions, ["listed"])
-        equal("owners", [owner(server, f"10.0.0.{n}") for n in range(1, 8)], ["ml/web", "ml/backup", "ml/train", "ml/train", "ml/alone", None, None])
-        equal("labels", server.json("/workload/ml%2Fweb/json")["labels"],
-              {"namespace": "ml", "workload": "web", "kind": "Deployment", "pod": "web-5d9c-x", "node": "n1", "team": "red"})
+        equal(
+            "owners",
+            [owner(server, f"10.0.0.{n}") for n in range(1, 8)],
+            ["ml/web", "ml/backup", "ml/train", "ml/train", "ml/alone", None, None],
+        )
+        equal(
+            "labels",
+            server.json("/workload/ml%2Fweb/json")["labels"],
+            {
+                "namespace": "ml",
+                "workload": "web",
+                "kind": "Deployment",
+                "pod": "web-5d9c-x",
+                "node": "n1",
+                "team": "red",
+            },
+        )
 
 
 def test_reused_address_and_missed_changes(directory):
     with watching(directory, [pod("old", "10.0.0.1"), pod("lost", "10.0.0.2")]) as (api, server):
         finished, new = pod("old", "10.0.0.1", phase="Succeeded"), pod("new", "10.0.0.1")
-        for kind, changed in [("MODIFIED", finished), ("ADDED", new), ("DELETED", finished), ("BOOKMARK", {"metadata": {"resourceVersion": "mark"}})]:
+        for kind, changed in [
+            ("MODIFIED", finished),
+            ("ADDED", new),
+            ("DELETED", finished),
+            ("BOOKMARK", {"metadata": {"resourceVersion": "mark"}}),
+        ]:
             api.events.put({"type": kind, "object": changed})
         api.events.put(None)
         wait_equal("the watch resumes", lambda: api.versions, ["listed", "mark"])
         [(_, end)] = intervals(server, "ml/old")
-        equal("each has the address in its time", [owner(server, "10.0.0.1", at) for at in (end - 1, end, "now")], ["ml/old", "ml/new", "ml/new"])
+        equal(
+            "each has the address in its time",
+            [owner(server, "10.0.0.1", at) for at in (end - 1, end, "now")],
+            ["ml/old", "ml/new", "ml/new"],
+        )
         contact = server.json("/workloads/json")["status"]["kubernetes"]["lastContact"]
         api.pods = [new]
         api.events.put({"type": "ERROR", "object": {"kind": "Status", "code": 410}})
-        wait_equal("a pod that is missing after status 410 ends at the last contact", lambda: intervals(server, "ml/lost")[0][1], contact)
+        wait_equal(
+            "a pod that is missing after status 410 ends at the last contact",
+            lambda: intervals(server, "ml/lost")[0][1],
+            contact,
+        )
         expected = listed(server)
         equal("a clean stop", server.terminate(), 0)
     with watching(directory, [new]) as (api, server):
@@ -95,5 +148,8 @@ def test_reused_address_and_missed_changes(directory):
 
 def test_missing_permission(directory):
     with watching(directory, [], token="wrong") as (_, server):
-        wait_equal("the error is reported", lambda: server.json("/workloads/json")["status"]["kubernetes"],
-                   {"error": "the Kubernetes API returned status 403: pods is forbidden"})
+        wait_equal(
+            "the error is reported",
+            lambda: server.json("/workloads/json")["status"]["kubernetes"],
+            {"error": "the Kubernetes API returned status 403: pods is forbidden"},
+        )

@@ -8,20 +8,40 @@ from workloads.test_assignments import LOCAL, listed
 
 
 def run(directory, context, config):
-    for name, script in [("scontrol", '[ "$*" = "show hostnames gpu[01-02]" ] && printf "gpu01\\ngpu02\\n"'), ("logger", f'echo "$*" >>{directory}/log')]:
+    for name, script in [
+        ("scontrol", '[ "$*" = "show hostnames gpu[01-02]" ] && printf "gpu01\\ngpu02\\n"'),
+        ("logger", f'echo "$*" >>{directory}/log'),
+    ]:
         (directory / name).write_text(f"#!/bin/sh\n{script}\n")
         (directory / name).chmod(0o755)
     (directory / "weir.conf").write_text(config)
     environment = {
-        "PATH": f"{directory}:{os.environ['PATH']}", "WEIR_SLURM_CONFIG": directory / "weir.conf", "SLURM_SCRIPT_CONTEXT": f"{context}_slurmctld",
-        "SLURM_CLUSTER_NAME": "hpc", "SLURM_JOB_ID": "42", "SLURM_JOB_NODELIST": "gpu[01-02]", "SLURM_JOB_START_TIME": "1700000000",
-        "SLURM_JOB_NAME": b'"a"\\\n$HOME \xc3\xa9\xff', "SLURM_JOB_PARTITION": "batch"}
-    equal("the script succeeds", subprocess.run([ROOT / "deploy/slurm/weir-workload.sh"], env=environment, timeout=30, check=False).returncode, 0)
+        "PATH": f"{directory}:{os.environ['PATH']}",
+        "WEIR_SLURM_CONFIG": directory / "weir.conf",
+        "SLURM_SCRIPT_CONTEXT": f"{context}_slurmctld",
+        "SLURM_CLUSTER_NAME": "hpc",
+        "SLURM_JOB_ID": "42",
+        "SLURM_JOB_NODELIST": "gpu[01-02]",
+        "SLURM_JOB_START_TIME": "1700000000",
+        "SLURM_JOB_NAME": b'"a"\\\n$HOME \xc3\xa9\xff',
+        "SLURM_JOB_PARTITION": "batch",
+    }
+    equal(
+        "the script succeeds",
+        subprocess.run([ROOT / "deploy/slurm/weir-workload.sh"], env=environment, timeout=30, check=False).returncode,
+        0,
+    )
 
 
 def test_prolog_and_epilog(directory):
-    expected = {"name": "hpc-42", "source": "api", "start": 1_700_000_000_000, "addresses": [], "hosts": ["gpu01", "gpu02"],
-                "labels": {"job": '"a"\\ $HOME é', "partition": "batch"}}
+    expected = {
+        "name": "hpc-42",
+        "source": "api",
+        "start": 1_700_000_000_000,
+        "addresses": [],
+        "hosts": ["gpu01", "gpu02"],
+        "labels": {"job": '"a"\\ $HOME é', "partition": "batch"},
+    }
     with serving(*LOCAL) as server:
         run(directory, "prolog", f"WEIR_URL=http://127.0.0.1:{server.http}")
         equal("the job has started", listed(server), [expected])

@@ -1,14 +1,16 @@
 // Limits password guessing. Pure: the time is an argument.
 //
-// Attempts are limited per client and user name, and at a higher limit per client. Behind a NodePort or a proxy many clients share
-// one address, so a guesser must not lock out the others: see `PasswordVerifier` for who still gets through.
+// Attempts are limited per client and user name, and at a higher limit per client. Behind a NodePort or a proxy many
+// clients share one address, so a guesser must not lock out the others: see `PasswordVerifier` for who still gets
+// through.
 
 internal import Bytes
 
 struct LoginThrottle {
     static let windowSeconds = 60.0
     static let failuresPerUser = 5, failuresPerClient = 30
-    /// Attempts that have failed or still wait for their hash. This bounds the names that a client can add to the table.
+    /// Attempts that have failed or still wait for their hash. This bounds the names that a client can add to the
+    /// table.
     static let attemptsPerClient = 100
     static let clientsMax = 10_000
 
@@ -28,11 +30,14 @@ struct LoginThrottle {
     }
 
     /// Seconds until this client may have any password hashed again; nil if it may now.
-    func delay(client: String, now: Double) -> Double? { delay(client, now) { $0.failures >= LoginThrottle.failuresPerClient } }
+    func delay(client: String, now: Double) -> Double? {
+        delay(client, now) { $0.failures >= LoginThrottle.failuresPerClient }
+    }
 
     /// Seconds until this client may add a password to the queue; nil if it may now.
     func admissionDelay(client: String, now: Double) -> Double? {
-        delay(client: client, now: now) ?? delay(client, now) { $0.attempts.values.reduce(0, +) >= LoginThrottle.attemptsPerClient }
+        delay(client: client, now: now)
+            ?? delay(client, now) { $0.attempts.values.reduce(0, +) >= LoginThrottle.attemptsPerClient }
     }
 
     /// - Parameter count: -1 takes back an attempt that has succeeded.

@@ -1,5 +1,5 @@
-// Verifies passwords without letting bcrypt take the CPU from ingest: results are cached, hashes are computed one at a time, and
-// failures are rate-limited.
+// Verifies passwords without letting bcrypt take the CPU from ingest: results are cached, hashes are computed one at a
+// time, and failures are rate-limited.
 
 internal import Secrets
 private import Dispatch
@@ -25,7 +25,8 @@ actor PasswordVerifier {
     private var throttle = LoginThrottle()
     private let queue = DispatchQueue(label: "weir-passwords")
 
-    func verify(_ password: String, of name: String, in users: UsersFile, client: String, now: Double) async -> Verdict {
+    func verify(_ password: String, of name: String, in users: UsersFile, client: String, now: Double) async -> Verdict
+    {
         let user = users.user(name)
         let digest = Cryptography.hmac("\(name):\(user?.hash ?? ""):\(password)", key: digestKey)
         let attempt = digest + client.utf8
@@ -35,8 +36,8 @@ actor PasswordVerifier {
         if let known = verified[name], isEqualInConstantTime(known, digest) { return .valid }
 
         let delay = throttle.admissionDelay(client: client, now: now)
-        // Counted in advance, so that concurrent guesses cannot exceed the limit. A refused attempt counts only if the cache has
-        // shown it to be wrong, so invented names take no more memory.
+        // Counted in advance, so that concurrent guesses cannot exceed the limit. A refused attempt counts only if the
+        // cache has shown it to be wrong, so invented names take no more memory.
         if delay == nil || verified[name] != nil { throttle.addAttempts(1, client: client, user: name, now: now) }
         if let delay { return Verdict(delay: delay) }
         guard pending.count < PasswordVerifier.pendingMax else { return Verdict(delay: 1) }

@@ -1,5 +1,6 @@
-// Sessions of the console. The server stores nothing: a cookie is `NAME.EXPIRY.SIGNATURE`. The signature also covers the user's
-// password hash, so a new password ends all sessions, and neither the key nor the users file alone is enough to forge one.
+// Sessions of the console. The server stores nothing: a cookie is `NAME.EXPIRY.SIGNATURE`. The signature also covers
+// the user's password hash, so a new password ends all sessions, and neither the key nor the users file alone is enough
+// to forge one.
 
 internal import HTTPRouter
 internal import Secrets
@@ -19,20 +20,24 @@ enum SessionCookie {
 
     static func user(of value: String, in users: UsersFile, now: Int, key: [UInt8]) -> Credential? {
         let parts = value.split(separator: ".", omittingEmptySubsequences: false)
-        guard parts.count == 3, let user = PercentCoding.decode(parts[0]).flatMap(users.user), let expiry = Int(parts[1]), now < expiry
+        guard parts.count == 3, let user = PercentCoding.decode(parts[0]).flatMap(users.user),
+            let expiry = Int(parts[1]), now < expiry
         else { return nil }
-        return isEqualInConstantTime(Array(value.utf8), Array(self.value(for: user, expiry: expiry, key: key).utf8)) ? user : nil
+        return isEqualInConstantTime(Array(value.utf8), Array(self.value(for: user, expiry: expiry, key: key).utf8))
+            ? user : nil
     }
 
     /// HTTP/2 may split the cookies over several fields (RFC 9113, section 8.2.3).
     static func values(in headers: HTTPHeaderFields) -> [String] {
-        let cookies = headers.values("cookie").joined(separator: ";").unicodeScalars.split { $0 == ";" || $0 == " " }.map(Substring.init)
+        let cookies = headers.values("cookie").joined(separator: ";").unicodeScalars.split { $0 == ";" || $0 == " " }
+            .map(Substring.init)
         return cookies.filter { $0.hasPrefix(prefix) }.prefix(countMax).map { String($0.dropFirst(prefix.count)) }
     }
 
     /// Without `Path` the cookie applies to the directory of `/login`, which is correct behind any path prefix.
     /// - Parameter value: nil deletes the cookie.
     static func header(_ value: String?, isSecure: Bool) -> String {
-        "\(prefix)\(value ?? ""); Max-Age=\(value == nil ? 0 : lifetimeSeconds); HttpOnly; SameSite=Lax" + (isSecure ? "; Secure" : "")
+        "\(prefix)\(value ?? ""); Max-Age=\(value == nil ? 0 : lifetimeSeconds); HttpOnly; SameSite=Lax"
+            + (isSecure ? "; Secure" : "")
     }
 }

@@ -1,4 +1,5 @@
-// The key that signs session cookies. Coordinators share it through their store, so that a session is valid at all of them.
+// The key that signs session cookies. Coordinators share it through their store, so that a session is valid at all of
+// them.
 
 package import ClusterStore
 internal import Synchronization

@@ -13,7 +13,8 @@ package struct TrustedProxy: Sendable {
     private let defaultRole: Role?
 
     package init(
-        addresses: [AddressPrefix], userHeader: String, groupsHeader: String, groupRoles: [(group: String, role: Role)], defaultRole: Role?
+        addresses: [AddressPrefix], userHeader: String, groupsHeader: String, groupRoles: [(group: String, role: Role)],
+        defaultRole: Role?
     ) {
         self.addresses = addresses
         self.userHeader = userHeader
@@ -37,7 +38,8 @@ package struct TrustedProxy: Sendable {
     /// The address that the proxy has appended to `X-Forwarded-For`; earlier ones come from the client.
     func clientAddress(of request: HTTPRequest) -> String? {
         guard isSource(of: request) else { return request.remoteAddress }
-        return items(of: "x-forwarded-for", in: request).last.flatMap { IPAddress($0) }?.description ?? request.remoteAddress
+        return items(of: "x-forwarded-for", in: request).last.flatMap { IPAddress($0) }?.description
+            ?? request.remoteAddress
     }
 
     private func isSource(of request: HTTPRequest) -> Bool {

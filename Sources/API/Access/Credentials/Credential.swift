@@ -1,5 +1,5 @@
-// One line of the users file: `NAME:HASH[:ROLE]`. A user has a bcrypt hash, so the output of `htpasswd -B` is a valid line. A token
-// has 256 random bits, which nobody can guess, so a fast hash is enough.
+// One line of the users file: `NAME:HASH[:ROLE]`. A user has a bcrypt hash, so the output of `htpasswd -B` is a valid
+// line. A token has 256 random bits, which nobody can guess, so a fast hash is enough.
 
 package import HTTPRouter
 
@@ -28,13 +28,16 @@ package struct Credential: Hashable, Sendable {
         guard (1...passwordBytesMax).contains(password.utf8.count) else {
             throw Invalid(description: "a password must have 1 to \(passwordBytesMax) bytes")
         }
-        guard let hash = Cryptography.bcryptSalt(cost: cost).flatMap({ Cryptography.bcrypt(password, setting: $0) }) else {
-            throw Invalid(description: "cannot hash the password: it contains a NUL byte, or libcrypt does not support bcrypt")
+        guard let hash = Cryptography.bcryptSalt(cost: cost).flatMap({ Cryptography.bcrypt(password, setting: $0) })
+        else {
+            throw Invalid(
+                description: "cannot hash the password: it contains a NUL byte, or libcrypt does not support bcrypt")
         }
         return Credential(kind: .user, name: try checked(name), role: role, hash: hash)
     }
 
-    package static func newToken(_ name: String, role: Role) throws(Invalid) -> (credential: Credential, token: String) {
+    package static func newToken(_ name: String, role: Role) throws(Invalid) -> (credential: Credential, token: String)
+    {
         // The prefix lets secret scanners recognize leaked tokens.
         let token = "weir_" + Cryptography.randomBytes(32).hexadecimal
         return (Credential(kind: .token, name: try checked(name), role: role, hash: hash(ofToken: token)), token)
@@ -43,13 +46,16 @@ package struct Credential: Hashable, Sendable {
     static func hash(ofToken token: String) -> String { tokenHashPrefix + Cryptography.sha256(token).hexadecimal }
 
     static func isName(_ name: String) -> Bool {
-        (1...nameBytesMax).contains(name.utf8.count) && !["#", " "].contains(name.unicodeScalars.first) && name.unicodeScalars.last != " "
+        (1...nameBytesMax).contains(name.utf8.count) && !["#", " "].contains(name.unicodeScalars.first)
+            && name.unicodeScalars.last != " "
             && name.unicodeScalars.allSatisfy { $0 != ":" && $0.isPrintable }
     }
 
     private static func checked(_ name: String) throws(Invalid) -> String {
         guard isName(name) else {
-            throw Invalid(description: "a name must have 1 to \(nameBytesMax) bytes, no colon or control character, and not begin with #")
+            throw Invalid(
+                description:
+                    "a name must have 1 to \(nameBytesMax) bytes, no colon or control character, and not begin with #")
         }
         return name
     }
@@ -60,13 +66,18 @@ package struct Credential: Hashable, Sendable {
 extension Credential {
     /// Errors never quote the line: it may hold a password that was pasted by mistake.
     init(line: String) throws(Invalid) {
-        let fields = line.utf8.split(separator: UInt8(ascii: ":"), omittingEmptySubsequences: false).map { String(Substring($0)) }
+        let fields = line.utf8.split(separator: UInt8(ascii: ":"), omittingEmptySubsequences: false).map {
+            String(Substring($0))
+        }
         guard (2...3).contains(fields.count) else { throw Invalid(description: "expected NAME:HASH or NAME:HASH:ROLE") }
         guard let role = fields.count == 3 ? Role(rawValue: fields[2]) : .read else {
-            throw Invalid(description: "unknown role; valid roles: \(Role.allCases.map(\.rawValue).joined(separator: ", "))")
+            throw Invalid(
+                description: "unknown role; valid roles: \(Role.allCases.map(\.rawValue).joined(separator: ", "))")
         }
         guard let kind = Credential.kind(ofHash: fields[1]) else {
-            throw Invalid(description: "expected a bcrypt hash with a cost of 4 to 17; use weir user add, weir token add or htpasswd -B")
+            throw Invalid(
+                description:
+                    "expected a bcrypt hash with a cost of 4 to 17; use weir user add, weir token add or htpasswd -B")
         }
         self.init(kind: kind, name: try Credential.checked(fields[0]), role: role, hash: fields[1])
     }
@@ -83,5 +94,7 @@ extension Credential {
 
 extension Unicode.Scalar {
     /// False for characters that could forge a line in a log or reorder its text.
-    var isPrintable: Bool { ![.control, .format, .lineSeparator, .paragraphSeparator].contains(properties.generalCategory) }
+    var isPrintable: Bool {
+        ![.control, .format, .lineSeparator, .paragraphSeparator].contains(properties.generalCategory)
+    }
 }

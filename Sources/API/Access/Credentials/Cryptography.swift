@@ -42,7 +42,8 @@ enum Cryptography {
     }
 
     static func decodeBase64(_ text: Substring) -> [UInt8]? {
-        let encoded = Array(text.utf8), padding = encoded.reversed().prefix { $0 == UInt8(ascii: "=") }.count
+        let encoded = Array(text.utf8)
+        let padding = encoded.reversed().prefix { $0 == UInt8(ascii: "=") }.count
         guard encoded.count.isMultiple(of: 4), padding <= 2 else { return nil }
         var decoded = [UInt8](repeating: 0, count: encoded.count / 4 * 3 + 1)
         let count = Int(EVP_DecodeBlock(&decoded, encoded, Int32(encoded.count)))

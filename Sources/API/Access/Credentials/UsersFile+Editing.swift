@@ -8,15 +8,17 @@ extension UsersFile {
         try WatchedFile(path: path, sizeMax: bytesMax, parse: { try UsersFile($0) }, onReload: { _ in }).value
     }
 
-    /// Replaces the file atomically, because servers may read it at any moment. An existing file keeps its owner and mode, so
-    /// that root can edit the file of a service; a new one is readable by its owner only.
+    /// Replaces the file atomically, because servers may read it at any moment. An existing file keeps its owner and
+    /// mode, so that root can edit the file of a service; a new one is readable by its owner only.
     package static func edit(path given: String, _ change: (UsersFile) throws -> [UInt8]) throws {
-        let path = resolved(given), temporary = path + ".new"
+        let path = resolved(given)
+        let temporary = path + ".new"
         func require(_ isDone: Bool) throws {
             if !isDone { throw Credential.Invalid(description: "cannot write \(given): \(SystemError.last.text)") }
         }
         // The lock is on the directory, because the file itself is replaced.
-        let directory = open(path.lastIndex(of: "/").map { String(path[...$0]) } ?? ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+        let directory = open(
+            path.lastIndex(of: "/").map { String(path[...$0]) } ?? ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         try require(directory >= 0)
         defer { close(directory) }
         flock(directory, LOCK_EX)
@@ -24,7 +26,9 @@ extension UsersFile {
         var status = stat()
         let exists = stat(path, &status) == 0
         let bytes = try change(exists ? read(path: path) : UsersFile([]))
-        guard bytes.count <= bytesMax else { throw Credential.Invalid(description: "\(given) would exceed \(bytesMax) bytes") }
+        guard bytes.count <= bytesMax else {
+            throw Credential.Invalid(description: "\(given) would exceed \(bytesMax) bytes")
+        }
         unlink(temporary)
         let file = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
         try require(file >= 0)
@@ -32,7 +36,9 @@ extension UsersFile {
             close(file)
             unlink(temporary)
         }
-        if exists { try require(fchown(file, status.st_uid, status.st_gid) == 0 && fchmod(file, status.st_mode & 0o777) == 0) }
+        if exists {
+            try require(fchown(file, status.st_uid, status.st_gid) == 0 && fchmod(file, status.st_mode & 0o777) == 0)
+        }
         try require(write(file, bytes, bytes.count) == bytes.count && fsync(file) == 0 && rename(temporary, path) == 0)
     }
 

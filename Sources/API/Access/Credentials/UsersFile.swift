@@ -23,10 +23,18 @@ package struct UsersFile: Sendable {
             do throws(Credential.Invalid) {
                 let credential = try Credential(line: content)
                 entries[index].credential = credential
-                guard credential.kind == .user ? users[credential.name] == nil : tokenNames.insert(credential.name).inserted else {
-                    throw Credential.Invalid(description: "the \(credential.kind.rawValue) \(credential.name) is already defined")
+                guard
+                    credential.kind == .user
+                        ? users[credential.name] == nil : tokenNames.insert(credential.name).inserted
+                else {
+                    throw Credential.Invalid(
+                        description: "the \(credential.kind.rawValue) \(credential.name) is already defined")
                 }
-                if credential.kind == .user { users[credential.name] = credential } else { tokensByHash[credential.hash] = credential }
+                if credential.kind == .user {
+                    users[credential.name] = credential
+                } else {
+                    tokensByHash[credential.hash] = credential
+                }
             } catch {
                 problems.append("line \(index + 1): \(error)")
             }
@@ -35,7 +43,9 @@ package struct UsersFile: Sendable {
 
     /// Users and tokens, by name.
     package var credentials: [Credential] {
-        (Array(users.values) + tokensByHash.values).ordered { ($0.name, $0.kind.rawValue) < ($1.name, $1.kind.rawValue) }
+        (Array(users.values) + tokensByHash.values).ordered {
+            ($0.name, $0.kind.rawValue) < ($1.name, $1.kind.rawValue)
+        }
     }
 
     func user(_ name: String) -> Credential? { users[name] }

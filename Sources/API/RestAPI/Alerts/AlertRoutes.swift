@@ -1,4 +1,5 @@
-// Routes for firing alerts, delivery statistics and test notifications. Destinations themselves are definitions (`DefinitionRoutes`).
+// Routes for firing alerts, delivery statistics and test notifications. Destinations themselves are definitions
+// (`DefinitionRoutes`).
 
 package import AlertService
 internal import Alerts
@@ -18,13 +19,18 @@ package enum AlertRoutes {
         Route(
             .get, "/alerts/json", needs: .read, group: DefinitionKind.notification.group, summary: "List firing alerts",
             details: """
-                `alerts` has the latest first, in the form of a `json` notification. An alert is an open incident that has a \
-                destination and is not muted. `suppressed` counts conditions beyond the limits. `destinations` has the delivery statistics.
+                `alerts` has the latest first, in the form of a `json` notification. An alert is an open incident that \
+                has a \
+                destination and is not muted. `suppressed` counts conditions beyond the limits. `destinations` has the \
+                delivery statistics.
                 """,
-            answer: .json(schema: #"{"type":"object","properties":{"alerts":{"type":"array"},"destinations":{"type":"object"}}}"#)
+            answer: .json(
+                schema: #"{"type":"object","properties":{"alerts":{"type":"array"},"destinations":{"type":"object"}}}"#)
         ) { _ in
             let statistics = service.notifier.statistics
-            let destinations = statistics.ordered { $0.key < $1.key }.reduce(into: JSONObject()) { $0.set($1.key, $1.value.json) }
+            let destinations = statistics.ordered { $0.key < $1.key }.reduce(into: JSONObject()) {
+                $0.set($1.key, $1.value.json)
+            }
             let body = JSONObject([
                 "alerts": .array(await service.firing.map { $0.alertJSON(.firing) }),
                 "suppressed": .number(Double(await service.suppressedCount)),
@@ -39,8 +45,12 @@ package enum AlertRoutes {
             .post, "/notification/{name}/test/json", needs: .write, group: DefinitionKind.notification.group,
             summary: "Send a test notification",
             details:
-                "Sends once, without retries. For PagerDuty and Alertmanager the test alert is resolved at once. The request has no body.",
-            pathParameters: [Route.Parameter("name", "Name of the notification destination.", example: "noc")], answer: .nothing,
+                """
+                Sends once, without retries. For PagerDuty and Alertmanager the test alert is resolved at once. The \
+                request has no body.
+                """,
+            pathParameters: [Route.Parameter("name", "Name of the notification destination.", example: "noc")],
+            answer: .nothing,
             problems: [404: "destination not found", 502: "the delivery failed; see the message"]
         ) { request in
             let name = request.parameter("name")

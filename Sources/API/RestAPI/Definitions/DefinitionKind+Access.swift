@@ -9,7 +9,8 @@ extension DefinitionKind {
         switch self.permission {
         case .write: .write
         case .protect: .protect
-        case .writeOrProtect(let condition, let holds): .write(orProtectIf: condition) { holds(service.active, $0.parameter("name")) }
+        case .writeOrProtect(let condition, let holds):
+            .write(orProtectIf: condition) { holds(service.active, $0.parameter("name")) }
         }
     }
 }

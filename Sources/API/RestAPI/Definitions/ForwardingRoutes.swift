@@ -6,7 +6,9 @@ internal import Membership
 
 enum ForwardingRoutes {
     /// Adds the member `state`.
-    static func add(_ reports: [ForwardingStatistics], to definition: JSONValue, _ kind: DefinitionKind, name: String) -> JSONValue {
+    static func add(_ reports: [ForwardingStatistics], to definition: JSONValue, _ kind: DefinitionKind, name: String)
+        -> JSONValue
+    {
         var object = definition.object ?? JSONObject()
         object.set("state", .object(state(ForwardingStatistics(name: name, isTenant: kind == .tenant, in: reports))))
         return .object(object)

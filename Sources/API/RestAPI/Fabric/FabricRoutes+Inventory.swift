@@ -11,13 +11,15 @@ extension FabricRoutes {
     var inventory: [Route] {
         [
             Route(
-                .get, "/inventory/json", needs: .read, group: FabricRoutes.group, summary: "List the known switches and links",
+                .get, "/inventory/json", needs: .read, group: FabricRoutes.group,
+                summary: "List the known switches and links",
                 details: "Weir extension. They remain until they are retired, or have not been seen for 30 days.",
                 answer: FabricRoutes.object
             ) { _ in response(await monitor.current().inventoryJSON) },
             retire(
                 "switch", Route.Parameter("agent", "Address of the switch's agent.", example: "10.0.0.9"),
-                details: "Forgets it and its links, and resolves their incidents. It is added again when it sends sFlow."
+                details:
+                    "Forgets it and its links, and resolves their incidents. It is added again when it sends sFlow."
             ) { text in
                 guard let agent = IPAddress(text) else { return false }
                 return try await monitor.retire(switch: agent.unmapped)
@@ -30,12 +32,14 @@ extension FabricRoutes {
     }
 
     private func retire(
-        _ what: String, _ parameter: Route.Parameter, details: String, _ change: @escaping @Sendable (String) async throws -> Bool
+        _ what: String, _ parameter: Route.Parameter, details: String,
+        _ change: @escaping @Sendable (String) async throws -> Bool
     )
         -> Route
     {
         Route(
-            .delete, "/inventory/\(what)/{\(parameter.name)}/json", needs: .write, group: FabricRoutes.group, summary: "Retire a \(what)",
+            .delete, "/inventory/\(what)/{\(parameter.name)}/json", needs: .write, group: FabricRoutes.group,
+            summary: "Retire a \(what)",
             details: "Weir extension. \(details)", pathParameters: [parameter], answer: .nothing,
             problems: [404: "\(what) not found", 503: "the store is not available"]
         ) { request in

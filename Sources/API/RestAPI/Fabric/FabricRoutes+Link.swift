@@ -15,8 +15,9 @@ extension FabricRoutes {
         Route(
             .get, "/fabric/link/json", needs: .read, group: FabricRoutes.group, summary: "Get a link",
             details:
-                "Weir extension. Select it by `name`, or by `agent` and `ifindex` of a port, a LAG or a member. Each of its `ends` has "
-                + "`ports`: the members of a LAG, or the port itself, with the `metrics` and optical `lanes` of the latest poll.",
+                "Weir extension. Select it by `name`, or by `agent` and `ifindex` of a port, a LAG or a member. "
+                + "Each of its `ends` has `ports`: the members of a LAG, or the port itself, with the `metrics` and "
+                + "optical `lanes` of the latest poll.",
             queryParameters: [
                 Route.Parameter("name", "Name of the link.", example: "spine1:swp1-leaf1:swp49"),
                 Route.Parameter("agent", "Agent address of one end.", example: "10.0.1.1"),
@@ -24,7 +25,8 @@ extension FabricRoutes {
             ],
             answer: FabricRoutes.object, problems: [400: "invalid parameter", 404: "link or port not found"]
         ) { request in
-            let report = await monitor.current(), found: LinkDetails?
+            let report = await monitor.current()
+            let found: LinkDetails?
             if let agent = try request.agentAddresses().min(), let ifIndex = try request.ifIndexes().last {
                 found = report.survey.details(ofLinkAt: agent, ifIndex)
             } else if let name = request.text("name") {
@@ -38,11 +40,15 @@ extension FabricRoutes {
             let locations = found.ends.flatMap { [$0.location] + $0.ports.map(\.location) }
             let problems = (report.problems + report.formerProblems).filter { problem in
                 locations.contains {
-                    $0.agent == problem.location.agent && (problem.kind == .switchSilent || $0.ifIndex == problem.location.ifIndex)
+                    $0.agent == problem.location.agent
+                        && (problem.kind == .switchSilent || $0.ifIndex == problem.location.ifIndex)
                 }
             }
             return response(
-                .members(["name": found.name.map(JSONValue.string), "ends": .array(ends), "problems": .array(problems.map(\.json))]))
+                .members([
+                    "name": found.name.map(JSONValue.string), "ends": .array(ends),
+                    "problems": .array(problems.map(\.json)),
+                ]))
         }
     }
 
@@ -52,7 +58,8 @@ extension FabricRoutes {
         if let agent = end.location.agent, !end.isSilent {
             let wanted = Set(end.ports.map(\.location.ifIndex))
             var rows = try await context.queries.rows(
-                RowQuery(agents: .listed(addresses: [agent], names: []), columns: .all, filter: .none), at: context.queries.now)
+                RowQuery(agents: .listed(addresses: [agent], names: []), columns: .all, filter: .none),
+                at: context.queries.now)
             while let row = try await rows.next() {
                 if wanted.contains(row.place.ifIndex) { polls[row.place.ifIndex, default: PortMetrics()].add(row) }
             }
@@ -83,7 +90,9 @@ private struct PortMetrics {
             let words = cell.name.split(separator: "_")
             if cell.name.hasPrefix("opt_lane"), words.count == 3, let lane = Int(words[1].dropFirst("lane".count)) {
                 lanes[lane, default: [:]][String(words[2])] = value
-            } else if cell.name != "ifindex", ["ifin", "ifout", "eth_", "pfc_", "opt_module_"].contains(where: cell.name.hasPrefix) {
+            } else if cell.name != "ifindex",
+                ["ifin", "ifout", "eth_", "pfc_", "opt_module_"].contains(where: cell.name.hasPrefix)
+            {
                 counters.set(cell.name, .number(value))
             }
         }
@@ -91,20 +100,26 @@ private struct PortMetrics {
 
     var lanesJSON: JSONValue {
         // Copper cables and modules without diagnostics report zeros.
-        guard lanes.values.contains(where: { lane in lane.contains { !$0.key.hasSuffix("wavelength") && $0.value > 0 } }) else {
+        guard
+            lanes.values.contains(where: { lane in lane.contains { !$0.key.hasSuffix("wavelength") && $0.value > 0 } })
+        else {
             return .array([])
         }
         return .array(
             lanes.ordered { $0.key < $1.key }.map { lane, values in
-                func dBm(_ name: String) -> JSONValue? { .known(values[name].map { (1000 * log10($0 / 1000)).rounded() / 100 }) }
+                func dBm(_ name: String) -> JSONValue? {
+                    .known(values[name].map { (1000 * log10($0 / 1000)).rounded() / 100 })
+                }
                 func direction(_ prefix: String) -> JSONValue {
                     .members([
-                        "microwatts": .known(values[prefix + "power"]), "dBm": dBm(prefix + "power"), "minDBm": dBm(prefix + "powermin"),
+                        "microwatts": .known(values[prefix + "power"]), "dBm": dBm(prefix + "power"),
+                        "minDBm": dBm(prefix + "powermin"),
                         "maxDBm": dBm(prefix + "powermax"), "wavelength": .known(values[prefix + "wavelength"]),
                     ])
                 }
                 return .members([
-                    "lane": .count(lane), "rx": direction("rx"), "tx": direction("tx"), "biasMicroamps": .known(values["txbias"]),
+                    "lane": .count(lane), "rx": direction("rx"), "tx": direction("tx"),
+                    "biasMicroamps": .known(values["txbias"]),
                 ])
             })
     }

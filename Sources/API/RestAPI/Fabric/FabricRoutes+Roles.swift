@@ -31,20 +31,24 @@ struct TopologyCoverage {
     var json: JSONValue {
         let packets = transit.reduce(0) { $0 + $1.packets }
         return .members([
-            "transitPorts": .count(transit.count), "linkedPorts": .count(linked.count), "unknownPorts": .count(unknownCount),
-            "linkedShare": packets > 0 ? .number((1000 * linked.reduce(0) { $0 + $1.packets } / packets).rounded(.down) / 1000) : .null,
+            "transitPorts": .count(transit.count), "linkedPorts": .count(linked.count),
+            "unknownPorts": .count(unknownCount),
+            "linkedShare": packets > 0
+                ? .number((1000 * linked.reduce(0) { $0 + $1.packets } / packets).rounded(.down) / 1000) : .null,
         ])
     }
 
     var warning: String? {
         guard linked.count < transit.count else { return nil }
-        return "the topology is partial: \(transit.count - linked.count) of \(transit.count) ports with transit traffic have no link, "
-            + "so EDGE and aggMode=edge count packets twice; use aggMode=dedup"
+        return
+            "the topology is partial: \(transit.count - linked.count) of \(transit.count) ports with transit traffic "
+            + "have no link, so EDGE and aggMode=edge count packets twice; use aggMode=dedup"
     }
 }
 
 extension FabricRoutes {
-    /// nil if the history is not available: topologies do not depend on it. Roles change slowly, and take a scan to infer.
+    /// nil if the history is not available: topologies do not depend on it. Roles change slowly, and take a scan to
+    /// infer.
     var currentRoles: RoleSurvey? {
         get async { try? await context.queries.roles(of: .all, mayBeStale: true) }
     }
@@ -52,23 +56,28 @@ extension FabricRoutes {
     var roles: Route {
         Route(
             .get, "/fabric/roles/json", needs: .read, group: FabricRoutes.group, summary: "List the port roles",
-            details: "Weir extension. The `role` of each port and direction with samples in the last five minutes, as `aggMode=dedup` "
-                + "uses it: `edge`, `transit` or `unknown`. `coverage` shows how many ports with transit traffic have a link in the "
-                + "configured and in the discovered topology.",
+            details:
+                "Weir extension. The `role` of each port and direction with samples in the last five minutes, as "
+                + "`aggMode=dedup` uses it: `edge`, `transit` or `unknown`. `coverage` shows how many ports with "
+                + "transit traffic have a link in the configured and in the discovered topology.",
             queryParameters: [Route.Parameter("role", "Only ports with this role.", example: "unknown")],
             answer: FabricRoutes.object, problems: HistoryRoutes.problems
         ) { request in
             let wanted: PortRole? = try request.text("role").map { try choice($0, for: "role") }
-            let survey = await monitor.current().survey, roles = try await readingHistory { try await context.queries.roles(of: .all) }
+            let survey = await monitor.current().survey
+            let roles = try await readingHistory { try await context.queries.roles(of: .all) }
             if roles.shardCount < roles.neededCount {
                 Completeness.current?.note(answered: roles.shardCount, of: roles.neededCount, warming: 0)
             }
             let ports = roles.points.filter { $0.role == wanted ?? $0.role }.map { point -> JSONValue in
                 let source = point.id.source
-                let location = survey.inventory.location(agent: point.id.agent, ifIndex: source.isInterface ? source.index : nil)
+                let location = survey.inventory.location(
+                    agent: point.id.agent, ifIndex: source.isInterface ? source.index : nil)
                 return .members([
-                    "agent": .string(point.id.agent.description), "dataSource": .string(source.description), "node": .string(location.node),
-                    "port": location.port.map(JSONValue.string), "direction": .string(point.id.isIngress ? "ingress" : "egress"),
+                    "agent": .string(point.id.agent.description), "dataSource": .string(source.description),
+                    "node": .string(location.node),
+                    "port": location.port.map(JSONValue.string),
+                    "direction": .string(point.id.isIngress ? "ingress" : "egress"),
                     "role": .string(point.role.rawValue), "packets": .number(point.packets),
                 ])
             }

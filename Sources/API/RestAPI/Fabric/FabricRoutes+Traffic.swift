@@ -1,5 +1,5 @@
-// Routes that add flows to fabric health. They query the recorded samples, so they need no flow definitions and cost nothing until
-// they are requested.
+// Routes that add flows to fabric health. They query the recorded samples, so they need no flow definitions and cost
+// nothing until they are requested.
 
 internal import Bytes
 internal import FabricHealth
@@ -22,54 +22,74 @@ extension FabricRoutes {
 
     static func interval(seconds: Int) -> [Route.Parameter] {
         [
-            Route.Parameter("from", "Start, as in `/history`; by default \(seconds) seconds before `to`.", example: "-2m"),
+            Route.Parameter(
+                "from", "Start, as in `/history`; by default \(seconds) seconds before `to`.", example: "-2m"),
             Route.Parameter("to", "End; by default now.", example: "-1s"),
         ]
     }
 
     var ecmp: Route {
         Route(
-            .get, "/fabric/ecmp/json", needs: .read, group: FabricRoutes.group, summary: "Get the load of ECMP groups and LAGs",
-            details: "Weir extension. Imbalanced groups first, then those with members down, then by the rate of the busiest member. "
-                + "The first ten imbalanced groups list the large `flows` on that member in the last 30 seconds, which requires the "
-                + "history. `members` are the `membersUp` of `membersTotal`; the others are `down`. Standby links are not members.",
+            .get, "/fabric/ecmp/json", needs: .read, group: FabricRoutes.group,
+            summary: "Get the load of ECMP groups and LAGs",
+            details:
+                "Weir extension. Imbalanced groups first, then those with members down, then by the rate of the "
+                + "busiest member. The first ten imbalanced groups list the large `flows` on that member in the last "
+                + "30 seconds, which requires the history. `members` are the `membersUp` of `membersTotal`; the "
+                + "others are `down`. Standby links are not members.",
             queryParameters: [
                 Route.Parameter("node", "Only the groups of this node or agent address.", example: "leaf1"),
                 Route.Parameter("maxGroups", "Maximum number of groups (default 100).", example: "10"),
             ],
             answer: FabricRoutes.object, problems: [400: "invalid parameter"]
         ) { request in
-            let limit = try request.count("maxGroups", default: 100, max: 100_000), node = request.text("node")
+            let limit = try request.count("maxGroups", default: 100, max: 100_000)
+            let node = request.text("node")
             let survey = await monitor.current().survey
-            let all = survey.groups.filter { [nil, $0.members[0].location.node, $0.members[0].location.agent?.description].contains(node) }
+            let all = survey.groups.filter {
+                [nil, $0.members[0].location.node, $0.members[0].location.agent?.description].contains(node)
+            }
             let weights = all.map { ($0.problem == nil ? 0 : 1, $0.down.isEmpty ? 0 : 1, $0.busiest.rate) }
-            var traffic = RecordedTraffic(context, try request.interval(now: context.queries.now, default: 30)), groups: [JSONValue] = []
+            var traffic = RecordedTraffic(context, try request.interval(now: context.queries.now, default: 30))
+            var groups: [JSONValue] = []
             for index in all.indices.ordered(by: { weights[$0] > weights[$1] }).prefix(limit) {
                 let namesFlows = weights[index].0 == 1 && groups.count < 10
-                groups.append(all[index].json(flows: namesFlows ? try await traffic.largeFlows(on: all[index].busiest) : nil))
+                groups.append(
+                    all[index].json(flows: namesFlows ? try await traffic.largeFlows(on: all[index].busiest) : nil))
             }
-            return response(.members(["history": traffic.status, "count": .count(all.count), "groups": .array(groups)]))
+            return response(
+                .members(["history": traffic.status, "count": .count(all.count), "groups": .array(groups)]))
         }
     }
 
     var drops: Route {
         Route(
-            .get, "/fabric/drops/json", needs: .read, group: FabricRoutes.group, summary: "Get dropped packets by reason, port and flow",
-            details: "Weir extension. Reasons and flows come from drop notifications and from samples of discarded packets, which "
-                + "requires the history. They are ranked by `packetsPerSecond`, an estimate. The ports' discard counters are means of the "
-                + "same interval, or those of the latest poll without the history, and are omitted with a filter.",
+            .get, "/fabric/drops/json", needs: .read, group: FabricRoutes.group,
+            summary: "Get dropped packets by reason, port and flow",
+            details:
+                "Weir extension. Reasons and flows come from drop notifications and from samples of discarded "
+                + "packets, which requires the history. They are ranked by `packetsPerSecond`, an estimate. The "
+                + "ports' discard counters are means of the same interval, or those of the latest poll without the "
+                + "history, and are omitted with a filter.",
             queryParameters: FabricRoutes.selection + FabricRoutes.interval(seconds: 60) + [
                 Route.Parameter("agent", "Only the drops of this agent address.", example: "10.0.1.1"),
                 Route.Parameter("maxRows", "Maximum number of ports, and of flows (default 100).", example: "10"),
             ],
             answer: FabricRoutes.object, problems: [400: "invalid parameter"]
         ) { request in
-            let limit = try request.count("maxRows", default: 100, max: 10_000), filter = try await request.trafficFilter(context)
-            let listed = try request.agentAddresses(), agents: AgentSelector = listed.isEmpty ? .all : .listed(addresses: listed, names: [])
+            let limit = try request.count("maxRows", default: 100, max: 10_000)
+            let filter = try await request.trafficFilter(context)
+            let listed = try request.agentAddresses()
+            let agents: AgentSelector = listed.isEmpty ? .all : .listed(addresses: listed, names: [])
             var traffic = RecordedTraffic(context, try request.interval(now: context.queries.now, default: 60))
             var counters: [DiscardRates]? = []
-            if filter == nil { counters = try await traffic.discardRates(of: agents, count: max(limit, RecordedTraffic.discardingPorts)) }
-            if counters == nil, request.text("to") == nil { counters = try await latestDiscardRates(of: agents, count: limit) }
+            if filter == nil {
+                counters = try await traffic.discardRates(
+                    of: agents, count: max(limit, RecordedTraffic.discardingPorts))
+            }
+            if counters == nil, request.text("to") == nil {
+                counters = try await latestDiscardRates(of: agents, count: limit)
+            }
             let drops = try await traffic.drops(filter: filter, agents: agents, counters: counters ?? [])
             let inventory = await monitor.current().survey.inventory
             return response(
@@ -83,9 +103,12 @@ extension FabricRoutes {
 
     var path: Route {
         Route(
-            .get, "/fabric/path/json", needs: .read, group: FabricRoutes.group, summary: "Trace traffic through the fabric",
-            details: "Weir extension. The switches that sampled the selected traffic, in order, with its rate and drops at each. Switches "
-                + "on different ECMP branches have the same `hop`. Requires `source`, `destination` or `filter`, and the history.",
+            .get, "/fabric/path/json", needs: .read, group: FabricRoutes.group,
+            summary: "Trace traffic through the fabric",
+            details:
+                "Weir extension. The switches that sampled the selected traffic, in order, with its rate and drops "
+                + "at each. Switches on different ECMP branches have the same `hop`. Requires `source`, `destination` "
+                + "or `filter`, and the history.",
             queryParameters: FabricRoutes.selection + FabricRoutes.interval(seconds: 30), answer: FabricRoutes.object,
             problems: [400: "invalid parameter"]
         ) { request in
@@ -93,23 +116,32 @@ extension FabricRoutes {
                 throw HTTPProblem.badRequest("missing parameter: add source=…, destination=… or filter=…")
             }
             var traffic = RecordedTraffic(context, try request.interval(now: context.queries.now, default: 30))
-            let samples = try await traffic.pathSamples(filter: filter), drops = try await traffic.drops(filter: filter)
+            let samples = try await traffic.pathSamples(filter: filter)
+            let drops = try await traffic.drops(filter: filter)
             let report = await monitor.current()
-            let hops = FlowPath(samples, drops: drops, report.survey).json(problems: request.text("to") == nil ? report.problems : [])
+            let hops = FlowPath(samples, drops: drops, report.survey).json(
+                problems: request.text("to") == nil ? report.problems : [])
             return response(.members(["history": traffic.status, "hops": hops]))
         }
     }
 
     var host: Route {
         Route(
-            .get, "/fabric/host/json", needs: .read, group: FabricRoutes.group, summary: "Find the switch port of a host",
-            details: "Weir extension. `attached` is false if the host's packets were only sampled behind a router or another switch. "
-                + "Without the history, only hosts at the edge ports of a configured topology are found.",
-            queryParameters: [Route.Parameter("address", "A MAC, IPv4 or IPv6 address.", example: "10.1.1.1", isRequired: true)]
+            .get, "/fabric/host/json", needs: .read, group: FabricRoutes.group,
+            summary: "Find the switch port of a host",
+            details:
+                "Weir extension. `attached` is false if the host's packets were only sampled behind a router or "
+                + "another switch. Without the history, only hosts at the edge ports of a configured topology are "
+                + "found.",
+            queryParameters: [
+                Route.Parameter("address", "A MAC, IPv4 or IPv6 address.", example: "10.1.1.1", isRequired: true)
+            ]
                 + FabricRoutes.interval(seconds: 300),
             answer: FabricRoutes.object, problems: [400: "the address is missing or invalid"]
         ) { request in
-            guard let text = request.text("address") else { throw HTTPProblem.badRequest("missing parameter address: add ?address=…") }
+            guard let text = request.text("address") else {
+                throw HTTPProblem.badRequest("missing parameter address: add ?address=…")
+            }
             let address = try understanding { try HostAddress(text) }
             var traffic = RecordedTraffic(context, try request.interval(now: context.queries.now, default: 300))
             let byMAC = if case .mac = address { true } else { false }
@@ -123,8 +155,10 @@ extension FabricRoutes {
     private func edgeSightings(of address: HostAddress) async throws -> [HostObservation] {
         let query = HostQuery(agents: .topology, address: address, hostsMax: 100)
         return try await context.queries.gather(query, at: context.queries.now).latestPerPort.map { found in
-            let host = found.host, ip = if case .ip(let ip) = address { ip } else { host.ipv4 ?? host.ipv6 }
-            var observation = HostObservation(agent: found.agent, source: host.ifIndex, input: 0, mac: host.mac, seen: host.arrival)
+            let host = found.host
+            let ip = if case .ip(let ip) = address { ip } else { host.ipv4 ?? host.ipv6 }
+            var observation = HostObservation(
+                agent: found.agent, source: host.ifIndex, input: 0, mac: host.mac, seen: host.arrival)
             observation.vlan = host.vlan
             observation.address = ip
             return observation
@@ -134,13 +168,18 @@ extension FabricRoutes {
     /// The ports with the most input discards, and those with the most output discards.
     private func latestDiscardRates(of agents: AgentSelector, count: Int) async throws -> [DiscardRates] {
         var found: [DiscardRates] = []
-        let instant = context.queries.now, count = max(count, 1)
-        for columns in ["sort:ifindiscards:-\(count),null:ifoutdiscards", "null:ifindiscards,sort:ifoutdiscards:-\(count)"] {
+        let instant = context.queries.now
+        let count = max(count, 1)
+        for columns in [
+            "sort:ifindiscards:-\(count),null:ifoutdiscards", "null:ifindiscards,sort:ifoutdiscards:-\(count)",
+        ] {
             var rows = try await context.queries.rows(
                 RowQuery.table(agents: agents, columns: columns, filter: RowFilter(conditions: [])), at: instant)
             while let row = try await rows.next() {
                 guard let ifIndex = row.place.ifIndex else { continue }
-                let rates = row.cells.map { cell in if case .number(let rate)? = cell?.reading.value { rate } else { Double?.none } }
+                let rates = row.cells.map { cell in
+                    if case .number(let rate)? = cell?.reading.value { rate } else { Double?.none }
+                }
                 found.append(DiscardRates(agent: row.place.agent, ifIndex: ifIndex, input: rates[0], output: rates[1]))
             }
         }

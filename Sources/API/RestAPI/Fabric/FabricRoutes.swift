@@ -17,9 +17,14 @@ package struct FabricRoutes: Sendable {
     static let group = "Fabric health"
     static let object = Route.Answer.json(schema: #"{"type":"object","additionalProperties":true}"#)
 
-    package static func routes(_ context: APIContext, _ monitor: FabricMonitor, _ definitions: DefinitionService) -> [Route] {
+    package static func routes(_ context: APIContext, _ monitor: FabricMonitor, _ definitions: DefinitionService)
+        -> [Route]
+    {
         let routes = FabricRoutes(context: context, monitor: monitor, definitions: definitions)
-        return [routes.discovered, routes.adopt, routes.problems, routes.links, routes.ecmp, routes.drops, routes.path, routes.host]
+        return [
+            routes.discovered, routes.adopt, routes.problems, routes.links, routes.ecmp, routes.drops, routes.path,
+            routes.host,
+        ]
             + routes.inventory + [routes.roles, routes.link]
     }
 
@@ -27,9 +32,12 @@ package struct FabricRoutes: Sendable {
 
     private var discovered: Route {
         Route(
-            .get, "/topology/discovered/json", needs: .read, group: TopologyQuestions.group, summary: "Get the discovered topology",
-            details: "Weir extension. The links between switches that samples and counters show, in the format of `/topology/json`, "
-                + "with the `evidence` for each link. `coverage` shows how many of the ports with transit traffic have a link.",
+            .get, "/topology/discovered/json", needs: .read, group: TopologyQuestions.group,
+            summary: "Get the discovered topology",
+            details:
+                "Weir extension. The links between switches that samples and counters show, in the format of "
+                + "`/topology/json`, with the `evidence` for each link. `coverage` shows how many of the ports with "
+                + "transit traffic have a link.",
             answer: FabricRoutes.object
         ) { _ in
             let survey = await monitor.current().survey
@@ -43,12 +51,18 @@ package struct FabricRoutes: Sendable {
         Route(
             .post, "/topology/discovered/json", needs: DefinitionKind.topology.permissionToChange(definitions),
             group: TopologyQuestions.group, summary: "Adopt the discovered topology",
-            details: "Weir extension. Adds the discovered links to the topology, and removes the configured links that they contradict.",
+            details:
+                """
+                Weir extension. Adds the discovered links to the topology, and removes the configured links that they \
+                contradict.
+                """,
             answer: .nothing, problems: [503: "some shards are not available"],
             state: { _ in definitions.active.audited(.topology, name: "") },
             handler: { request in
                 let survey = await monitor.current(needsSurvey: true).survey
-                guard survey.isComplete else { throw HTTPProblem(503, "discovery is partial while shards are missing; try again") }
+                guard survey.isComplete else {
+                    throw HTTPProblem(503, "discovery is partial while shards are missing; try again")
+                }
                 let response = try await answering {
                     guard let document = survey.adoptedTopology else { return }
                     try await definitions.apply(.put(name: "", Definition(.topology, json: document)))
@@ -62,24 +76,33 @@ package struct FabricRoutes: Sendable {
 
     private var problems: Route {
         Route(
-            .get, "/fabric/problems/json", needs: .read, group: FabricRoutes.group, summary: "List the current problems",
-            details: "Weir extension. `problems` is ranked by severity. `coverage` shows how many links could be checked, and `complete` "
-                + "is false while shards or ingest nodes are missing.",
+            .get, "/fabric/problems/json", needs: .read, group: FabricRoutes.group,
+            summary: "List the current problems",
+            details:
+                "Weir extension. `problems` is ranked by severity. `coverage` shows how many links could be "
+                + "checked, and `complete` is false while shards or ingest nodes are missing.",
             queryParameters: [
-                Route.Parameter("severity", "Minimum severity: info (default), warning or critical.", example: "warning"),
+                Route.Parameter(
+                    "severity", "Minimum severity: info (default), warning or critical.", example: "warning"),
                 Route.Parameter("kind", "Only problems of these kinds, separated by `,`.", example: "link_down,errors"),
-                Route.Parameter("maxProblems", "Maximum number of problems (default 1000); `count` includes the others.", example: "10"),
+                Route.Parameter(
+                    "maxProblems", "Maximum number of problems (default 1000); `count` includes the others.",
+                    example: "10"),
             ],
             answer: FabricRoutes.object, problems: [400: "invalid parameter"]
         ) { request in
-            let severity: FabricProblem.Severity = try request.text("severity").map { try choice($0, for: "severity") } ?? .info
-            let kinds: [FabricProblem.Kind]? = try request.text("kind")?.split(separator: ",").map { try choice(String($0), for: "kind") }
+            let severity: FabricProblem.Severity =
+                try request.text("severity").map { try choice($0, for: "severity") } ?? .info
+            let kinds: [FabricProblem.Kind]? = try request.text("kind")?.split(separator: ",").map {
+                try choice(String($0), for: "kind")
+            }
             let limit = try request.count("maxProblems", default: 1_000, max: 1_000_000)
             let report = await monitor.current()
             let problems = report.problems.filter { $0.severity >= severity && kinds?.contains($0.kind) ?? true }
             return response(
                 .members([
-                    "time": .time(report.time), "complete": .bool(report.isComplete), "coverage": report.survey.coverage,
+                    "time": .time(report.time), "complete": .bool(report.isComplete),
+                    "coverage": report.survey.coverage,
                     "count": .count(problems.count), "problems": .array(problems.prefix(limit).map(\.json)),
                 ]))
         }
@@ -88,24 +111,32 @@ package struct FabricRoutes: Sendable {
     private var links: Route {
         Route(
             .get, "/fabric/links/json", needs: .read, group: FabricRoutes.group, summary: "List the checked links",
-            details: "Weir extension. An object keyed by name. For each end, `received` compares its packets with those that the other end "
-                + "sent, over up to six windows. `detectablePercent` is the smallest silent loss that a window can show.",
+            details:
+                "Weir extension. An object keyed by name. For each end, `received` compares its packets with those "
+                + "that the other end sent, over up to six windows. `detectablePercent` is the smallest silent loss "
+                + "that a window can show.",
             queryParameters: [
-                Route.Parameter("agent", "Only links with an end at this agent address; may be repeated.", example: "10.0.1.1"),
+                Route.Parameter(
+                    "agent", "Only links with an end at this agent address; may be repeated.", example: "10.0.1.1"),
                 Route.Parameter("servers", "true adds the cables of servers that run an sFlow agent.", example: "true"),
                 Route.Parameter("brief", "true omits `received`.", example: "true"),
             ],
             answer: FabricRoutes.object, problems: [400: "invalid parameter"]
         ) { request in
             let agents = try request.agentAddresses()
-            let servers = try request.isSet("servers"), isBrief = try request.isSet("brief"), survey = await monitor.current().survey
-            return response(survey.linksJSON(agents: agents.isEmpty ? nil : agents, includesServers: servers, includesLoss: !isBrief))
+            let servers = try request.isSet("servers")
+            let isBrief = try request.isSet("brief")
+            let survey = await monitor.current().survey
+            return response(
+                survey.linksJSON(
+                    agents: agents.isEmpty ? nil : agents, includesServers: servers, includesLoss: !isBrief))
         }
     }
 
     func choice<Choice: RawRepresentable<String> & CaseIterable>(_ text: String, for name: String) throws -> Choice {
         guard let choice = Choice(rawValue: text) else {
-            throw HTTPProblem.badRequest("\(name)=\(text): expected one of \(Choice.allCases.map(\.rawValue).joined(separator: ", "))")
+            throw HTTPProblem.badRequest(
+                "\(name)=\(text): expected one of \(Choice.allCases.map(\.rawValue).joined(separator: ", "))")
         }
         return choice
     }
@@ -116,7 +147,9 @@ extension RouteRequest {
     func agentAddresses() throws -> Set<IPAddress> {
         Set(
             try values("agent").map { text in
-                guard let agent = IPAddress(text) else { throw HTTPProblem.badRequest("agent=\(text): expected an IP address") }
+                guard let agent = IPAddress(text) else {
+                    throw HTTPProblem.badRequest("agent=\(text): expected an IP address")
+                }
                 return agent
             })
     }

@@ -61,7 +61,11 @@ package actor HostNames {
         let wanted = text.lowercased()
         return await allNamed().filter { $0.name.lowercased().contains(wanted) }
             .map {
-                (rank: (HostName($0.name).label == wanted ? 0 : $0.name.utf8.count, $0.name, $0.element.addresses[0]), host: $0.element)
+                (
+                    rank: (
+                        HostName($0.name).label == wanted ? 0 : $0.name.utf8.count, $0.name, $0.element.addresses[0]
+                    ), host: $0.element
+                )
             }
             .ordered { $0.rank < $1.rank }.map(\.host)
     }
@@ -107,10 +111,12 @@ package actor HostNames {
 
     private func scan() async -> Snapshot {
         defer { scanning = nil }
-        let report = await monitor.current(), begin = ContinuousClock.now,
-            end = min(max(0, queries.now.nanoseconds), historyTimeMax - 1) + 1
+        let report = await monitor.current()
+        let begin = ContinuousClock.now
+        let end = min(max(0, queries.now.nanoseconds), historyTimeMax - 1) + 1
         let definition = FlowDefinition(
-            keys: ["macsource", "or:ipsource:ip6source"], value: "frames", filter: "or:ipttl:ip6ttl=64,128,255", dropped: false)
+            keys: ["macsource", "or:ipsource:ip6source"], value: "frames", filter: "or:ipttl:ip6ttl=64,128,255",
+            dropped: false)
         var query = HistoryFlowsQuery(definition, agents: .all, interval: max(0, end - HostNames.window)..<end)
         query.mode = .sum
         query.countMax = HostNames.addressesMax
@@ -119,7 +125,8 @@ package actor HostNames {
         let result = try? await queries.history.flows(query)
         let sources = (result?.flows ?? []).compactMap { flow -> (mac: MACAddress, address: IPAddress, seen: Int64)? in
             let fields = flow.key.split(separator: ",")
-            guard fields.count == 2, let mac = UInt64(fields[0], radix: 16), let address = IPAddress(String(fields[1])) else { return nil }
+            guard fields.count == 2, let mac = UInt64(fields[0], radix: 16), let address = IPAddress(String(fields[1]))
+            else { return nil }
             return (MACAddress(mac), address, flow.lastArrival)
         }
         let present = Set(sources.map(\.mac))
@@ -129,7 +136,8 @@ package actor HostNames {
         // Scans take about 2 % of the time while names are requested.
         let lifetime = min(begin.duration(to: .now) * 50, .seconds(60))
         let new = Snapshot(
-            hosts: hosts, isComplete: report.survey.isComplete && result?.isTruncated == false && sources.count < query.count,
+            hosts: hosts,
+            isComplete: report.survey.isComplete && result?.isTruncated == false && sources.count < query.count,
             fresh: .now + lifetime, usable: .now + lifetime * 15)
         snapshot = new
         return new

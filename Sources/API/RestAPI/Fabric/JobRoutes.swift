@@ -11,15 +11,19 @@ internal import Transport
 package enum JobRoutes {
     private static let group = "GPU jobs"
     private static let interval = [
-        Route.Parameter("from", "Start, as in `/history`; by default five minutes, and at most an hour, before `to`.", example: "-2m"),
+        Route.Parameter(
+            "from", "Start, as in `/history`; by default five minutes, and at most an hour, before `to`.",
+            example: "-2m"),
         Route.Parameter("to", "End; by default now.", example: "-1s"),
     ]
 
     package static func routes(_ context: APIContext, _ monitor: GPUJobMonitor) -> [Route] {
         let list = Route(
             .get, "/jobs/json", needs: .read, group: group, summary: "List the GPU jobs",
-            details: "Weir extension. The workloads and inferred groups of NICs that exchange RDMA, with their rate, training step, ECN "
-                + "marks and `status`: `running`, `slowed`, `stalled`, `ended`, or `unknown` while evidence is missing.",
+            details:
+                "Weir extension. The workloads and inferred groups of NICs that exchange RDMA, with their rate, "
+                + "training step, ECN marks and `status`: `running`, `slowed`, `stalled`, `ended`, or `unknown` while "
+                + "evidence is missing.",
             queryParameters: interval, answer: FabricRoutes.object, problems: HistoryRoutes.problems
         ) { request in
             let json = try await report(request, context, monitor).json
@@ -27,21 +31,34 @@ package enum JobRoutes {
         }
         let one = Route(
             .get, "/job/{id}/json", needs: .read, group: group, summary: "Get a GPU job",
-            details: "Weir extension. Adds to the members of `/jobs/json` the job's `series`, `steps`, `servers`, `nics` and `ports`.",
-            pathParameters: [Route.Parameter("id", "The job's ID.", example: "rdma-10.1.0.1")], queryParameters: interval,
-            answer: FabricRoutes.object, problems: HistoryRoutes.problems.merging([404: "no such job, or the history is disabled"]) { $1 }
+            details:
+                """
+                Weir extension. Adds to the members of `/jobs/json` the job's `series`, `steps`, `servers`, `nics` \
+                and `ports`.
+                """,
+            pathParameters: [Route.Parameter("id", "The job's ID.", example: "rdma-10.1.0.1")],
+            queryParameters: interval,
+            answer: FabricRoutes.object,
+            problems: HistoryRoutes.problems.merging([404: "no such job, or the history is disabled"]) { $1 }
         ) { request in
-            let id = request.parameter("id"), report = try await report(request, context, monitor)
-            guard let job = report.jobs.first(where: { $0.id == id }) else { throw HTTPProblem.notFound("no job '\(id)' in this interval") }
+            let id = request.parameter("id")
+            let report = try await report(request, context, monitor)
+            guard let job = report.jobs.first(where: { $0.id == id }) else {
+                throw HTTPProblem.notFound("no job '\(id)' in this interval")
+            }
             let json = report.json(of: job, pauses: report.isCurrent ? try await monitor.pauses() : [:])
             return .json(indent: context.indent) { $0.value(json) }
         }
         return [list, one]
     }
 
-    private static func report(_ request: RouteRequest, _ context: APIContext, _ monitor: GPUJobMonitor) async throws -> JobReport {
-        let now = context.queries.now, wanted = try request.interval(now: now, default: 300)
-        let end = min(wanted.upperBound, now.nanoseconds + 1_000_000), start = max(wanted.lowerBound, end - GPUJobMonitor.lengthMax)
+    private static func report(_ request: RouteRequest, _ context: APIContext, _ monitor: GPUJobMonitor) async throws
+        -> JobReport
+    {
+        let now = context.queries.now
+        let wanted = try request.interval(now: now, default: 300)
+        let end = min(wanted.upperBound, now.nanoseconds + 1_000_000)
+        let start = max(wanted.lowerBound, end - GPUJobMonitor.lengthMax)
         guard start <= now.nanoseconds else { throw HTTPProblem.badRequest("the interval is in the future") }
         if start > wanted.lowerBound { request.warnings.add("only the last hour of the interval was analyzed") }
         return try await readingHistory { try await monitor.report(for: start..<end) }

@@ -24,14 +24,17 @@ struct RecordedTraffic {
     /// The number of ports whose counters locate and weigh drops, even if fewer are listed.
     static let discardingPorts = 1_000
 
-    init(_ context: APIContext, _ interval: Range<Int64>) { (history, self.interval) = (context.queries.history, interval) }
+    init(_ context: APIContext, _ interval: Range<Int64>) {
+        (history, self.interval) = (context.queries.history, interval)
+    }
 
     var isComplete: Bool { recorded?.hasGaps == false && !isTruncated }
 
     /// nil if the history was not needed.
     var status: JSONValue? {
         guard !isDisabled else {
-            let warning = "the history is disabled, so flows, paths and drop reasons are not available: remove --history-memory 0"
+            let warning =
+                "the history is disabled, so flows, paths and drop reasons are not available: remove --history-memory 0"
             return .members(["enabled": .bool(false), "warning": .string(warning)])
         }
         return recorded.map {
@@ -45,10 +48,12 @@ struct RecordedTraffic {
     /// One row for each key and port, largest first.
     /// - Parameter count: nil for all.
     private mutating func rows(
-        _ keys: [String], value: String, filter: String?, dropped: Bool = false, agents: AgentSelector = .all, count: Int? = nil
+        _ keys: [String], value: String, filter: String?, dropped: Bool = false, agents: AgentSelector = .all,
+        count: Int? = nil
     ) async throws -> [(fields: [String], place: Place, flow: HistoryFlow)] {
         var query = HistoryFlowsQuery(
-            FlowDefinition(keys: keys, value: value, filter: filter, dropped: dropped), agents: agents, interval: interval)
+            FlowDefinition(keys: keys, value: value, filter: filter, dropped: dropped), agents: agents,
+            interval: interval)
         (query.mode, query.count) = (.ports, count ?? HistoryFlowsQuery.countMax)
         let result: HistoryFlows? = try await readingHistory { [history, query] in
             do { return try await history.flows(query) } catch HistoryError.disabled { return nil }
@@ -68,7 +73,9 @@ struct RecordedTraffic {
     }
 
     mutating func pathSamples(filter: String) async throws -> [PathSamples] {
-        try await rows(RecordedTraffic.ports + ["null:direction:-", RecordedTraffic.ttl], value: "bytes", filter: filter).map {
+        try await rows(
+            RecordedTraffic.ports + ["null:direction:-", RecordedTraffic.ttl], value: "bytes", filter: filter
+        ).map {
             PathSamples(
                 agent: $0.place.agent, input: UInt32($0.fields[0]) ?? 0, output: UInt32($0.fields[1]) ?? 0,
                 isIngress: $0.fields[2] == "ingress",
@@ -76,12 +83,17 @@ struct RecordedTraffic {
         }
     }
 
-    /// - Parameter counters: of the same interval. With a filter they only locate drops, and are read here if any needs that.
-    mutating func drops(filter: String?, agents: AgentSelector = .all, counters: [DiscardRates] = []) async throws -> [Drop] {
+    /// - Parameter counters: of the same interval. With a filter they only locate drops, and are read here if any needs
+    ///   that.
+    mutating func drops(filter: String?, agents: AgentSelector = .all, counters: [DiscardRates] = []) async throws
+        -> [Drop]
+    {
         var drops: [Drop] = []
         for isNotification in [true, false] {
             let keys = RecordedTraffic.ports + ["reason", "null:direction:-"] + FlowTuple.keys
-            for (fields, place, flow) in try await rows(keys, value: "frames", filter: filter, dropped: isNotification, agents: agents) {
+            for (fields, place, flow) in try await rows(
+                keys, value: "frames", filter: filter, dropped: isNotification, agents: agents)
+            {
                 let output = !isNotification && fields[3] == "egress" ? place.ifIndex : UInt32(fields[1])
                 var drop = Drop(
                     agent: place.agent, input: UInt32(fields[0]) ?? 0, output: output ?? 0, reason: fields[2],
@@ -99,7 +111,9 @@ struct RecordedTraffic {
         let outputs = try await outputs(at: unlocated, filter: filter)
         var counters = counters
         if filter != nil, !unlocated.isEmpty {
-            counters = try await discardRates(of: .listed(addresses: unlocated, names: []), count: RecordedTraffic.discardingPorts) ?? []
+            counters =
+                try await discardRates(
+                    of: .listed(addresses: unlocated, names: []), count: RecordedTraffic.discardingPorts) ?? []
         }
         return drops.located(outputs: outputs, counters: counters)
             .estimated(seconds: recorded?.seconds ?? 0, counters: filter == nil ? counters : [])
@@ -109,7 +123,8 @@ struct RecordedTraffic {
     private mutating func outputs(at agents: Set<IPAddress>, filter: String?) async throws -> [FlowOutput] {
         guard !agents.isEmpty else { return [] }
         let rows = try await rows(
-            [RecordedTraffic.ports[1]] + FlowTuple.keys, value: "frames", filter: filter, agents: .listed(addresses: agents, names: []),
+            [RecordedTraffic.ports[1]] + FlowTuple.keys, value: "frames", filter: filter,
+            agents: .listed(addresses: agents, names: []),
             count: HistoryFlowsQuery.countMax)
         return rows.compactMap { fields, place, _ in
             guard let output = UInt32(fields[0]), (1..<0x3FFF_FFFF).contains(output) else { return nil }
@@ -117,7 +132,8 @@ struct RecordedTraffic {
         }
     }
 
-    /// The means of the ports with the most input discards, and of those with the most output discards; nil without the history.
+    /// The means of the ports with the most input discards, and of those with the most output discards; nil without the
+    /// history.
     func discardRates(of agents: AgentSelector, count: Int) async throws -> [DiscardRates]? {
         let result: HistoryMetrics? = try await readingHistory { [history, interval] in
             let terms = try ["ifindiscards", "ifoutdiscards"].map { try HistoryMetricsQuery.Term($0) }
@@ -131,7 +147,8 @@ struct RecordedTraffic {
             let listed = series.filter { $0.term == term }
             return listed.count == count && listed.last?.mean == 0 ? 0 : nil
         }
-        var ports: [(agent: IPAddress, ifIndex: UInt32, rates: [Double?])] = [], indices: [IPAddress: [UInt32: Int]] = [:]
+        var ports: [(agent: IPAddress, ifIndex: UInt32, rates: [Double?])] = []
+        var indices: [IPAddress: [UInt32: Int]] = [:]
         for one in series {
             guard let (agent, ifIndex) = one.port else { continue }
             let index = indices[agent]?[ifIndex] ?? ports.count
@@ -144,13 +161,16 @@ struct RecordedTraffic {
 
     /// The highest polls of these ports.
     func peaks(of ports: [PathVerdict.Port]) async throws -> (PathVerdict.Port) -> PathVerdict.Peaks {
-        let names = ["ifin", "ifout"].flatMap { prefix in ["pkts", "discards", "errors", "utilization"].map { prefix + $0 } }
-        let listed = ports.prefix(HistoryMetricsQuery.countMax),
-            agents = Set(Set(listed.map(\.agent)).ordered().prefix(QueryLimits.agentsMax))
+        let names = ["ifin", "ifout"].flatMap { prefix in
+            ["pkts", "discards", "errors", "utilization"].map { prefix + $0 }
+        }
+        let listed = ports.prefix(HistoryMetricsQuery.countMax)
+        let agents = Set(Set(listed.map(\.agent)).ordered().prefix(QueryLimits.agentsMax))
         let series: [PortSeries] = try await readingHistory { [history, interval] in
             guard !agents.isEmpty else { return [] }
             var query = HistoryMetricsQuery(
-                try names.map { try HistoryMetricsQuery.Term($0) }, agents: .listed(addresses: agents, names: []), interval: interval,
+                try names.map { try HistoryMetricsQuery.Term($0) }, agents: .listed(addresses: agents, names: []),
+                interval: interval,
                 step: Int64(interval.count))
             query.count = 0
             for term in names.indices {
@@ -160,10 +180,13 @@ struct RecordedTraffic {
         }
         var maxima: [IPAddress: [UInt32: [Int: Double]]] = [:]
         for one in series {
-            if let port = one.port { maxima[port.agent, default: [:]][port.ifIndex, default: [:]][one.term] = one.maximum }
+            if let port = one.port {
+                maxima[port.agent, default: [:]][port.ifIndex, default: [:]][one.term] = one.maximum
+            }
         }
         return { port in
-            let found = maxima[port.agent]?[port.ifIndex] ?? [:], first = port.isOutput ? 4 : 0
+            let found = maxima[port.agent]?[port.ifIndex] ?? [:]
+            let first = port.isOutput ? 4 : 0
             return (found[first], found[first + 1], found[first + 2], found[first + 3])
         }
     }
@@ -175,14 +198,19 @@ struct RecordedTraffic {
     }
 
     /// - Parameter rateMin: Unit: bits per second.
-    mutating func largeFlows(at agent: IPAddress, _ ifIndexes: [UInt32], isOutput: Bool, rateMin: Double = 0, count: Int) async throws
+    mutating func largeFlows(
+        at agent: IPAddress, _ ifIndexes: [UInt32], isOutput: Bool, rateMin: Double = 0, count: Int
+    ) async throws
         -> JSONValue?
     {
         let filter = (isOutput ? "outputifindex=" : "inputifindex=") + ifIndexes.map(String.init).joined(separator: ",")
-        let rows = try await rows(FlowTuple.keys, value: "bytes", filter: filter, agents: .listed(addresses: [agent], names: []), count: 40)
+        let rows = try await rows(
+            FlowTuple.keys, value: "bytes", filter: filter, agents: .listed(addresses: [agent], names: []), count: 40)
         // A flow that is sampled on ingress and on egress has two rows.
         var listed: Set<[String]> = []
-        let flows = rows.filter { 8 * ($0.flow.rate ?? 0) >= rateMin && listed.insert($0.fields).inserted }.prefix(count).map { row in
+        let flows = rows.filter { 8 * ($0.flow.rate ?? 0) >= rateMin && listed.insert($0.fields).inserted }.prefix(
+            count
+        ).map { row in
             var object = FlowTuple(row.fields).json
             object.set("bitsPerSecond", .number(8 * (row.flow.rate ?? 0)))
             return JSONValue.object(object)
@@ -208,7 +236,9 @@ struct RecordedTraffic {
         return found
     }
 
-    private mutating func withoutTrunks(_ observations: [HostObservation], _ search: HostSearch) async throws -> [HostObservation] {
+    private mutating func withoutTrunks(_ observations: [HostObservation], _ search: HostSearch) async throws
+        -> [HostObservation]
+    {
         guard search.portCount(search.attachments(among: observations)) > 1 else { return observations }
         let agents = AgentSelector.listed(addresses: Set(observations.map(\.agent)), names: [])
         let inputs = Set(observations.map(\.input)).ordered().map(String.init).joined(separator: ",")
@@ -216,7 +246,8 @@ struct RecordedTraffic {
         let crowded = search.crowdedPorts(observations, sourceMACs: try await sourceMACs(filter, agents: agents))
         let macs = Set(crowded.map(\.mac.description)).ordered().prefix(256).joined(separator: ",")
         guard !macs.isEmpty else { return observations }
-        return search.withoutTrunks(observations, crowded: crowded, receivers: try await sourceMACs("direction=ingress&macsource=\(macs)"))
+        return search.withoutTrunks(
+            observations, crowded: crowded, receivers: try await sourceMACs("direction=ingress&macsource=\(macs)"))
     }
 
     private mutating func sourceMACs(_ filter: String, agents: AgentSelector = .all) async throws -> [HostObservation] {
@@ -232,8 +263,11 @@ struct RecordedTraffic {
         case .ip(let ip): (filter, wanted) = (ip.isIPv6 ? "ip6source=\(ip)" : "(ipsource=\(ip)|arpipsender=\(ip))", ip)
         }
         let source = "null:[or:ipsource:[or:ip6source:arpipsender]]:-"
-        let keys = ["macsource", RecordedTraffic.ports[0], "null:vlan:0", "null:vlansource:0", source, RecordedTraffic.ttl]
-        return try await rows(keys, value: "frames", filter: filter + "&direction=ingress").compactMap { fields, place, flow in
+        let keys = [
+            "macsource", RecordedTraffic.ports[0], "null:vlan:0", "null:vlansource:0", source, RecordedTraffic.ttl,
+        ]
+        return try await rows(keys, value: "frames", filter: filter + "&direction=ingress").compactMap {
+            fields, place, flow in
             var observation = HostObservation(fields, place, flow)
             observation?.isTagged = fields[2] != "0"
             observation?.vlan = fields[2...3].compactMap { UInt16($0) }.first { (1...4094).contains($0) }
@@ -248,7 +282,9 @@ extension HostObservation {
     /// - Parameter fields: begin with the source MAC address and the input interface.
     fileprivate init?(_ fields: [String], _ place: Place, _ flow: HistoryFlow) {
         guard let source = place.ifIndex, let mac = UInt64(fields[0], radix: 16) else { return nil }
-        self.init(agent: place.agent, source: source, input: UInt32(fields[1]) ?? 0, mac: MACAddress(mac), seen: flow.lastArrival)
+        self.init(
+            agent: place.agent, source: source, input: UInt32(fields[1]) ?? 0, mac: MACAddress(mac),
+            seen: flow.lastArrival)
         samples = flow.samples
         packets = flow.total
     }

@@ -1,4 +1,5 @@
-// What all routes with `aggMode=dedup` share: they get the port roles, and report the share of the traffic that has none.
+// What all routes with `aggMode=dedup` share: they get the port roles, and report the share of the traffic that has
+// none.
 
 internal import Bytes
 internal import Definitions
@@ -15,7 +16,8 @@ extension APIContext {
     package func withRoles(_ query: ActiveFlowsQuery) async throws -> ActiveFlowsQuery {
         guard query.mode == .dedup, let definition = definitions().flows[query.flow] else { return query }
         if try CompiledFlow(definition, environment: FlowEnvironment(seed: 0)).valueFunction != .rate {
-            throw HTTPProblem.badRequest("aggMode: dedup adds up rates, so a live flow's value must not have a function; query the history")
+            throw HTTPProblem.badRequest(
+                "aggMode: dedup adds up rates, so a live flow's value must not have a function; query the history")
         }
         var result = query
         result.roles = try await roles(for: definition, agents: query.agents)
@@ -23,7 +25,10 @@ extension APIContext {
     }
 
     /// - Parameter interval: nil for the present.
-    func roles(for definition: FlowDefinition, agents: AgentSelector, source: SourceName? = nil, in interval: Range<Int64>? = nil)
+    func roles(
+        for definition: FlowDefinition, agents: AgentSelector, source: SourceName? = nil,
+        in interval: Range<Int64>? = nil
+    )
         async throws -> PortRoles
     {
         // Also for drops, since this fails if a worker does not support the mode.
@@ -43,7 +48,8 @@ extension RouteRequest {
         var response = response
         response.headers.add("weir-unknown-share", "\(unknownShare)")
         if unknownShare >= RouteRequest.unknownShareMin {
-            warnings.add("some traffic is at ports of unknown role, so the values are lower bounds; see /fabric/roles/json")
+            warnings.add(
+                "some traffic is at ports of unknown role, so the values are lower bounds; see /fabric/roles/json")
         }
         return response
     }

@@ -18,20 +18,26 @@ package enum TemporaryFlowRoutes {
             Route(
                 .post, "/temporaryflow/json", needs: .read, group: "Flows", summary: "Define a temporary flow",
                 details: """
-                    Returns the `name` to query; equal definitions share one. Repeat the request to renew it: it is removed five minutes \
+                    Returns the `name` to query; equal definitions share one. Repeat the request to renew it: it is \
+                    removed five minutes \
                     after the last one, and never stored. Valid members: \(members.joined(separator: ", ")).
                     """,
                 requestSchema: DefinitionKind.flow.schema,
                 answer: .json(schema: #"{"type":"object","properties":{"name":{"type":"string"}}}"#),
-                problems: [400: "invalid definition", 503: "there are already \(DefinitionLimits.consoleFlows) temporary flows"]
+                problems: [
+                    400: "invalid definition",
+                    503: "there are already \(DefinitionLimits.consoleFlows) temporary flows",
+                ]
             ) { request in
                 let name = try await flows.nameOrProblem(of: try definition(in: request))
                 return .json(indent: indent) { $0.object { $0.member("name", name) } }
             },
             Route(
-                .delete, "/temporaryflow/{name}/json", needs: .read, group: "Flows", summary: "Delete a temporary flow before it expires",
+                .delete, "/temporaryflow/{name}/json", needs: .read, group: "Flows",
+                summary: "Delete a temporary flow before it expires",
                 details: "Has no effect on other definitions.",
-                pathParameters: [Route.Parameter("name", "Name of the temporary flow.", example: "web-0")], answer: .nothing
+                pathParameters: [Route.Parameter("name", "Name of the temporary flow.", example: "web-0")],
+                answer: .nothing
             ) { request in
                 await flows.release(request.parameter("name"))
                 return HTTPResponse(status: 204)
@@ -42,7 +48,8 @@ package enum TemporaryFlowRoutes {
     private static func definition(in request: RouteRequest) throws -> FlowDefinition {
         let json = try request.json(bytesMax: bodyBytesMax)
         if let other = json.object?.members.first(where: { !members.contains($0.name) }) {
-            throw HTTPProblem.badRequest("a temporary flow cannot have '\(other.name)'; valid members: \(members.joined(separator: ", "))")
+            throw HTTPProblem.badRequest(
+                "a temporary flow cannot have '\(other.name)'; valid members: \(members.joined(separator: ", "))")
         }
         do throws(DefinitionError) {
             var warnings: [DefinitionWarning] = []
@@ -59,7 +66,8 @@ extension TemporaryFlows {
         do {
             return try await name(of: definition)
         } catch let error as LimitReached {
-            throw HTTPProblem(503, "there are already \(error.count) temporary flow definitions, which is the limit: try again later")
+            throw HTTPProblem(
+                503, "there are already \(error.count) temporary flow definitions, which is the limit: try again later")
         } catch let error as DefinitionError {
             throw HTTPProblem(error.reason == .limitExceeded ? 503 : 400, error.description)
         } catch let error as FlowRefusal {

@@ -15,10 +15,14 @@ struct CSVWriter {
         if let first, "=+-@\t\r\n".utf8.contains(first) { value = "'" + value }
         // Some spreadsheets split unquoted cells at semicolons and tabs.
         guard value.utf8.contains(where: "\",;\t\r\n".utf8.contains) else { return append(value) }
-        append("\"" + String(decoding: value.utf8.flatMap { $0 == UInt8(ascii: "\"") ? [$0, $0] : [$0] }, as: UTF8.self) + "\"")
+        append(
+            "\"" + String(decoding: value.utf8.flatMap { $0 == UInt8(ascii: "\"") ? [$0, $0] : [$0] }, as: UTF8.self)
+                + "\"")
     }
 
-    mutating func cell(_ value: Double?) { append(value.map { number in Int64(exactly: number).map(String.init) ?? "\(number)" } ?? "") }
+    mutating func cell(_ value: Double?) {
+        append(value.map { number in Int64(exactly: number).map(String.init) ?? "\(number)" } ?? "")
+    }
 
     mutating func endRow() {
         text += "\r\n"

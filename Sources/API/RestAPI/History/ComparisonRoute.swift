@@ -29,8 +29,10 @@ package struct ComparisonRoute {
     private static let depth = 2_000
     private static let separator: Unicode.Scalar = "\u{1F}"
     private static let dimensions: [Dimension] = {
-        let source = "or:ipsource:ip6source:macsource", destination = "or:ipdestination:ip6destination:macdestination"
-        let from = "[or:tcpsourceport:udpsourceport]", to = "[or:tcpdestinationport:udpdestinationport]"
+        let source = "or:ipsource:ip6source:macsource"
+        let destination = "or:ipdestination:ip6destination:macdestination"
+        let from = "[or:tcpsourceport:udpsourceport]"
+        let to = "[or:tcpdestinationport:udpdestinationport]"
         // The source port is the service if the destination port is ephemeral.
         let service = ["null:[or:ipprotocol:ip6nexthdr]:-", "null:[if:[range:\(to):0:32767]:true:\(to):\(from)]:-"]
         return [
@@ -43,17 +45,22 @@ package struct ComparisonRoute {
 
     package static func route(_ context: APIContext, _ monitor: FabricMonitor) -> Route {
         Route(
-            .get, "/history/compare/{agents}/json", needs: .read, group: HistoryRoutes.group, summary: "Explain a spike or a dip",
+            .get, "/history/compare/{agents}/json", needs: .read, group: HistoryRoutes.group,
+            summary: "Explain a spike or a dip",
             details: """
-                Compares an interval with a baseline. `dimensions` lists the conversations, sources, destinations, services and ports \
-                that `grew` and `shrank` most, and the flows of `keys` if that is given. Only a `change` beyond its `margin`, the \
-                sampling error, is listed. Rates are per second. `comparable` is false if an interval was not recorded, and `warnings` \
+                Compares an interval with a baseline. `dimensions` lists the conversations, sources, destinations, \
+                services and ports \
+                that `grew` and `shrank` most, and the flows of `keys` if that is given. Only a `change` beyond its \
+                `margin`, the \
+                sampling error, is listed. Rates are per second. `comparable` is false if an interval was not \
+                recorded, and `warnings` \
                 explain why a result is not `complete`.
                 """,
             pathParameters: [RestAPI.agents],
             queryParameters: HistoryRoutes.flowParameters.filter { !["step", "fs", "aggMode"].contains($0.name) } + [
                 Route.Parameter("aggMode", "As in `/history/flows`, but dedup by default.", example: "max"),
-                Route.Parameter("baselineFrom", "Start of the baseline (default: it is as long as the interval).", example: "-30m"),
+                Route.Parameter(
+                    "baselineFrom", "Start of the baseline (default: it is as long as the interval).", example: "-30m"),
                 Route.Parameter("baselineTo", "End of the baseline (default: `from`).", example: "-15m"),
             ],
             answer: FabricRoutes.object, problems: HistoryRoutes.problems
@@ -73,51 +80,71 @@ package struct ComparisonRoute {
         during = query
         let now = min(context.queries.now.nanoseconds / 1_000_000 + 1, TimeText.millisecondsMax)
         let end = try request.time("baselineTo", now: now).map { $0 * 1_000_000 } ?? query.interval.lowerBound
-        let start = try request.time("baselineFrom", now: now).map { $0 * 1_000_000 } ?? max(0, end - Int64(query.interval.count))
-        guard start < end else { throw HTTPProblem.badRequest("the baseline is empty: baselineFrom must be before baselineTo") }
+        let start =
+            try request.time("baselineFrom", now: now).map { $0 * 1_000_000 }
+            ?? max(0, end - Int64(query.interval.count))
+        guard start < end else {
+            throw HTTPProblem.badRequest("the baseline is empty: baselineFrom must be before baselineTo")
+        }
         query.interval = start..<end
         if query.mode == .dedup {
-            query.roles = try await context.roles(for: query.definition, agents: query.agents, source: query.source, in: query.interval)
+            query.roles = try await context.roles(
+                for: query.definition, agents: query.agents, source: query.source, in: query.interval)
         }
         before = query
     }
 
     private func result() async throws -> JSONValue {
         let all =
-            ComparisonRoute.dimensions + (during.definition.keys.isEmpty ? [] : [Dimension(name: "keys", keys: during.definition.keys)])
-        let first = try await compare(all[0]), isComparable = first.before.seconds > 0 && first.during.seconds > 0
-        var warnings = warnings(about: "baseline", before, first.before) + warnings(about: "interval", during, first.during)
+            ComparisonRoute.dimensions
+            + (during.definition.keys.isEmpty ? [] : [Dimension(name: "keys", keys: during.definition.keys)])
+        let first = try await compare(all[0])
+        let isComparable = first.before.seconds > 0 && first.during.seconds > 0
+        var warnings =
+            warnings(about: "baseline", before, first.before) + warnings(about: "interval", during, first.during)
         var dimensions = JSONObject()
         for dimension in all where isComparable {
-            let rates = dimension.name == all[0].name ? first.rates : try await compare(dimension).rates, changes = rates.significant
+            let rates = dimension.name == all[0].name ? first.rates : try await compare(dimension).rates
+            let changes = rates.significant
             func rows(_ changes: [RateComparison.Change]) -> JSONValue {
                 .array(changes.prefix(rowCount).map { json(of: $0, in: dimension) })
             }
             dimensions.set(
                 dimension.name,
                 .members([
-                    "grew": rows(changes.filter { $0.difference > 0 }), "shrank": rows(changes.filter { $0.difference < 0 }),
+                    "grew": rows(changes.filter { $0.difference > 0 }),
+                    "shrank": rows(changes.filter { $0.difference < 0 }),
                     "truncated": .bool(rates.isTruncated),
                 ]))
         }
         if dimensions.members.contains(where: { $0.value.object?["truncated"] == .bool(true) }) {
-            warnings.append("Only the largest \(ComparisonRoute.depth) entries of each list were compared, so some changes may be missing")
+            warnings.append(
+                """
+                Only the largest \(ComparisonRoute.depth) entries of each list were compared, so some changes may be \
+                missing
+                """
+            )
         }
         return .members([
-            "interval": json(of: during, first.during), "baseline": json(of: before, first.before), "comparable": .bool(isComparable),
+            "interval": json(of: during, first.during), "baseline": json(of: before, first.before),
+            "comparable": .bool(isComparable),
             "complete": .bool(warnings.isEmpty), "warnings": .array(warnings.map(JSONValue.string)),
             "total": isComparable ? json(of: first.rates.total, in: nil) : nil, "dimensions": .object(dimensions),
         ])
     }
 
-    private func compare(_ dimension: Dimension) async throws -> (before: HistoryFlows, during: HistoryFlows, rates: RateComparison) {
+    private func compare(_ dimension: Dimension) async throws -> (
+        before: HistoryFlows, during: HistoryFlows, rates: RateComparison
+    ) {
         var results: [HistoryFlows] = []
         for var query in [before, during] {
             query.definition.keys = dimension.keys
             // The traffic to a port is sampled at many others.
             if dimension.isPort { query.mode = .sum }
             results.append(try await readingHistory { try await context.queries.history.flows(query) })
-            guard results[0].other != nil else { throw HTTPProblem.badRequest("value: only rates can be compared; remove the function") }
+            guard results[0].other != nil else {
+                throw HTTPProblem.badRequest("value: only rates can be compared; remove the function")
+            }
         }
         let sides = results.map { result in
             // A switch that samples in both directions sees each packet twice.
@@ -129,7 +156,9 @@ package struct ComparisonRoute {
     }
 
     private func values(_ key: String) -> [String] {
-        key.unicodeScalars.split(separator: ComparisonRoute.separator, omittingEmptySubsequences: false).map { String($0) }
+        key.unicodeScalars.split(separator: ComparisonRoute.separator, omittingEmptySubsequences: false).map {
+            String($0)
+        }
     }
 
     private func warnings(about name: String, _ query: HistoryFlowsQuery, _ result: HistoryFlows) -> [String] {
@@ -141,23 +170,30 @@ package struct ComparisonRoute {
         if result.unknownShare ?? 0 >= 0.05 {
             found.append("Some traffic in the \(name) is at ports of unknown role, so its rates are lower bounds")
         }
-        var silent = (context.alerts?.silences ?? [:]).filter { $0.value.contains { $0.overlaps(query.interval) } }.keys.compactMap {
-            IPAddress($0)
-        }
+        var silent = (context.alerts?.silences ?? [:]).filter { $0.value.contains { $0.overlaps(query.interval) } }.keys
+            .compactMap {
+                IPAddress($0)
+            }
         if case .listed(let addresses, _) = query.agents { silent = silent.filter(addresses.contains) }
         if let agent = silent.min() {
             let others = silent.count > 1 ? " and \(silent.count - 1) more" : ""
             found.append(
-                "\(inventory.location(agent: agent, ifIndex: nil))\(others) stopped sending sFlow in the \(name), which may appear as a change"
+                """
+                \(inventory.location(agent: agent, ifIndex: nil))\(others) stopped sending sFlow in the \(name), \
+                which may appear as a change
+                """
             )
         }
         return found
     }
 
     private func json(of query: HistoryFlowsQuery, _ result: HistoryFlows) -> JSONValue {
-        let gaps = result.gaps.map { JSONValue.members(["from": .time($0.interval.lowerBound), "to": .time($0.interval.upperBound)]) }
+        let gaps = result.gaps.map {
+            JSONValue.members(["from": .time($0.interval.lowerBound), "to": .time($0.interval.upperBound)])
+        }
         return .members([
-            "from": .time(query.interval.lowerBound), "to": .time(query.interval.upperBound), "recordedSeconds": .number(result.seconds),
+            "from": .time(query.interval.lowerBound), "to": .time(query.interval.upperBound),
+            "recordedSeconds": .number(result.seconds),
             "oneIn": .count(result.oneIn), "gaps": .array(gaps),
         ])
     }
@@ -170,9 +206,11 @@ package struct ComparisonRoute {
             location = inventory.location(agent: agent, ifIndex: UInt32(values[1])).json
         }
         return .members([
-            "values": dimension == nil ? nil : .array(values.map(JSONValue.string)), "location": location, "before": .known(change.before),
+            "values": dimension == nil ? nil : .array(values.map(JSONValue.string)), "location": location,
+            "before": .known(change.before),
             "during": .known(change.during), "change": .known(change.difference), "margin": .known(change.margin),
-            "atLeast": change.isLowerBound ? .bool(true) : nil, "significant": dimension == nil ? .bool(change.isSignificant) : nil,
+            "atLeast": change.isLowerBound ? .bool(true) : nil,
+            "significant": dimension == nil ? .bool(change.isSignificant) : nil,
         ])
     }
 }

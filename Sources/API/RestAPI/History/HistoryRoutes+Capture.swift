@@ -12,26 +12,32 @@ extension HistoryRoutes {
     static func capture(_ context: APIContext) -> Route {
         // Without users, `admin` has the same conditions as changes to BGP.
         Route(
-            .get, "/history/capture/{agents}/pcapng", needs: .admin, group: group, summary: "Download the datagrams of a past interval",
+            .get, "/history/capture/{agents}/pcapng", needs: .admin, group: group,
+            summary: "Download the datagrams of a past interval",
             details: """
-                A pcapng file with the original arrival times and source addresses, for Wireshark or `--replay`. Sampled headers may contain \
-                payload. In downsampled intervals each packet has a comment such as `weight=16`, and the response has a `Warning` header. \
+                A pcapng file with the original arrival times and source addresses, for Wireshark or `--replay`. \
+                Sampled headers may contain \
+                payload. In downsampled intervals each packet has a comment such as `weight=16`, and the response has \
+                a `Warning` header. \
                 Gaps are listed in the comments of the file's sections.
                 """,
             pathParameters: [RestAPI.agents], queryParameters: interval, answer: .file, problems: problems
         ) { request in
-            let interval = try request.interval(now: context.queries.now), agents = try await agents(of: request, context)
+            let interval = try request.interval(now: context.queries.now)
+            let agents = try await agents(of: request, context)
             return try await readingHistory {
                 let pages = try await context.queries.history.datagrams(of: agents, in: interval)
                 // The oldest datagrams are the most downsampled ones.
-                let first = try await pages.next() ?? [], gaps = await pages.gaps
+                let first = try await pages.next() ?? []
+                let gaps = await pages.gaps
                 let body = CaptureBody(pages, first: first, gaps: gaps, unreadable: await pages.unreadable)
                 request.warn(gaps: gaps, oneIn: await pages.oneIn)
                 let headers: HTTPHeaderFields = [
                     "content-type": "application/x-pcapng", "cache-control": "no-cache, no-store",
                     "content-disposition": "attachment; filename=\"sflow-\(interval.lowerBound / 1_000_000).pcapng\"",
                 ]
-                return HTTPResponse(status: 200, headers: headers, body: .stream(HTTPBodyStream { try await body.next() }))
+                return HTTPResponse(
+                    status: 200, headers: headers, body: .stream(HTTPBodyStream { try await body.next() }))
             }
         }
     }
@@ -55,7 +61,8 @@ private actor CaptureBody {
     }
 
     private static func section(gaps: [String]) -> [UInt8] {
-        let lines = gaps.prefix(gapsPerCommentMax).map { "gap \($0)" }, rest = gaps.count - lines.count
+        let lines = gaps.prefix(gapsPerCommentMax).map { "gap \($0)" }
+        let rest = gaps.count - lines.count
         return PCAPNGEncoding.sectionHeader(
             comment: lines.isEmpty ? nil : lines.joined(separator: "\n") + (rest > 0 ? "\nand \(rest) more gaps" : ""))
     }
@@ -73,8 +80,10 @@ private actor CaptureBody {
             let destination = datagram.udpSource.isIPv6 ? IPAddress(v6High: 0, low: 1) : IPAddress(v4: 0x7F00_0001)
             PCAPNGEncoding.appendPacket(
                 arrivalNanoseconds: datagram.arrival,
-                UDPEndpoints(source: datagram.udpSource, sourcePort: 6343, destination: destination, destinationPort: 6343),
-                payload: datagram.bytes.span.bytes, comment: datagram.weight > 1 ? "weight=\(datagram.weight)" : nil, to: &bytes)
+                UDPEndpoints(
+                    source: datagram.udpSource, sourcePort: 6343, destination: destination, destinationPort: 6343),
+                payload: datagram.bytes.span.bytes, comment: datagram.weight > 1 ? "weight=\(datagram.weight)" : nil,
+                to: &bytes)
         }
         defer { bytes.removeAll(keepingCapacity: true) }
         return bytes.isEmpty ? nil : ByteBuffer(bytes: bytes)

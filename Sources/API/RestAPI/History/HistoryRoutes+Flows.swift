@@ -16,28 +16,40 @@ internal import Timestamps
 extension HistoryRoutes {
     static let flowParameters =
         [
-            Route.Parameter("keys", "Flow keys and key functions, as in a flow definition; none for the total.", example: "ipsource"),
-            Route.Parameter("value", "The value, as in a flow definition (default: bytes, or frames with `dropped`).", example: "bytes"),
+            Route.Parameter(
+                "keys", "Flow keys and key functions, as in a flow definition; none for the total.", example: "ipsource"
+            ),
+            Route.Parameter(
+                "value", "The value, as in a flow definition (default: bytes, or frames with `dropped`).",
+                example: "bytes"),
             Route.Parameter("filter", "Filter expression, as in a flow definition.", example: "ipprotocol=6"),
             Route.Parameter("dropped", "true counts drop notifications instead of packet samples.", example: "false"),
             Route.Parameter("fs", "Separator of the key's components (default: a comma).", example: ","),
             Route.Parameter(
-                "aggMode", "max (default), dedup, min, sum, avg, edge, core, agent, or ports for a row per data source.", example: "sum"),
+                "aggMode",
+                "max (default), dedup, min, sum, avg, edge, core, agent, or ports for a row per data source.",
+                example: "sum"),
             Route.Parameter("dataSource", "Only this data source of the agents.", example: "1"),
             Route.Parameter("n", "Number of flows (default 10).", example: "10"),
         ] + interval + [step, exact]
 
     static func flows(_ context: APIContext) -> [Route] {
         let json = Route(
-            .get, "/history/flows/{agents}/json", needs: .read, group: group, summary: "Get the top flows of a past interval",
+            .get, "/history/flows/{agents}/json", needs: .read, group: group,
+            summary: "Get the top flows of a past interval",
             details: """
-                Evaluates a flow definition over the recorded datagrams. `total` is the sum of value × sampling rate, `rate` the total per \
-                recorded second, `points` the mean rate of each step (null in gaps), and `error` the relative half-width of the total's 95 % \
-                confidence interval. `other` sums the remaining flows. `oneIn` is the coarsest downsampling used. `truncated` is true if \
-                there were too many keys to rank them all. With `aggMode=dedup`, which counts each packet once, `unknownShare` is the share \
+                Evaluates a flow definition over the recorded datagrams. `total` is the sum of value × sampling rate, \
+                `rate` the total per \
+                recorded second, `points` the mean rate of each step (null in gaps), and `error` the relative \
+                half-width of the total's 95 % \
+                confidence interval. `other` sums the remaining flows. `oneIn` is the coarsest downsampling used. \
+                `truncated` is true if \
+                there were too many keys to rank them all. With `aggMode=dedup`, which counts each packet once, \
+                `unknownShare` is the share \
                 of the traffic at ports of unknown role.
                 """,
-            pathParameters: [RestAPI.agents], queryParameters: flowParameters, answer: .json(schema: #"{"type":"object"}"#),
+            pathParameters: [RestAPI.agents], queryParameters: flowParameters,
+            answer: .json(schema: #"{"type":"object"}"#),
             problems: problems
         ) { request in
             let query = try await flowsQuery(request, context, hasPoints: true)
@@ -47,9 +59,12 @@ extension HistoryRoutes {
                 in: .json(indent: context.indent) { json in json.object { $0.members(of: result, query) } })
         }
         let csv = Route(
-            .get, "/history/flows/{agents}/csv", needs: .read, group: group, summary: "Get the top flows of a past interval as CSV",
-            details: "One row per flow. With `step`, a column for each point follows.", pathParameters: [RestAPI.agents],
-            queryParameters: flowParameters, answer: .text(example: "key,total,rate,samples,error,agent,dataSource"), problems: problems
+            .get, "/history/flows/{agents}/csv", needs: .read, group: group,
+            summary: "Get the top flows of a past interval as CSV",
+            details: "One row per flow. With `step`, a column for each point follows.",
+            pathParameters: [RestAPI.agents],
+            queryParameters: flowParameters, answer: .text(example: "key,total,rate,samples,error,agent,dataSource"),
+            problems: problems
         ) { request in
             let query = try await flowsQuery(request, context, hasPoints: request.text("step") != nil)
             let result = try await run(query, request, context)
@@ -59,16 +74,25 @@ extension HistoryRoutes {
         return [json, csv]
     }
 
-    private static func run(_ query: HistoryFlowsQuery, _ request: RouteRequest, _ context: APIContext) async throws -> HistoryFlows {
+    private static func run(_ query: HistoryFlowsQuery, _ request: RouteRequest, _ context: APIContext) async throws
+        -> HistoryFlows
+    {
         var result = try await readingHistory { try await context.queries.history.flows(query) }
         result.markUnknown(context.silence(of: query.agents), query)
         if result.lacksPayload {
-            request.warnings.add("the query reads packet payload, which the history lacks in some gaps; see payloadTiers in /history/json")
+            request.warnings.add(
+                """
+                the query reads packet payload, which the history lacks in some gaps; see payloadTiers in \
+                /history/json
+                """
+            )
         }
         return result
     }
 
-    static func flowsQuery(_ request: RouteRequest, _ context: APIContext, hasPoints: Bool, mode: HistoryFlowsQuery.Mode = .max)
+    static func flowsQuery(
+        _ request: RouteRequest, _ context: APIContext, hasPoints: Bool, mode: HistoryFlowsQuery.Mode = .max
+    )
         async throws -> HistoryFlowsQuery
     {
         var query = HistoryFlowsQuery(
@@ -90,7 +114,8 @@ extension HistoryRoutes {
         query.isExact = try request.isSet("exact")
         if hasPoints { query.step = try request.step(for: query.interval, seriesCount: query.count) }
         if query.mode == .dedup {
-            query.roles = try await context.roles(for: query.definition, agents: query.agents, source: query.source, in: query.interval)
+            query.roles = try await context.roles(
+                for: query.definition, agents: query.agents, source: query.source, in: query.interval)
         }
         return query
     }
@@ -98,16 +123,23 @@ extension HistoryRoutes {
     /// Checked like a definition that is stored.
     static func definition(_ request: RouteRequest, _ context: APIContext) async throws -> FlowDefinition {
         let isDropped = try request.isSet("dropped")
-        var members = JSONObject(), warnings: [DefinitionWarning] = []
+        var members = JSONObject()
+        var warnings: [DefinitionWarning] = []
         members.set("dropped", .bool(isDropped))
         members.set("value", .string(isDropped ? "frames" : "bytes"))
-        for name in ["keys", "value", "filter", "fs"] { if let text = request.text(name) { members.set(name, .string(text)) } }
+        for name in ["keys", "value", "filter", "fs"] {
+            if let text = request.text(name) { members.set(name, .string(text)) }
+        }
         let definition: FlowDefinition
-        do { definition = try FlowDefinition(json: .object(members), &warnings) } catch { throw HTTPProblem.badRequest(error.description) }
+        do { definition = try FlowDefinition(json: .object(members), &warnings) } catch {
+            throw HTTPProblem.badRequest(error.description)
+        }
         warnings += context.definitions().warnings(about: .flow(definition), counters: []) { _ in false }
         let seen = warnings.contains { $0.missing != nil } ? await context.seenNames(forThresholds: false) : []
         if let refusal = warnings.refusal(knowing: seen) { throw HTTPProblem.badRequest(refusal.description) }
-        for warning in warnings where !(warning.missing.map(seen.contains) ?? false) { request.warnings.add("\(warning.error)") }
+        for warning in warnings where !(warning.missing.map(seen.contains) ?? false) {
+            request.warnings.add("\(warning.error)")
+        }
         return definition
     }
 
@@ -141,7 +173,9 @@ extension JSONWriter {
             json.member("key", flow.key)
             json.members(of: flow)
         }
-        member("other") { json in if let other = result.other { json.object { $0.members(of: other) } } else { json.null() } }
+        member("other") { json in
+            if let other = result.other { json.object { $0.members(of: other) } } else { json.null() }
+        }
         if let share = result.unknownShare { member("unknownShare", share) }
         member("truncated", result.isTruncated)
         member("recordedSeconds", result.seconds)

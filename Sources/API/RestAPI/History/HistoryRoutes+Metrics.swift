@@ -12,22 +12,28 @@ extension HistoryRoutes {
     static func metrics(_ context: APIContext) -> [Route] {
         let names = Route.Parameter(
             "metrics",
-            "Metrics separated by `,`: \(PortReading.metrics.joined(separator: ", ")). Prefix an ifIndex for one port, as in `4.ifinoctets`, "
-                + "or `max:`, `min:`, `sum:` or `avg:` for one series over all ports.", example: "sum:ifinoctets,ifinutilization")
+            "Metrics separated by `,`: \(PortReading.metrics.joined(separator: ", ")). Prefix an ifIndex for "
+                + "one port, as in `4.ifinoctets`, or `max:`, `min:`, `sum:` or `avg:` for one series over all ports.",
+            example: "sum:ifinoctets,ifinutilization")
         let parameters =
             [
                 Route.Parameter("n", "Number of ports per metric (default 100).", example: "10"),
-                Route.Parameter("sort", "Ports with the largest `mean` (default), largest `max` or smallest `min` first.", example: "max"),
+                Route.Parameter(
+                    "sort", "Ports with the largest `mean` (default), largest `max` or smallest `min` first.",
+                    example: "max"),
             ] + interval + [step, exact]
         let json = Route(
             .get, "/history/metric/{agents}/{metrics}/json", needs: .read, group: group,
             summary: "Get the port counters of a past interval",
             details: """
-                Each of the `series` has its `mean` and `max` over the interval, and `points` with the mean of each step (null in gaps). A \
-                port's series also has `maxPoints`, the largest poll of each step. A status is 1 for up and 0 for down. `resolution` is the \
+                Each of the `series` has its `mean` and `max` over the interval, and `points` with the mean of each \
+                step (null in gaps). A \
+                port's series also has `maxPoints`, the largest poll of each step. A status is 1 for up and 0 for \
+                down. `resolution` is the \
                 coarsest step that was read, in milliseconds; 0 for single polls.
                 """,
-            pathParameters: [RestAPI.agents, names], queryParameters: parameters, answer: .json(schema: #"{"type":"object"}"#),
+            pathParameters: [RestAPI.agents, names], queryParameters: parameters,
+            answer: .json(schema: #"{"type":"object"}"#),
             problems: problems
         ) { request in
             let (query, result) = try await metrics(request, context)
@@ -36,7 +42,8 @@ extension HistoryRoutes {
         let csv = Route(
             .get, "/history/metric/{agents}/{metrics}/csv", needs: .read, group: group,
             summary: "Get the port counters of a past interval as CSV",
-            details: "One row per series and step.", pathParameters: [RestAPI.agents, names], queryParameters: parameters,
+            details: "One row per series and step.", pathParameters: [RestAPI.agents, names],
+            queryParameters: parameters,
             answer: .text(example: "time,metricName,agent,dataSource,ifname,value,max"), problems: problems
         ) { request in
             let (query, result) = try await metrics(request, context)
@@ -54,7 +61,8 @@ extension HistoryRoutes {
                 try HistoryMetricsQuery.Term(String(text)) { MetricName($0, in: context.names).name }
             }
             let interval = try request.interval(now: context.queries.now)
-            var query = HistoryMetricsQuery(terms, agents: try await agents(of: request, context), interval: interval, step: 0)
+            var query = HistoryMetricsQuery(
+                terms, agents: try await agents(of: request, context), interval: interval, step: 0)
             (query.count, query.isExact) = (try request.count ?? query.count, try request.isSet("exact"))
             if let text = request.text("sort") {
                 guard let ranking = HistoryMetricsQuery.Ranking(rawValue: text) else {
@@ -62,9 +70,11 @@ extension HistoryRoutes {
                 }
                 query.ranking = ranking
             }
-            query.step = try request.step(for: interval, seriesCount: min(max(0, query.count), HistoryMetricsQuery.countMax) * terms.count)
+            query.step = try request.step(
+                for: interval, seriesCount: min(max(0, query.count), HistoryMetricsQuery.countMax) * terms.count)
             var result = try await context.queries.history.metrics(query)
-            await context.prometheusHistory?.complete(&result, query, context.queries.history, warnings: request.warnings)
+            await context.prometheusHistory?.complete(
+                &result, query, context.queries.history, warnings: request.warnings)
             return (query, result)
         }
     }
@@ -78,7 +88,8 @@ extension HistoryRoutes {
         }
         for series in result.series {
             let labels = [
-                query.terms[series.term].text, series.port?.agent.description, series.port?.ifIndex.description, series.interfaceName,
+                query.terms[series.term].text, series.port?.agent.description, series.port?.ifIndex.description,
+                series.interfaceName,
             ]
             for (step, time) in times.enumerated() {
                 for text in [time] + labels { csv.cell(text) }

@@ -16,20 +16,26 @@ package enum HistoryRoutes {
     static let group = "History"
     static let interval = [
         Route.Parameter(
-            "from", "Start: epoch milliseconds, RFC 3339, or relative to now (default: 15 minutes before `to`).", example: "-15m"),
+            "from", "Start: epoch milliseconds, RFC 3339, or relative to now (default: 15 minutes before `to`).",
+            example: "-15m"),
         Route.Parameter("to", "End, exclusive (default: now).", example: "now"),
     ]
     static let step = Route.Parameter(
         "step", "Length of a point: milliseconds, or with a unit (default: at most 120 points).", example: "10s")
-    static let exact = Route.Parameter("exact", "true reads all retained data, however long that takes.", example: "false")
-    static let problems = [400: "invalid parameter", 404: "the history is disabled", 429: "too many concurrent history queries"]
+    static let exact = Route.Parameter(
+        "exact", "true reads all retained data, however long that takes.", example: "false")
+    static let problems = [
+        400: "invalid parameter", 404: "the history is disabled", 429: "too many concurrent history queries",
+    ]
 
     private static func status(_ context: APIContext) -> Route {
         Route(
             .get, "/history/json", needs: .read, group: group, summary: "Get the reach and size of the history",
             details: """
-                Times are epoch milliseconds; `from` and `to` are null while nothing has been recorded. `tiers` are the intervals in which \
-                the busiest agent's datagrams are retained one in `oneIn`, `payloadTiers` the same for datagrams with their payload, and \
+                Times are epoch milliseconds; `from` and `to` are null while nothing has been recorded. `tiers` are \
+                the intervals in which \
+                the busiest agent's datagrams are retained one in `oneIn`, `payloadTiers` the same for datagrams with \
+                their payload, and \
                 `portTiers` those of port counters, with a `step` of 0 for single polls; all newest first. `pins` are \
                 retained at full resolution because of events.
                 """,
@@ -43,7 +49,8 @@ package enum HistoryRoutes {
     /// Names are resolved by the live agents, and also passed on: the history knows those that are gone.
     static func agents(of request: RouteRequest, _ context: APIContext) async throws -> AgentSelector {
         let selector = try request.agents
-        guard case .listed(_, let names) = selector, case .listed(let addresses, _) = try await context.resolve(selector),
+        guard case .listed(_, let names) = selector,
+            case .listed(let addresses, _) = try await context.resolve(selector),
             addresses.count + names.count <= QueryLimits.agentsMax
         else { return selector }
         return .listed(addresses: addresses, names: names)
@@ -57,15 +64,21 @@ func readingHistory<Result>(_ body: () async throws -> Result) async throws -> R
     } catch let error as QueryError {
         throw HTTPProblem.badRequest(error.message)
     } catch HistoryError.disabled {
-        throw HTTPProblem.notFound("the history is disabled: start the server or the workers without --history-memory 0")
+        throw HTTPProblem.notFound(
+            "the history is disabled: start the server or the workers without --history-memory 0")
     } catch HistoryError.busy {
         throw HTTPProblem(
-            429, "too many concurrent history queries (the limit is \(HistoryCoordinator.queriesMax)), or too little memory; try again",
+            429,
+            """
+            too many concurrent history queries (the limit is \(HistoryCoordinator.queriesMax)), or too little \
+            memory; try again
+            """,
             headers: ["retry-after": "1"])
     } catch HistoryError.workloadsNotLoaded {
         throw HTTPProblem(503, "a node has not loaded the workloads yet; try again", headers: ["retry-after": "1"])
     } catch HistoryError.unsupported {
-        throw HTTPProblem(503, "a worker runs an earlier release, which does not support this query; upgrade all workers")
+        throw HTTPProblem(
+            503, "a worker runs an earlier release, which does not support this query; upgrade all workers")
     } catch let error as HostUnavailable {
         throw HTTPProblem(503, "a worker failed during the query (\(error)); try again")
     }
@@ -94,15 +107,24 @@ extension RouteRequest {
     /// For formats that cannot say it themselves.
     func warn(gaps: [HistoryGap], oneIn: Int = 1, isTruncated: Bool = false) {
         if let last = gaps.last {
-            warnings.add("the history has gaps in this interval: \(gaps.count > 1 ? "\(gaps.count), the last one " : "")\(last.text)")
+            warnings.add(
+                """
+                the history has gaps in this interval: \
+                \(gaps.count > 1 ? "\(gaps.count), the last one " : "")\(last.text)
+                """
+            )
         }
         if oneIn > 1 { warnings.add("the result is based on downsampled datagrams, down to 1 in \(oneIn)") }
-        if isTruncated { warnings.add("there were too many keys or ports to rank them all; use a filter or a shorter interval") }
+        if isTruncated {
+            warnings.add("there were too many keys or ports to rank them all; use a filter or a shorter interval")
+        }
     }
 }
 
 extension HistoryGap {
-    var text: String { TimeText.text(interval) + (shardCount < neededCount ? " (\(shardCount) of \(neededCount) shards)" : "") }
+    var text: String {
+        TimeText.text(interval) + (shardCount < neededCount ? " (\(shardCount) of \(neededCount) shards)" : "")
+    }
 }
 
 extension JSONWriter {
@@ -114,11 +136,16 @@ extension JSONWriter {
     mutating func member(_ name: String, orNull value: Double?) { member(name) { $0.number(orNull: value) } }
 
     mutating func member(_ name: String, points: [Double?]) {
-        member(name) { json in json.array { json in for point in points { json.element { $0.number(orNull: point) } } } }
+        member(name) { json in json.array { json in for point in points { json.element { $0.number(orNull: point) } } }
+        }
     }
 
-    mutating func member<Element>(_ name: String, objects: some Sequence<Element>, _ members: (inout JSONWriter, Element) -> Void) {
-        member(name) { json in json.array { json in for one in objects { json.element { json in json.object { members(&$0, one) } } } } }
+    mutating func member<Element>(
+        _ name: String, objects: some Sequence<Element>, _ members: (inout JSONWriter, Element) -> Void
+    ) {
+        member(name) { json in
+            json.array { json in for one in objects { json.element { json in json.object { members(&$0, one) } } } }
+        }
     }
 
     mutating func member(gaps: [HistoryGap]) {
@@ -151,9 +178,12 @@ extension JSONWriter {
         member(gaps: status.gaps)
     }
 
-    private mutating func member<Key: Comparable>(_ name: String, spans: [Key: Intervals], _ label: (inout JSONWriter, Key) -> Void) {
+    private mutating func member<Key: Comparable>(
+        _ name: String, spans: [Key: Intervals], _ label: (inout JSONWriter, Key) -> Void
+    ) {
         let all = spans.flatMap { key, times in times.ranges.map { (key: key, interval: $0) } }
-        member(name, objects: all.ordered { ($1.interval.lowerBound, $0.key) < ($0.interval.lowerBound, $1.key) }) { json, span in
+        member(name, objects: all.ordered { ($1.interval.lowerBound, $0.key) < ($0.interval.lowerBound, $1.key) }) {
+            json, span in
             label(&json, span.key)
             json.members(interval: span.interval)
         }

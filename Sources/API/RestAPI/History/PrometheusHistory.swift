@@ -1,5 +1,5 @@
-// Fills the steps before the beginning of the history with port counters from the Prometheus or VictoriaMetrics server that scrapes
-// /prometheus/metrics. Both have the same range query API.
+// Fills the steps before the beginning of the history with port counters from the Prometheus or VictoriaMetrics server
+// that scrapes /prometheus/metrics. Both have the same range query API.
 
 internal import Bytes
 internal import HTTPRouter
@@ -40,10 +40,14 @@ package struct PrometheusHistory: Sendable {
     }
 
     /// Leaves the result as it is if Prometheus fails or has no data.
-    func complete(_ result: inout HistoryMetrics, _ query: HistoryMetricsQuery, _ history: HistoryCoordinator, warnings: ResponseWarnings)
+    func complete(
+        _ result: inout HistoryMetrics, _ query: HistoryMetricsQuery, _ history: HistoryCoordinator,
+        warnings: ResponseWarnings
+    )
         async
     {
-        guard let gap = result.firstUnrecorded, gap.interval.lowerBound == query.interval.lowerBound, gap.shardCount == gap.neededCount
+        guard let gap = result.firstUnrecorded, gap.interval.lowerBound == query.interval.lowerBound,
+            gap.shardCount == gap.neededCount
         else {
             return
         }
@@ -60,18 +64,27 @@ package struct PrometheusHistory: Sendable {
         } catch {
             return warnings.add("failed to read older port counters from Prometheus: \(error)")
         }
-        func start(_ step: Int) -> Int64 { min(query.interval.lowerBound + Int64(step) * query.step, query.interval.upperBound) }
+        func start(_ step: Int) -> Int64 {
+            min(query.interval.lowerBound + Int64(step) * query.step, query.interval.upperBound)
+        }
         var filled = Intervals()
-        for step in 0..<older where found.contains(where: { $0.points[step] != nil }) { filled.insert(start(step)..<start(step + 1)) }
-        guard !filled.isEmpty else { return warnings.add("Prometheus has no port counters for the time before the history") }
+        for step in 0..<older where found.contains(where: { $0.points[step] != nil }) {
+            filled.insert(start(step)..<start(step + 1))
+        }
+        guard !filled.isEmpty else {
+            return warnings.add("Prometheus has no port counters for the time before the history")
+        }
 
         // A port that ranks first only in Prometheus needs its recent steps, too.
-        var wider = query, recent = result.series
+        var wider = query
+        var recent = result.series
         let listed = Set(recent.map(key))
         for one in found where !listed.contains(key(one)) {
             if let port = one.port { wider.extraPorts[one.term, default: []].append(port) }
         }
-        if older < stepCount, wider.extraPorts.keys.contains(where: { term in recent.count { $0.term == term } >= query.count }) {
+        if older < stepCount,
+            wider.extraPorts.keys.contains(where: { term in recent.count { $0.term == term } >= query.count })
+        {
             do { recent = try await history.metrics(wider).series } catch {
                 warnings.add("failed to read the recent counters of ports that were ranked by Prometheus: \(error)")
             }
@@ -98,19 +111,26 @@ package struct PrometheusHistory: Sendable {
 
     /// The aggregate of a term, or its first ports in Prometheus together with the listed ones.
     private func series(
-        _ index: Int, _ query: HistoryMetricsQuery, including listed: [(agent: IPAddress, ifIndex: UInt32)], older: Int, of stepCount: Int,
+        _ index: Int, _ query: HistoryMetricsQuery, including listed: [(agent: IPAddress, ifIndex: UInt32)], older: Int,
+        of stepCount: Int,
         _ deadline: ContinuousClock.Instant
     ) async throws -> [PortSeries] {
-        let term = query.terms[index], selector = try selector(term, query.agents), step = query.step / 1_000_000
+        let term = query.terms[index]
+        let selector = try selector(term, query.agents)
+        let step = query.step / 1_000_000
         // Shorter windows could miss all scrapes.
-        let each = "[\(max(step, 60_000))ms]", all = "[\(max(step * Int64(older), 60_000))ms] @ end()"
+        let each = "[\(max(step, 60_000))ms]"
+        let all = "[\(max(step * Int64(older), 60_000))ms] @ end()"
         // A port has several series if it was renamed, or if several coordinators were scraped.
         func perPort(_ aggregation: String, _ function: String, _ window: String, by labels: String = "") -> String {
             "\(aggregation) by (agent, datasource\(labels)) (\(function)_over_time(\(selector)\(window)))"
         }
-        func mean(_ window: String) -> String { "(\(perPort("sum", "sum", window)) / \(perPort("sum", "count", window)))" }
+        func mean(_ window: String) -> String {
+            "(\(perPort("sum", "sum", window)) / \(perPort("sum", "count", window)))"
+        }
         func fetch(_ expression: String) async throws -> [Series] {
-            try await range(expression, start: query.interval.lowerBound / 1_000_000 + step, step: step, count: older, deadline)
+            try await range(
+                expression, start: query.interval.lowerBound / 1_000_000 + step, step: step, count: older, deadline)
         }
         func padded(_ found: Series) -> PortSeries {
             var series = PortSeries(term: index, port: found.port, stepCount: stepCount)
@@ -128,14 +148,18 @@ package struct PrometheusHistory: Sendable {
             case .max: "topk(\(query.count), \(perPort("max", "max", all)) + 1e-12 * \(mean(all)))"
             case .min: "bottomk(\(query.count), \(perPort("min", "min", all)) - 1e-12 * \(mean(all)))"
             }
-        let named = Dictionary(grouping: listed.prefix(PrometheusHistory.namedPortsMax), by: \.agent).map { agent, ports in
+        let named = Dictionary(grouping: listed.prefix(PrometheusHistory.namedPortsMax), by: \.agent).map {
+            agent, ports in
             let labels = "agent=\"\(agent)\",datasource=~\"\(ports.map { "\($0.ifIndex)" }.joined(separator: "|"))\""
             return "count_over_time(\(metricPrefix)\(term.metricName){\(labels)}\(each))"
         }
         let wanted = " and on (agent, datasource) (\(([top] + named).joined(separator: " or ")))"
-        var series = try await fetch(mean(each) + wanted).filter { $0.port != nil }.prefix(query.count + listed.count).map(padded)
+        var series = try await fetch(mean(each) + wanted).filter { $0.port != nil }.prefix(query.count + listed.count)
+            .map(padded)
         let indices = Dictionary(series.indices.map { (key(series[$0].port), $0) }) { first, _ in first }
-        for one in try await fetch(perPort("max", "max", each, by: ", ifname") + wanted).ordered(by: { $0.recency < $1.recency }) {
+        for one in try await fetch(perPort("max", "max", each, by: ", ifname") + wanted).ordered(by: {
+            $0.recency < $1.recency
+        }) {
             guard let index = indices[key(one.port)] else { continue }
             series[index].interfaceName = one.name ?? series[index].interfaceName
             for case (let step, let value?) in one.values.enumerated() {
@@ -151,7 +175,9 @@ package struct PrometheusHistory: Sendable {
 
     private func key(_ series: PortSeries) -> String { "\(series.term) \(key(series.port))" }
 
-    private func key(_ port: (agent: IPAddress, ifIndex: UInt32)?) -> String { port.map { "\($0.agent) \($0.ifIndex)" } ?? "" }
+    private func key(_ port: (agent: IPAddress, ifIndex: UInt32)?) -> String {
+        port.map { "\($0.agent) \($0.ifIndex)" } ?? ""
+    }
 
     /// Made only of addresses, numbers and known metric names, so that a client cannot inject PromQL.
     private func selector(_ term: HistoryMetricsQuery.Term, _ agents: AgentSelector) throws -> String {
@@ -159,22 +185,29 @@ package struct PrometheusHistory: Sendable {
         switch agents {
         case .all: break
         case .listed(let addresses, _) where !addresses.isEmpty:
-            labels.append("agent=~\"\(addresses.ordered().map { $0.description.replacing(".", with: "[.]") }.joined(separator: "|"))\"")
+            labels.append(
+                "agent=~\"\(addresses.ordered().map { $0.description.replacing(".", with: "[.]") }.joined(separator: "|"))\""
+            )
         default: throw Failure(description: "select ALL, or agents by address")
         }
         return "\(metricPrefix)\(term.metricName){\(labels.joined(separator: ","))}"
     }
 
     /// - Parameter start: the end of the first step. Unit of both times: milliseconds.
-    private func range(_ expression: String, start: Int64, step: Int64, count: Int, _ deadline: ContinuousClock.Instant) async throws
+    private func range(_ expression: String, start: Int64, step: Int64, count: Int, _ deadline: ContinuousClock.Instant)
+        async throws
         -> [Series]
     {
-        let seconds = [("start", start), ("end", start + step * Int64(count - 1)), ("step", step)].map { "\($0)=\(Double($1) / 1000)" }
+        let seconds = [("start", start), ("end", start + step * Int64(count - 1)), ("step", step)].map {
+            "\($0)=\(Double($1) / 1000)"
+        }
         // Without nocache, VictoriaMetrics aligns the steps differently.
-        let target = "/api/v1/query_range?query=\(PercentCoding.encode(expression))&\(seconds.joined(separator: "&"))&nocache=1"
+        let target =
+            "/api/v1/query_range?query=\(PercentCoding.encode(expression))&\(seconds.joined(separator: "&"))&nocache=1"
         let timeout = max(1, ContinuousClock.now.duration(to: deadline) / .seconds(1))
         let response = try await client.send(
-            OutboundRequest(url + target, method: "GET", timeout: timeout, responseBytesMax: PrometheusHistory.responseBytesMax))
+            OutboundRequest(
+                url + target, method: "GET", timeout: timeout, responseBytesMax: PrometheusHistory.responseBytesMax))
         guard response.status == 200 else { throw Failure(description: "HTTP status \(response.status)") }
         let json = try? RelaxedJSON.parse(response.body, sizeMax: PrometheusHistory.responseBytesMax) { _ in }
         guard case .array(let results)? = json?.object?["data"]?.object?["result"] else {
@@ -187,8 +220,10 @@ package struct PrometheusHistory: Sendable {
             var values = [Double?](repeating: nil, count: count)
             if case .array(let pairs)? = result.object?["values"] {
                 for case .array(let pair) in pairs where pair.count == 2 {
-                    guard case .number(let time) = pair[0], case .string(let text) = pair[1], let value = Double(text), value.isFinite,
-                        let index = Int(exactly: ((time * 1000 - Double(start)) / Double(step)).rounded()), values.indices.contains(index)
+                    guard case .number(let time) = pair[0], case .string(let text) = pair[1], let value = Double(text),
+                        value.isFinite,
+                        let index = Int(exactly: ((time * 1000 - Double(start)) / Double(step)).rounded()),
+                        values.indices.contains(index)
                     else { continue }
                     values[index] = value
                 }

@@ -19,7 +19,8 @@ struct RateComparison {
         ///   - count: the number of flows that were requested.
         ///   - identity: flows for which it is the same are views of the same packets, of which the largest counts.
         init(_ result: HistoryFlows, count: Int, identity: (String) -> String) {
-            let seconds = max(result.seconds, 1e-3), estimates = result.flows.map { Estimate($0, seconds: seconds) }
+            let seconds = max(result.seconds, 1e-3)
+            let estimates = result.flows.map { Estimate($0, seconds: seconds) }
             self.seconds = seconds
             isRanked = !result.isTruncated
             oneIn = Double(result.oneIn)
@@ -63,34 +64,41 @@ struct RateComparison {
     var significant: [Change] {
         let keys = Set(before.flows.keys).union(during.flows.keys)
         return keys.compactMap { key -> Change? in
-            let first = before.flows[key], second = during.flows[key]
+            let first = before.flows[key]
+            let second = during.flows[key]
             guard first != nil || before.isRanked, second != nil || during.isRanked else { return nil }
             var change = change(first, second, among: keys.count)
             change.key = key
-            change.isLowerBound = first == nil && before.unlistedMax != nil || second == nil && during.unlistedMax != nil
+            change.isLowerBound =
+                first == nil && before.unlistedMax != nil || second == nil && during.unlistedMax != nil
             // An upper bound proves a change in one direction only.
             return change.isSignificant && (change.difference > 0 ? second : first) != nil ? change : nil
         }.ordered { (abs($1.difference), $0.key) < (abs($0.difference), $1.key) }
     }
 
     private func change(_ first: Estimate?, _ second: Estimate?, among count: Int) -> Change {
-        let a = first?.rate ?? before.unlistedMax ?? 0, b = second?.rate ?? during.unlistedMax ?? 0
+        let a = first?.rate ?? before.unlistedMax ?? 0
+        let b = second?.rate ?? during.unlistedMax ?? 0
         // A lack of samples is uncertain too, the more so in a shorter or more downsampled interval.
         func quantum(in side: Side, from estimate: Estimate?, in other: Side) -> Double {
             (estimate?.quantum ?? 0) * other.seconds / side.seconds * max(1, side.oneIn / other.oneIn)
         }
-        let p = first?.quantum ?? quantum(in: before, from: second, in: during),
-            q = second?.quantum ?? quantum(in: during, from: first, in: before)
+        let p = first?.quantum ?? quantum(in: before, from: second, in: during)
+        let q = second?.quantum ?? quantum(in: during, from: first, in: before)
         // The variance of the difference as measured, or if both intervals had the same rate.
         let variance = max(0, a * p + b * q, a * q + b * p)
-        // Among thousands of steady flows, many leave a 95 % interval. This is the Bonferroni correction with a Gaussian tail bound.
-        return Change(before: a, during: b, margin: (2 * log(Double(count) / RateComparison.falsePositiveRate) * variance).squareRoot())
+        // Among thousands of steady flows, many leave a 95 % interval. This is the Bonferroni correction with a
+        // Gaussian tail bound.
+        return Change(
+            before: a, during: b,
+            margin: (2 * log(Double(count) / RateComparison.falsePositiveRate) * variance).squareRoot())
     }
 }
 
 extension RateComparison.Estimate {
     fileprivate init(_ flow: HistoryFlow, seconds: Double) {
-        let rate = flow.rate ?? flow.total / seconds, deviation = rate * (flow.error ?? 0) / 1.96
+        let rate = flow.rate ?? flow.total / seconds
+        let deviation = rate * (flow.error ?? 0) / 1.96
         self.init(rate: rate, variance: deviation * deviation)
     }
 }

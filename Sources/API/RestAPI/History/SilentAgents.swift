@@ -1,4 +1,5 @@
-// The history cannot tell an idle switch from one that sends nothing. Incidents can, so they turn its rates of 0 into gaps.
+// The history cannot tell an idle switch from one that sends nothing. Incidents can, so they turn its rates of 0 into
+// gaps.
 
 internal import AlertService
 internal import Bytes
@@ -8,7 +9,9 @@ internal import Queries
 extension APIContext {
     /// The times at which all of these agents were silent.
     func silence(of agents: AgentSelector) -> Intervals {
-        guard case .listed(let addresses, _) = agents, let silences = alerts?.silences, !silences.isEmpty else { return Intervals() }
+        guard case .listed(let addresses, _) = agents, let silences = alerts?.silences, !silences.isEmpty else {
+            return Intervals()
+        }
         let each = addresses.map { silences[$0.description, default: []].reduce(into: Intervals()) { $0.insert($1) } }
         return each.dropFirst().reduce(each.first ?? Intervals()) { $0.intersection($1) }
     }

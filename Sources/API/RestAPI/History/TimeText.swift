@@ -7,14 +7,17 @@ internal import Timestamps
 enum TimeText {
     static let millisecondsMax = historyTimeMax / 1_000_000
 
-    private static let units: [Substring: Double] = ["": 1, "ms": 1, "s": 1e3, "m": 6e4, "h": 3.6e6, "d": 8.64e7, "w": 6.048e8]
+    private static let units: [Substring: Double] = [
+        "": 1, "ms": 1, "s": 1e3, "m": 6e4, "h": 3.6e6, "d": 8.64e7, "w": 6.048e8,
+    ]
 
     static func time(_ text: String, now: Int64) -> Int64? {
         if text == "now" { return now }
         if let relative = ["-", "now-"].first(where: text.hasPrefix) {
             return duration(text.dropFirst(relative.count)).map { max(0, now - $0) }
         }
-        return text.allSatisfy { $0.isASCII && ($0.isNumber || $0 == ".") } ? duration(text[...]) : Timestamp.milliseconds(rfc3339: text)
+        return text.allSatisfy { $0.isASCII && ($0.isNumber || $0 == ".") }
+            ? duration(text[...]) : Timestamp.milliseconds(rfc3339: text)
     }
 
     /// - Parameter interval: in nanoseconds.
@@ -24,7 +27,9 @@ enum TimeText {
 
     static func duration(_ text: Substring) -> Int64? {
         let digits = text.prefix { $0.isASCII && ($0.isNumber || $0 == ".") }
-        guard let number = Double(digits), let unit = units[text[digits.endIndex...]], number * unit <= Double(millisecondsMax) else {
+        guard let number = Double(digits), let unit = units[text[digits.endIndex...]],
+            number * unit <= Double(millisecondsMax)
+        else {
             return nil
         }
         return Int64((number * unit).rounded())

@@ -16,16 +16,21 @@ package enum SNMPRoute {
         Route(
             .get, "/snmp/{agents}/json", needs: .read, group: "Agents", summary: "Get the state of SNMP polling",
             details: """
-                Weir extension. An object keyed by agent. `state` is `disabled`, `unavailable`, `not_allowed`, `pending`, `ok`, `partial` or \
-                `failed`, with the reason in `error`. `address` is where the agent is polled, if `snmp.address` sets it. \
+                Weir extension. An object keyed by agent. `state` is `disabled`, `unavailable`, `not_allowed`, \
+                `pending`, `ok`, `partial` or \
+                `failed`, with the reason in `error`. `address` is where the agent is polled, if `snmp.address` sets \
+                it. \
                 `interfaces` counts the names that were polled, `unnamed` the interfaces that have a name \
-                from neither sFlow nor SNMP, and `unnamedIfIndexes` lists the first five. `neighbors` are the LLDP neighbors. `lastPoll` \
+                from neither sFlow nor SNMP, and `unnamedIfIndexes` lists the first five. `neighbors` are the LLDP \
+                neighbors. `lastPoll` \
                 and `nextPoll` are milliseconds from now.
                 """,
-            pathParameters: [RestAPI.agents], answer: .json(schema: #"{"type":"object","additionalProperties":{"type":"object"}}"#),
+            pathParameters: [RestAPI.agents],
+            answer: .json(schema: #"{"type":"object","additionalProperties":{"type":"object"}}"#),
             problems: [400: "invalid agents"]
         ) { request in
-            let agents = try await context.queries.gather(NamingQuery(agents: context.agents(of: request)), at: context.queries.now)
+            let agents = try await context.queries.gather(
+                NamingQuery(agents: context.agents(of: request)), at: context.queries.now)
             let statuses = await poller.statuses(of: agents.map(\.agent))
             return .json(indent: context.indent) { json in
                 json.object { json in

@@ -44,11 +44,14 @@ extension JSONWriter {
         if let usual = attack.usual { rates("usual", usual) }
         if let entry { members(of: entry) }
         let thresholds = [
-            ("packets", attack.thresholds.packets), ("bits", attack.thresholds.bits), ("sources", attack.thresholds.sources),
+            ("packets", attack.thresholds.packets), ("bits", attack.thresholds.bits),
+            ("sources", attack.thresholds.sources),
         ]
         for alias in ["thresholds", "limits"] {
             member(alias) { json in
-                json.object { json in for case (let name, let value?) in thresholds { json.member(name, value.rounded()) } }
+                json.object { json in
+                    for case (let name, let value?) in thresholds { json.member(name, value.rounded()) }
+                }
             }
         }
         list("actions", attack.steps) { json, step in
@@ -60,7 +63,9 @@ extension JSONWriter {
         }
         list("moments", attack.moments) { json, moment in
             json.array { json in
-                for value in [moment.time * 1000, moment.packets, moment.bits] { json.element { $0.number(value.rounded()) } }
+                for value in [moment.time * 1000, moment.packets, moment.bits] {
+                    json.element { $0.number(value.rounded()) }
+                }
             }
         }
     }
@@ -74,7 +79,9 @@ extension JSONWriter {
                 json.texts("then", then.map { ($0.name, $0.text) })
             case .route(let members): json.texts("route", members.map { ($0.name, $0.text) })
             }
-            if let states = delivery.states { json.texts("state", states.map { ($0.key, $0.value.text) }.ordered { $0.0 < $1.0 }) }
+            if let states = delivery.states {
+                json.texts("state", states.map { ($0.key, $0.value.text) }.ordered { $0.0 < $1.0 })
+            }
         }
     }
 
@@ -115,7 +122,9 @@ extension JSONWriter {
         member(name) { json in json.object { json in for (name, text) in members { json.member(name, text) } } }
     }
 
-    private mutating func list<Element>(_ name: String, _ elements: [Element], _ write: (inout JSONWriter, Element) -> Void) {
+    private mutating func list<Element>(
+        _ name: String, _ elements: [Element], _ write: (inout JSONWriter, Element) -> Void
+    ) {
         member(name) { json in json.array { json in for element in elements { json.element { write(&$0, element) } } } }
     }
 }

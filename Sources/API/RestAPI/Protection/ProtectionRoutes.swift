@@ -15,7 +15,9 @@ extension Route {
         guard method == .get, !pathParameters.isEmpty else { return self }
         var route = self
         route.handler = { [handler, pathParameters] request in
-            let isNamed = pathParameters.contains { one in TrafficFlows.names.contains { request.parameter(one.name).contains($0) } }
+            let isNamed = pathParameters.contains { one in
+                TrafficFlows.names.contains { request.parameter(one.name).contains($0) }
+            }
             if isNamed { await protector.provideTrafficFlows() }
             return try await handler(request)
         }
@@ -43,13 +45,19 @@ package enum ProtectionRoutes {
         Route(
             .get, "/protection/attacks/json", needs: .read, group: "Protection", summary: "Current and past attacks",
             details: """
-                `attacks` are current and `past` have ended, the latest first. Rates are in packets/s and bits/s, times in milliseconds. \
-                `state` is `watching` (no mitigation is wanted), `waiting` (for approval, or for the announcement), `active` (`routers` were \
-                sent the `mitigations`), `failed` or `impossible` (see `reason`). `usual` is the traffic of the same kind before the attack, \
-                which a rule drops as well. `moments` have time, packets/s and bits/s for each second. `senders` and `ports` are the largest. \
-                `actions` is the history of the mitigation. `stale` lists withdrawn mitigations that routers may still apply, and until when.
+                `attacks` are current and `past` have ended, the latest first. Rates are in packets/s and bits/s, \
+                times in milliseconds. \
+                `state` is `watching` (no mitigation is wanted), `waiting` (for approval, or for the announcement), \
+                `active` (`routers` were \
+                sent the `mitigations`), `failed` or `impossible` (see `reason`). `usual` is the traffic of the same \
+                kind before the attack, \
+                which a rule drops as well. `moments` have time, packets/s and bits/s for each second. `senders` and \
+                `ports` are the largest. \
+                `actions` is the history of the mitigation. `stale` lists withdrawn mitigations that routers may still \
+                apply, and until when.
                 """,
-            answer: .json(schema: #"{"type":"object","properties":{"attacks":{"type":"array"},"past":{"type":"array"}}}"#)
+            answer: .json(
+                schema: #"{"type":"object","properties":{"attacks":{"type":"array"},"past":{"type":"array"}}}"#)
         ) { _ in
             let report = await protector.report
             return .json(indent: indent) { $0.report(report) }
@@ -62,20 +70,26 @@ package enum ProtectionRoutes {
             answer: .json(schema: #"{"type":"object"}"#), problems: [404: absent]
         ) { request in
             let name = request.parameter("name")
-            guard let entry = await protector.report.attacks.first(where: { $0.attack.key.name == name }) else { throw notFound }
+            guard let entry = await protector.report.attacks.first(where: { $0.attack.key.name == name }) else {
+                throw notFound
+            }
             return .json(indent: indent) { $0.attack(entry.attack, entry) }
         }
     }
 
-    private static func decision(_ decision: Attack.Decision, _ protector: Protector, _ service: DefinitionService) -> Route {
+    private static func decision(_ decision: Attack.Decision, _ protector: Protector, _ service: DefinitionService)
+        -> Route
+    {
         let isIgnoring = decision == .ignore
         return Route(
             isIgnoring ? .delete : .post, attackPath, needs: .protect, group: "Protection",
             summary: isIgnoring ? "Ignore an attack and withdraw its mitigation" : "Mitigate an attack",
-            details: isIgnoring ? "Applies until the attack ends, also after a restart or failover." : "The request has no body.",
+            details: isIgnoring
+                ? "Applies until the attack ends, also after a restart or failover." : "The request has no body.",
             pathParameters: [name], answer: .nothing, problems: [404: absent, 500: "the decision cannot be stored"],
             state: { request in
-                service.active.protectionState.ignoredAttacks.contains(request.parameter("name")) ? .string("ignored") : .null
+                service.active.protectionState.ignoredAttacks.contains(request.parameter("name"))
+                    ? .string("ignored") : .null
             }
         ) { request in
             do {

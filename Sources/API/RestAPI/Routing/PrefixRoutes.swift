@@ -20,8 +20,10 @@ package enum PrefixRoutes {
                 summary: "Get the top IPv\(isIPv6 ? 6 : 4) prefixes by traffic",
                 details:
                     """
-                    `topPrefixes` lists the prefixes received from the neighbor, with their routes, ranked by the traffic of the agents \
-                    that `/bgp/source` assigns to it. `parentprefix` is the covering prefix. Measurement starts with the first request \
+                    `topPrefixes` lists the prefixes received from the neighbor, with their routes, ranked by the \
+                    traffic of the agents \
+                    that `/bgp/source` assigns to it. `parentprefix` is the covering prefix. Measurement starts with \
+                    the first request \
                     and stops five minutes after the last.
                     """,
                 pathParameters: [router],
@@ -31,16 +33,23 @@ package enum PrefixRoutes {
                     direction,
                     Route.Parameter(
                         "includeCovered",
-                        "`true` includes all more-specific prefixes of each prefix, so that a router with only these routes "
-                            + "forwards correctly; a prefix whose more-specifics do not fit is omitted.", example: "true"),
+                        "`true` includes all more-specific prefixes of each prefix, so that a router with only "
+                            + "these routes forwards correctly; a prefix whose more-specifics do not fit is omitted.",
+                        example: "true"),
                     Route.Parameter("minPrefix", "Minimum prefix length; 1 excludes 0.0.0.0/0.", example: "1"),
                     Route.Parameter(
-                        "pruneCovered", "`true` omits prefixes that are covered by another prefix in the response with the same next hop.",
+                        "pruneCovered",
+                        """
+                        `true` omits prefixes that are covered by another prefix in the response with the same next \
+                        hop.
+                        """,
                         example: "true"),
                 ],
-                answer: .json(schema: #"{"type":"object","additionalProperties":true}"#), problems: [404: "neighbor not found"]
+                answer: .json(schema: #"{"type":"object","additionalProperties":true}"#),
+                problems: [404: "neighbor not found"]
             ) { request in
-                let neighbor = try await Neighbor(request, context, speaker), top = try TopPrefixes(request, isIPv6: isIPv6)
+                let neighbor = try await Neighbor(request, context, speaker)
+                let top = try TopPrefixes(request, isIPv6: isIPv6)
                 let traffic = try await PrefixTraffic(
                     of: neighbor, isIPv6: isIPv6, bySource: top.isBySource, count: top.countMax, context, flow)
                 return top.answer(neighbor, traffic, indent: context.indent)
@@ -57,17 +66,25 @@ package enum PrefixRoutes {
         Route(
             .get, "/bgp/topnetworks/{router}/json", needs: .read, group: "BGP",
             summary: "Get the top autonomous systems and AS paths by traffic",
-            details: "Uses the same traffic as `/bgp/topprefixes`, for both IPv4 and IPv6. `networks` lists the origin AS of each path.",
+            details:
+                """
+                Uses the same traffic as `/bgp/topprefixes`, for both IPv4 and IPv6. `networks` lists the origin AS \
+                of each path.
+                """,
             pathParameters: [router],
             queryParameters: [
-                Route.Parameter("maxNetworks", "Maximum number of entries in each list (default 10).", example: "20"), direction,
+                Route.Parameter("maxNetworks", "Maximum number of entries in each list (default 10).", example: "20"),
+                direction,
             ],
-            answer: .json(schema: #"{"type":"object","additionalProperties":true}"#), problems: [404: "neighbor not found"]
+            answer: .json(schema: #"{"type":"object","additionalProperties":true}"#),
+            problems: [404: "neighbor not found"]
         ) { request in
-            let neighbor = try await Neighbor(request, context, speaker), isBySource = TopPrefixes.isBySource(request)
+            let neighbor = try await Neighbor(request, context, speaker)
+            let isBySource = TopPrefixes.isBySource(request)
             var traffic: [PrefixTraffic] = []
             for isIPv6 in [false, true] {
-                traffic.append(try await PrefixTraffic(of: neighbor, isIPv6: isIPv6, bySource: isBySource, context, flow))
+                traffic.append(
+                    try await PrefixTraffic(of: neighbor, isIPv6: isIPv6, bySource: isBySource, context, flow))
             }
             return try TopNetworks(request).answer(neighbor, traffic, indent: context.indent)
         }
@@ -77,8 +94,10 @@ package enum PrefixRoutes {
 
     private static func prefix(_ context: APIContext, _ speaker: Speaker?) -> Route {
         Route(
-            .get, "/bgp/prefix/{router}/json", needs: .read, group: "BGP", summary: "Look up a neighbor's route for an address",
-            details: "Longest prefix match. Routes are stored only for the neighbors named in `/bgp/source`.", pathParameters: [router],
+            .get, "/bgp/prefix/{router}/json", needs: .read, group: "BGP",
+            summary: "Look up a neighbor's route for an address",
+            details: "Longest prefix match. Routes are stored only for the neighbors named in `/bgp/source`.",
+            pathParameters: [router],
             queryParameters: [Route.Parameter("address", "An IP address.", example: "203.0.113.7", isRequired: true)],
             answer: .json(schema: #"{"type":"object","additionalProperties":true}"#),
             problems: [400: "invalid address", 404: "neighbor not found, or it has no route for the address"]
@@ -90,7 +109,8 @@ package enum PrefixRoutes {
             guard let routes = neighbor.routes, let match = routes.match(address),
                 let prefix = AddressPrefix(address, length: Int(match.length))
             else {
-                throw HTTPProblem.notFound("the neighbor has no route for this address, or its routes are not stored; see /bgp/source/json")
+                throw HTTPProblem.notFound(
+                    "the neighbor has no route for this address, or its routes are not stored; see /bgp/source/json")
             }
             return .json(indent: context.indent) { json in
                 json.object { $0.route(routes.route(match), to: prefix, in: routes) }
@@ -106,7 +126,9 @@ package enum PrefixRoutes {
         let routes: RouteView?
 
         fileprivate init(_ request: RouteRequest, _ context: APIContext, _ speaker: Speaker?) async throws {
-            let text = request.parameter("router"), set = context.definitions(), name = set.neighborName(text)
+            let text = request.parameter("router")
+            let set = context.definitions()
+            let name = set.neighborName(text)
             guard set.neighbors[name] != nil else {
                 throw HTTPProblem.notFound("unknown neighbor \(text); see /bgp/neighbor/json")
             }

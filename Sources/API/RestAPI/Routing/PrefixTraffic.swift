@@ -1,4 +1,5 @@
-// The traffic that belongs to the prefixes of a neighbour: how much comes from a flow definition, and to which prefix from the neighbour's table.
+// The traffic that belongs to the prefixes of a neighbour: how much comes from a flow definition, and to which prefix
+// from the neighbour's table.
 
 internal import BGP
 internal import Bytes
@@ -39,39 +40,49 @@ struct PrefixTraffic {
         _ flow: @Sendable (FlowDefinition) async throws -> String
     ) async throws {
         func measure(
-            _ flow: String, _ traffic: DefinitionSet.Traffic, at instant: Instant, add: (AddressPrefix, FlowTally, _ factor: Double) -> Void
+            _ flow: String, _ traffic: DefinitionSet.Traffic, at instant: Instant,
+            add: (AddressPrefix, FlowTally, _ factor: Double) -> Void
         ) async throws {
             for (agents, factor) in traffic.parts {
                 let query = ActiveFlowsQuery(
-                    agents: agents, flow: flow, maxFlows: ActiveFlowsQuery.maxFlowsMax, mode: traffic.isEdge ? .edge : .sum)
+                    agents: agents, flow: flow, maxFlows: ActiveFlowsQuery.maxFlowsMax,
+                    mode: traffic.isEdge ? .edge : .sum)
                 guard let answer = try await context.queries.activeFlows(query, at: instant) else { continue }
                 for flow in answer.flows {
-                    if let prefix = AddressPrefix(answer.keyText(flow)), prefix.address.isIPv6 == isIPv6 { add(prefix, flow.tally, factor) }
+                    if let prefix = AddressPrefix(answer.keyText(flow)), prefix.address.isIPv6 == isIPv6 {
+                        add(prefix, flow.tally, factor)
+                    }
                 }
             }
         }
-        var found: [AddressPrefix?: Throughput] = [:], all = Throughput()
+        var found: [AddressPrefix?: Throughput] = [:]
+        var all = Throughput()
         for traffic in context.definitions().traffic(of: neighbor.name, isIPv6: isIPv6, bySource: bySource) {
             let byPrefix = try await flow(traffic.flow)
             let total = try await flow(traffic.total)
             let instant = context.queries.now
-            var own = Throughput(), prefixes: [AddressPrefix: Throughput] = [:]
+            var own = Throughput()
+            var prefixes: [AddressPrefix: Throughput] = [:]
             // The total first: samples that arrive between the two queries then do not count as uncovered.
-            try await measure(total, traffic, at: instant) { _, tally, factor in own.add(tally.throughput, times: factor) }
+            try await measure(total, traffic, at: instant) { _, tally, factor in
+                own.add(tally.throughput, times: factor)
+            }
             try await measure(byPrefix, traffic, at: instant) { prefix, tally, factor in
                 prefixes[prefix, default: Throughput()].add(tally.throughput, times: factor)
             }
             let missing = own.value - prefixes.values.reduce(0) { $0 + $1.value }
             // The history may be disabled, busy or downsampled, and then has no more to offer.
             if count > PrefixTraffic.liveCountMax, missing > 1e-9 * own.value,
-                let recorded = try? await PrefixTraffic.recorded(traffic, total: own, isIPv6: isIPv6, context, at: instant),
+                let recorded = try? await PrefixTraffic.recorded(
+                    traffic, total: own, isIPv6: isIPv6, context, at: instant),
                 recorded.count > prefixes.count
             {
                 prefixes = recorded
             }
             all.add((own.incoming, own.outgoing), times: 1)
             for (prefix, throughput) in prefixes {
-                // Samples may say themselves which prefix they belong to, and that may be a part of what the neighbour announces.
+                // Samples may say themselves which prefix they belong to, and that may be a part of what the neighbour
+                // announces.
                 found[neighbor.routes?.announced(around: prefix), default: Throughput()].add(
                     (throughput.incoming, throughput.outgoing), times: 1)
             }
@@ -80,26 +91,32 @@ struct PrefixTraffic {
         for (prefix, throughput) in found { if let prefix, throughput.value > 0 { values[prefix] = throughput.value } }
     }
 
-    /// Divides the live total among the prefixes by their shares in the history. Twice the smoothing time has the same mean age as
-    /// the moving average.
+    /// Divides the live total among the prefixes by their shares in the history. Twice the smoothing time has the same
+    /// mean age as the moving average.
     private static func recorded(
         _ traffic: DefinitionSet.Traffic, total: Throughput, isIPv6: Bool, _ context: APIContext, at instant: Instant
     ) async throws -> [AddressPrefix: Throughput] {
-        let end = instant.nanoseconds + 1, interval = max(0, end - Int64(2e9 * traffic.flow.t))..<end
-        let key = traffic.flow.keys[0], family = "\(traffic.total.keys[0])~\"\(isIPv6 ? "::" : "0.0.0.0").*\""
+        let end = instant.nanoseconds + 1
+        let interval = max(0, end - Int64(2e9 * traffic.flow.t))..<end
+        let key = traffic.flow.keys[0]
+        let family = "\(traffic.total.keys[0])~\"\(isIPv6 ? "::" : "0.0.0.0").*\""
         var prefixes: [AddressPrefix: Throughput] = [:]
         for (isIncoming, rate) in [(true, total.incoming), (false, total.outgoing)] where rate > 1e-9 * total.value {
             let filter = "direction=\(isIncoming ? "ingress" : "egress")&\(family)"
-            var totals: [AddressPrefix: Double] = [:], sum = 0.0
+            var totals: [AddressPrefix: Double] = [:]
+            var sum = 0.0
             for (agents, factor) in traffic.parts {
                 var query = HistoryFlowsQuery(
-                    FlowDefinition(keys: [key], value: traffic.flow.value, filter: filter), agents: agents, interval: interval)
+                    FlowDefinition(keys: [key], value: traffic.flow.value, filter: filter), agents: agents,
+                    interval: interval)
                 query.mode = traffic.isEdge ? .edge : .sum
                 query.countMax = countMax
                 query.count = countMax
                 let result = try await context.queries.history.flows(query)
                 sum += factor * result.flows.reduce(result.other?.total ?? 0) { $0 + $1.total }
-                for flow in result.flows { if let prefix = AddressPrefix(flow.key) { totals[prefix, default: 0] += factor * flow.total } }
+                for flow in result.flows {
+                    if let prefix = AddressPrefix(flow.key) { totals[prefix, default: 0] += factor * flow.total }
+                }
             }
             for (prefix, amount) in totals where amount > 0 && sum > 0 {
                 prefixes[prefix, default: Throughput()].add(isIncoming ? (rate, 0) : (0, rate), times: amount / sum)

@@ -15,9 +15,13 @@ struct RouteBatch {
         #"{"type":"object","properties":{"room":{"type":"integer"},"reserved":{"type":"array","items":{"type":"string"}}}}"#
 
     init(_ json: JSONValue, neighbor: String) throws {
-        guard case .array(let elements) = json else { throw HTTPProblem.badRequest("expected an array of routes, found \(json.kind)") }
+        guard case .array(let elements) = json else {
+            throw HTTPProblem.badRequest("expected an array of routes, found \(json.kind)")
+        }
         for (index, element) in elements.enumerated() {
-            guard let route = element.object, case .string(let text)? = route["prefix"], let prefix = AddressPrefix(text) else {
+            guard let route = element.object, case .string(let text)? = route["prefix"],
+                let prefix = AddressPrefix(text)
+            else {
                 throw HTTPProblem.badRequest("route \(index): expected an object with a prefix such as 203.0.113.0/24")
             }
             routes.set(ScriptedRoutes.name(neighbor, prefix), .object(route.bound(toSessionOf: neighbor)))
@@ -34,7 +38,8 @@ struct RouteBatch {
     /// - Parameter others: prefixes of other definitions, which may take precedence.
     static func response(room: Int, others: [AddressPrefix]) -> JSONValue {
         let regions = others.map {
-            $0.address.isIPv6 ? "6 \($0.address.high >> 48) \($0.length)" : "4 \($0.address.low >> 24 & 255) \($0.length)"
+            $0.address.isIPv6
+                ? "6 \($0.address.high >> 48) \($0.length)" : "4 \($0.address.low >> 24 & 255) \($0.length)"
         }
         var response = JSONObject()
         response.set("room", .number(Double(max(0, room))))

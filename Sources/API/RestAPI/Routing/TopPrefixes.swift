@@ -1,4 +1,5 @@
-// The prefixes of a neighbour with the most traffic (`/bgp/topprefixes`), such as a router with little room for routes should have.
+// The prefixes of a neighbour with the most traffic (`/bgp/topprefixes`), such as a router with little room for routes
+// should have.
 
 internal import BGP
 internal import Bytes
@@ -25,7 +26,9 @@ struct TopPrefixes {
         prunesCovered = request.text("pruneCovered")?.lowercased() == "true"
     }
 
-    static func isBySource(_ request: RouteRequest) -> Bool { ["source", "ingress"].contains(request.text("direction")?.lowercased()) }
+    static func isBySource(_ request: RouteRequest) -> Bool {
+        ["source", "ingress"].contains(request.text("direction")?.lowercased())
+    }
 
     private struct Row {
         let prefix: AddressPrefix
@@ -34,7 +37,8 @@ struct TopPrefixes {
     }
 
     func answer(_ neighbor: PrefixRoutes.Neighbor, _ traffic: PrefixTraffic, indent: Int) -> HTTPResponse {
-        let rows = neighbor.routes.map { selected(traffic, $0) } ?? [], covered = rows.reduce(0) { $0 + $1.value }
+        let rows = neighbor.routes.map { selected(traffic, $0) } ?? []
+        let covered = rows.reduce(0) { $0 + $1.value }
         return .json(indent: indent) { json in
             json.object { json in
                 writeState(neighbor.status, &json)
@@ -45,7 +49,9 @@ struct TopPrefixes {
                         for row in rows {
                             json.element { json in
                                 json.object { json in
-                                    if let routes = neighbor.routes { json.route(row.route, to: row.prefix, in: routes) }
+                                    if let routes = neighbor.routes {
+                                        json.route(row.route, to: row.prefix, in: routes)
+                                    }
                                     json.member("value", row.value)
                                 }
                             }
@@ -68,10 +74,11 @@ struct TopPrefixes {
         return prunesCovered ? pruned(rows) : rows
     }
 
-    /// A router that knows a prefix, and not a longer one inside of it, sends packets for that one astray. So each comes with all that it
-    /// covers, or not at all.
+    /// A router that knows a prefix, and not a longer one inside of it, sends packets for that one astray. So each
+    /// comes with all that it covers, or not at all.
     private func withCovered(_ largest: [AddressPrefix], _ routes: RouteView) -> [AddressPrefix] {
-        var chosen: [AddressPrefix] = [], isChosen: Set<AddressPrefix> = []
+        var chosen: [AddressPrefix] = []
+        var isChosen: Set<AddressPrefix> = []
         for prefix in largest where chosen.count < countMax && !isChosen.contains(prefix) {
             let new = [prefix] + routes.prefixes(inside: prefix).filter { !isChosen.contains($0) }
             guard chosen.count + new.count <= countMax else { continue }
@@ -85,8 +92,10 @@ struct TopPrefixes {
     private func pruned(_ rows: [Row]) -> [Row] {
         let hops = Dictionary(rows.map { ($0.prefix, $0.route.nextHop) }, uniquingKeysWith: { first, _ in first })
         return rows.filter { row in
-            let around = (0..<row.prefix.length).reversed().lazy.compactMap { AddressPrefix(row.prefix.address, length: $0) }
-                .first { hops[$0] != nil }
+            let around = (0..<row.prefix.length).reversed().lazy.compactMap {
+                AddressPrefix(row.prefix.address, length: $0)
+            }
+            .first { hops[$0] != nil }
             return around.map { hops[$0] != row.route.nextHop } ?? true
         }
     }

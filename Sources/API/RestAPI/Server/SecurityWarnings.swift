@@ -12,22 +12,27 @@ internal import Synchronization
 internal import Transport
 
 package enum SecurityWarnings {
-    package static func current(_ context: APIContext) -> [String] { forgedSFlow(context) + (context.cluster?.secretWarnings ?? []) }
+    package static func current(_ context: APIContext) -> [String] {
+        forgedSFlow(context) + (context.cluster?.secretWarnings ?? [])
+    }
 
     private static func forgedSFlow(_ context: APIContext) -> [String] {
         guard context.definitions().mitigatesAutomatically, context.ingest().admission.isOpen else { return [] }
         return [
-            "Automatic mitigation is enabled, but sFlow is accepted from any address: forged datagrams can trigger a mitigation. "
-                + "Set --sflow-allow or --sflow-allow-agents\(context.cluster == nil ? "" : " on every ingest node")."
+            "Automatic mitigation is enabled, but sFlow is accepted from any address: forged datagrams can "
+                + "trigger a mitigation. Set --sflow-allow or "
+                + "--sflow-allow-agents\(context.cluster == nil ? "" : " on every ingest node")."
         ]
     }
 
     package static func route(_ context: APIContext) -> Route {
         Route(
-            .get, "/warnings/json", needs: .read, group: "Security", summary: "List security warnings about the configuration",
+            .get, "/warnings/json", needs: .read, group: "Security",
+            summary: "List security warnings about the configuration",
             answer: .json(schema: #"{"type":"array","items":{"type":"string"}}"#)
         ) { _ in
-            .json(indent: context.indent) { json in json.array { json in for text in current(context) { json.element { $0.string(text) } } }
+            .json(indent: context.indent) { json in
+                json.array { json in for text in current(context) { json.element { $0.string(text) } } }
             }
         }
     }

@@ -1,4 +1,5 @@
-// The route that shows whether Weir is set up correctly: where it listens, what it rejects, and how far its numbers can be trusted.
+// The route that shows whether Weir is set up correctly: where it listens, what it rejects, and how far its numbers can
+// be trusted.
 
 internal import Bytes
 internal import ClusterLeadership
@@ -20,22 +21,28 @@ package enum SetupRoute {
     ///   - listener: the socket of a single server.
     ///   - diagnose: returns the members `findings` and `agents`.
     package static func route(
-        _ context: APIContext, _ monitor: FabricMonitor, isDemo: Bool, listener: @escaping @Sendable () -> SFlowListener?,
+        _ context: APIContext, _ monitor: FabricMonitor, isDemo: Bool,
+        listener: @escaping @Sendable () -> SFlowListener?,
         diagnose: @escaping @Sendable () async -> (findings: JSONValue, agents: JSONValue?)
     ) -> Route {
         Route(
             .get, "/setup/json", needs: .read, group: FabricRoutes.group, summary: "Check the set-up",
-            details: "Weir extension. The `listeners` for sFlow, the devices that the allow lists have `rejected`, the `findings` of "
-                + "`weir doctor`, the coverage of the `topology`, and the ports whose `sampling` agrees with their counters.",
+            details:
+                "Weir extension. The `listeners` for sFlow, the devices that the allow lists have `rejected`, the "
+                + "`findings` of `weir doctor`, the coverage of the `topology`, and the ports whose `sampling` agrees "
+                + "with their counters.",
             answer: FabricRoutes.object
         ) { _ in
-            let diagnosis = await diagnose(), report = await monitor.current(), ingest = context.ingest()
+            let diagnosis = await diagnose()
+            let report = await monitor.current()
+            let ingest = context.ingest()
             let roles = try? await context.queries.roles(of: .all, mayBeStale: true)
             let nodes = context.cluster?.snapshot?.members.filter { $0.join.role == .ingest && $0.state != .gone } ?? []
             let listeners =
                 listener().map { [json($0, node: nil)] }
                 ?? nodes.filter { $0.admission?.isReplay != true }.map { json($0.listener, node: $0.join.name) }
-            let isSimulated = isDemo || nodes.contains { $0.join.isDemo }, isReplay = context.cluster == nil || !nodes.isEmpty
+            let isSimulated = isDemo || nodes.contains { $0.join.isDemo }
+            let isReplay = context.cluster == nil || !nodes.isEmpty
             let rejected = ingest.admission.rejections.ordered { $0.datagrams > $1.datagrams }.map { one in
                 JSONValue.members([
                     "source": .string(one.source), "agent": .string(one.agent), "reason": .string(one.reason.rawValue),
@@ -43,11 +50,13 @@ package enum SetupRoute {
                 ])
             }
             let datagrams = JSONValue.members([
-                "received": .number(Double(ingest.datagramsReceived)), "rejected": .number(Double(ingest.admission.rejected)),
+                "received": .number(Double(ingest.datagramsReceived)),
+                "rejected": .number(Double(ingest.admission.rejected)),
                 "droppedByKernel": .number(Double(ingest.droppedByKernel)),
             ])
             let topology = JSONValue.members([
-                "links": report.survey.coverage, "configured": roles.map { TopologyCoverage(configured: $0, report.survey).json },
+                "links": report.survey.coverage,
+                "configured": roles.map { TopologyCoverage(configured: $0, report.survey).json },
                 "discovered": roles.map { TopologyCoverage(discovered: $0, report.survey).json },
             ])
             let sampling = JSONValue.members([

@@ -1,5 +1,5 @@
-// Adds warnings about unknown names in a query. The answer is empty then, as it is before the first data arrives, so the warning
-// suggests what was probably meant.
+// Adds warnings about unknown names in a query. The answer is empty then, as it is before the first data arrives, so
+// the warning suggests what was probably meant.
 
 internal import Bytes
 internal import Definitions
@@ -11,8 +11,8 @@ extension APIContext {
     /// Number of names checked per request.
     private static let namesMax = 8
 
-    /// - Parameter metrics: the query's metrics. An unknown one that resembles no other may be a custom metric that has not
-    ///   arrived yet.
+    /// - Parameter metrics: the query's metrics. An unknown one that resembles no other may be a custom metric that has
+    ///   not arrived yet.
     package func warnIfUnknown(metrics: [String], in request: RouteRequest) {
         let absent = metrics.filter { names.columns(named: $0).isEmpty }
         guard !absent.isEmpty else { return }
@@ -39,17 +39,24 @@ extension APIContext {
         return try RowFilter(filters.map { (name: $0.name, pattern: $0.value) }, in: names)
     }
 
-    /// Query parameters are filters where there are metrics. One that names no metric, such as `n=30`, lets nothing pass: so the
-    /// client is told why its answer is empty.
+    /// Query parameters are filters where there are metrics. One that names no metric, such as `n=30`, lets nothing
+    /// pass: so the client is told why its answer is empty.
     package func warnAboutFilters(in request: RouteRequest, except others: [String] = []) async {
-        let flows = definitions().flows, others = others + [RowFilter.agent]
-        let absent = request.query.map(\.name).filter { !others.contains($0) && names.columns(named: $0).isEmpty && flows[$0] == nil }
+        let flows = definitions().flows
+        let others = others + [RowFilter.agent]
+        let absent = request.query.map(\.name).filter {
+            !others.contains($0) && names.columns(named: $0).isEmpty && flows[$0] == nil
+        }
         guard !absent.isEmpty else { return }
         let seen = await seenNames(forThresholds: true)
         for name in absent.prefix(APIContext.namesMax)
         where !seen.contains(name) && slip(of: name, among: names.names + flows.keys.ordered()) == nil {
             request.warnings.add(
-                "query parameters are filters on this endpoint: no data source has the metric '\(name)', so nothing matches")
+                """
+                query parameters are filters on this endpoint: no data source has the metric '\(name)', so nothing \
+                matches
+                """
+            )
         }
     }
 

@@ -7,7 +7,9 @@ internal import QueryDistribution
 
 extension APIContext {
     /// The agents that `{agents}` in the path selects.
-    package func agents(of request: RouteRequest) async throws -> AgentSelector { try await resolve(try request.agents) }
+    package func agents(of request: RouteRequest) async throws -> AgentSelector {
+        try await resolve(try request.agents)
+    }
 
     /// Replaces names by the addresses that they refer to now.
     package func resolve(_ selector: AgentSelector) async throws -> AgentSelector {
@@ -23,6 +25,8 @@ extension APIContext {
     }
 
     private func agents(with names: AgentNames) async throws -> [AgentSummary] {
-        names.agents(among: try await queries.gather(AgentQuery(agents: names.candidates), at: queries.now), definitions().topology)
+        names.agents(
+            among: try await queries.gather(AgentQuery(agents: names.candidates), at: queries.now),
+            definitions().topology)
     }
 }

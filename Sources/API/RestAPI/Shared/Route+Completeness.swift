@@ -20,11 +20,16 @@ extension Route {
         let requirement = request.http.headers["weir-require"]
         if !share.isComplete, requirement == "complete" || requirement == "warm" {
             throw HTTPProblem(
-                503, "only \(header) shards are available, but the request requires a complete result", headers: ["weir-shards": header])
+                503, "only \(header) shards are available, but the request requires a complete result",
+                headers: ["weir-shards": header])
         }
         if share.warming > 0, requirement == "warm" {
             throw HTTPProblem(
-                503, "\(share.warming) shards lost their state within the last minute, but the request requires a warm result",
+                503,
+                """
+                \(share.warming) shards lost their state within the last minute, but the request requires a warm \
+                result
+                """,
                 headers: ["weir-shards": header, "weir-warming": "\(share.warming)"])
         }
         response.headers.add("weir-shards", header)

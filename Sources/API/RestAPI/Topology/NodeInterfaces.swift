@@ -23,13 +23,17 @@ struct NodeInterfaces: Sendable {
     init() {}
 
     init(_ topology: Topology, _ queries: QueryCoordinator) async throws {
-        let instant = queries.now, found = NodeAgents(try await queries.gather(AgentQuery(agents: .all), at: instant), topology)
+        let instant = queries.now
+        let found = NodeAgents(try await queries.gather(AgentQuery(agents: .all), at: instant), topology)
         let addresses = Set(topology.nodes.compactMap { found.agent($0.name)?.address })
         guard !addresses.isEmpty else { return }
-        let all = try await queries.gather(InterfaceQuery(agents: .listed(addresses: addresses, names: [])), at: instant)
+        let all = try await queries.gather(
+            InterfaceQuery(agents: .listed(addresses: addresses, names: [])), at: instant)
         let byAddress = Dictionary(all.filter { !$0.reported.isEmpty }.map { ($0.agent, $0) }) { first, _ in first }
         for node in topology.nodes {
-            if let agent = found.agent(node.name), let interfaces = byAddress[agent.address] { agents[node.name] = (agent, interfaces) }
+            if let agent = found.agent(node.name), let interfaces = byAddress[agent.address] {
+                agents[node.name] = (agent, interfaces)
+            }
         }
     }
 
@@ -38,12 +42,16 @@ struct NodeInterfaces: Sendable {
     /// In the order of the nodes.
     func unmatchedPorts(of topology: Topology) -> [UnmatchedPort] {
         topology.nodes.flatMap { node -> [UnmatchedPort] in
-            guard let (summary, agent) = agents[node.name], let ports = topology.ports(of: summary.address, hostName: summary.hostName)
+            guard let (summary, agent) = agents[node.name],
+                let ports = topology.ports(of: summary.address, hostName: summary.hostName)
             else { return [] }
-            var reported = ports, listed = ports
+            var reported = ports
+            var listed = ports
             let missing = Set(listed.match(agent.reported + agent.unreported))
-            return reported.match(agent.reported).filter { $0.node == node.name && $0.link != nil && missing.contains($0) }
-                .map { UnmatchedPort(place: $0, agent: agent) }
+            return reported.match(agent.reported).filter {
+                $0.node == node.name && $0.link != nil && missing.contains($0)
+            }
+            .map { UnmatchedPort(place: $0, agent: agent) }
         }
     }
 }
@@ -56,9 +64,11 @@ extension NodeInterfaces.UnmatchedPort {
 extension TopologyQuestions {
     var unmatched: Route {
         Route(
-            .get, "/topology/unmatched/json", needs: .read, group: Self.group, summary: "List port names that match no interface",
+            .get, "/topology/unmatched/json", needs: .read, group: Self.group,
+            summary: "List port names that match no interface",
             details: Self.own + """
-                The ends of links whose `port` is not a name of any interface of their node's `agent`. `examples` are names that the \
+                The ends of links whose `port` is not a name of any interface of their node's `agent`. `examples` are \
+                names that the \
                 agent reports. `pending` is true while it may not have reported all interfaces yet.
                 """,
             answer: .json(schema: #"{"type":"array","items":{"type":"object"}}"#)

@@ -11,13 +11,18 @@ extension TopologyQuestions {
 
     var paths: Route {
         Route(
-            .get, "/topology/paths/{from}/{to}/json", needs: .read, group: Self.group, summary: "Get the shortest paths between two nodes",
-            details: Self.own + "Each path is an array of links; all links have equal cost. An empty array means that there is no path.",
+            .get, "/topology/paths/{from}/{to}/json", needs: .read, group: Self.group,
+            summary: "Get the shortest paths between two nodes",
+            details: Self.own
+                + "Each path is an array of links; all links have equal cost. An empty array means that there is no "
+                + "path.",
             pathParameters: [
-                Route.Parameter("from", "Name of a node.", example: "leaf1"), Route.Parameter("to", "Name of a node.", example: "leaf2"),
+                Route.Parameter("from", "Name of a node.", example: "leaf1"),
+                Route.Parameter("to", "Name of a node.", example: "leaf2"),
             ],
             queryParameters: [
-                Route.Parameter("maxPaths", "Maximum number of paths, up to \(TopologyGraph.pathsMax) (default 1).", example: "4"),
+                Route.Parameter(
+                    "maxPaths", "Maximum number of paths, up to \(TopologyGraph.pathsMax) (default 1).", example: "4"),
                 Route.Parameter("maxLength", "Maximum number of links in a path.", example: "2"),
             ],
             answer: .json(schema: #"{"type":"array","items":\#(Self.ofLinks)}"#),
@@ -38,8 +43,11 @@ extension TopologyQuestions {
 
     var diameter: Route {
         Route(
-            .get, "/topology/diameter/json", needs: .read, group: Self.group, summary: "Get the diameter of the topology",
-            details: Self.own + "Returns a single number: the most links on any shortest path. Unconnected pairs of nodes are ignored.",
+            .get, "/topology/diameter/json", needs: .read, group: Self.group,
+            summary: "Get the diameter of the topology",
+            details: Self.own
+                + "Returns a single number: the most links on any shortest path. Unconnected pairs of nodes are "
+                + "ignored.",
             answer: .json(schema: #"{"type":"integer"}"#)
         ) { _ in
             let diameter = TopologyGraph(await definitions.current.topology).diameter
@@ -49,7 +57,8 @@ extension TopologyQuestions {
 
     var spanningTree: Route {
         Route(
-            .get, "/topology/tree/json", needs: .read, group: Self.group, summary: "Get a spanning tree of the topology",
+            .get, "/topology/tree/json", needs: .read, group: Self.group,
+            summary: "Get a spanning tree of the topology",
             details: Self.own + "An array of links; all links have equal cost.", answer: .json(schema: Self.ofLinks)
         ) { _ in
             let links = TopologyGraph(await definitions.current.topology).spanningTree

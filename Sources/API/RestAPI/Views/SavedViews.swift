@@ -1,5 +1,5 @@
-// The console's named views. They are records, not definitions: an earlier release rejects definitions of a kind that it does not know,
-// but ignores other keys in the store.
+// The console's named views. They are records, not definitions: an earlier release rejects definitions of a kind that
+// it does not know, but ignores other keys in the store.
 
 internal import Clocks
 internal import HTTPRouter
@@ -73,7 +73,9 @@ package actor SavedViews: PersistentService {
     package func unloadStorage() async { await store.unload() }
 
     private func access(_ body: @escaping @Sendable (isolated SavedViews) async throws -> Void) async throws {
-        guard waitingCount < SavedViews.waitingMax else { throw HTTPProblem(503, "too many requests wait for the store; try again") }
+        guard waitingCount < SavedViews.waitingMax else {
+            throw HTTPProblem(503, "too many requests wait for the store; try again")
+        }
         waitingCount += 1
         let task = Task {
             defer { waitingCount -= 1 }

@@ -18,9 +18,10 @@ package enum ViewRoutes {
         """
 
     package static func routes(_ views: SavedViews, indent: Int) -> [Route] {
-        let path = "/view/{name}/json",
-            name = [Route.Parameter("name", "Name of the view, up to \(nameBytesMax) bytes.", example: "backups")]
-        let unavailable = "the store is not available", problems = [404: "view not found", 503: unavailable]
+        let path = "/view/{name}/json"
+        let name = [Route.Parameter("name", "Name of the view, up to \(nameBytesMax) bytes.", example: "backups")]
+        let unavailable = "the store is not available"
+        let problems = [404: "view not found", 503: unavailable]
         return [
             Route(
                 .get, "/views/json", needs: .read, group: group, summary: "List the saved views",
@@ -29,10 +30,13 @@ package enum ViewRoutes {
                 problems: [503: unavailable]
             ) { _ in
                 let all = try await views.all().ordered { $0.key < $1.key }.map(\.value)
-                return .json(indent: indent) { $0.value(.members(["durable": .bool(views.isDurable), "views": .array(all)])) }
+                return .json(indent: indent) {
+                    $0.value(.members(["durable": .bool(views.isDurable), "views": .array(all)]))
+                }
             },
             Route(
-                .get, path, needs: .read, group: group, summary: "Get a saved view", details: "Weir extension.", pathParameters: name,
+                .get, path, needs: .read, group: group, summary: "Get a saved view", details: "Weir extension.",
+                pathParameters: name,
                 answer: FabricRoutes.object, problems: problems
             ) { request in
                 guard let view = try await views.all()[request.parameter("name")] else {
@@ -42,8 +46,12 @@ package enum ViewRoutes {
             },
             Route(
                 .put, path, needs: .write, group: group, summary: "Save a view",
-                details: "Weir extension. The console opens it as `/html/PAGE.html?QUERY`.", pathParameters: name, requestSchema: schema,
-                answer: .nothing, problems: [400: "invalid view", 409: "there are \(SavedViews.countMax) views already", 503: unavailable]
+                details: "Weir extension. The console opens it as `/html/PAGE.html?QUERY`.", pathParameters: name,
+                requestSchema: schema,
+                answer: .nothing,
+                problems: [
+                    400: "invalid view", 409: "there are \(SavedViews.countMax) views already", 503: unavailable,
+                ]
             ) { request in
                 try await views.set(request.parameter("name"), to: try view(of: request))
                 return HTTPResponse(status: 204)
@@ -63,7 +71,8 @@ package enum ViewRoutes {
         let name = request.parameter("name")
         // Browsers remove dot segments from a URL, so they could not delete such a view.
         guard isText(name, bytesMax: nameBytesMax), name.contains(where: { $0 != "." && !$0.isWhitespace }) else {
-            throw HTTPProblem.badRequest("invalid view name: expected up to \(nameBytesMax) bytes of text without control characters")
+            throw HTTPProblem.badRequest(
+                "invalid view name: expected up to \(nameBytesMax) bytes of text without control characters")
         }
         guard let body = try request.json(bytesMax: 32 << 10).object else {
             throw HTTPProblem.badRequest("expected an object with page and query")
@@ -75,17 +84,20 @@ package enum ViewRoutes {
                 throw HTTPProblem.badRequest("unknown member '\(member.name)'; valid members: page, query, description")
             }
             guard case .string(let text) = member.value, isText(text, bytesMax: limit) else {
-                throw HTTPProblem.badRequest("\(member.name): expected a string of up to \(limit) bytes without control characters")
+                throw HTTPProblem.badRequest(
+                    "\(member.name): expected a string of up to \(limit) bytes without control characters")
             }
             texts[member.name] = text
         }
-        guard let page = texts["page"], !page.isEmpty, page.allSatisfy({ $0.isASCII && ($0.isLowercase || $0.isNumber || $0 == "-") })
+        guard let page = texts["page"], !page.isEmpty,
+            page.allSatisfy({ $0.isASCII && ($0.isLowercase || $0.isNumber || $0 == "-") })
         else {
             throw HTTPProblem.badRequest("page: expected the name of a console page without .html, such as flows")
         }
         return .members([
             "name": .string(name), "page": .string(page), "query": .string(texts["query"] ?? ""),
-            "description": texts["description"].map(JSONValue.string), "user": .string(request.caller.name.shortened(to: 256)),
+            "description": texts["description"].map(JSONValue.string),
+            "user": .string(request.caller.name.shortened(to: 256)),
             "time": .time(JobClock.machine.now()),
         ])
     }

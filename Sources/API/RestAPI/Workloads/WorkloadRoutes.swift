@@ -21,7 +21,9 @@ package struct WorkloadRoutes: Sendable {
         {"type":"object","properties":{"name":{"type":"string"},"addresses":{"type":"array","items":{"type":"string"}},\
         "hosts":{"type":"array","items":{"type":"string"}},"start":{"type":"integer"},"end":{"type":"integer"},"labels":{"type":"object"}}}
         """
-    private static let problems = [400: "invalid workload", 503: "the store is not available", 507: "the memory for workloads is full"]
+    private static let problems = [
+        400: "invalid workload", 503: "the store is not available", 507: "the memory for workloads is full",
+    ]
     private static let addressesMax = 1000, listedBytesMax = 32 << 20
 
     package init(_ context: APIContext, _ service: WorkloadService, hosts: HostResolver, pods: PodWatcher) {
@@ -36,7 +38,8 @@ package struct WorkloadRoutes: Sendable {
             var route = route
             route.handler = { [handler = route.handler] request in
                 do { return try await handler(request) } catch let error as WorkloadError {
-                    throw HTTPProblem(error.reason == .invalid ? 400 : error.reason == .notFound ? 404 : 507, error.description)
+                    throw HTTPProblem(
+                        error.reason == .invalid ? 400 : error.reason == .notFound ? 404 : 507, error.description)
                 } catch {
                     throw error as? HTTPProblem ?? HTTPProblem(503, "failed to load or store workloads: \(error)")
                 }
@@ -49,9 +52,11 @@ package struct WorkloadRoutes: Sendable {
 
     private var put: Route {
         Route(
-            .put, "/workload/{name}/json", needs: .write, group: Self.group, summary: "Assign addresses or hosts to a workload",
+            .put, "/workload/{name}/json", needs: .write, group: Self.group,
+            summary: "Assign addresses or hosts to a workload",
             details: """
-                Weir extension. `start` and `end` are epoch milliseconds, and `start` is now by default. The assignment replaces those \
+                Weir extension. `start` and `end` are epoch milliseconds, and `start` is now by default. The \
+                assignment replaces those \
                 of the same name that it overlaps. A body with only `end` ends the latest one.
                 """,
             pathParameters: [Self.name], requestSchema: Self.schema, answer: .nothing, problems: Self.problems
@@ -61,7 +66,11 @@ package struct WorkloadRoutes: Sendable {
     private var bulk: Route {
         Route(
             .post, "/workloads/json", needs: .write, group: Self.group, summary: "Assign many workloads",
-            details: "Weir extension. Each element has a `name`, and is applied like a PUT. If one is invalid, none is applied.",
+            details:
+                """
+                Weir extension. Each element has a `name`, and is applied like a PUT. If one is invalid, none is \
+                applied.
+                """,
             requestSchema: #"{"type":"array","items":\#(Self.schema)}"#, answer: .nothing, problems: Self.problems
         ) { request in
             guard case .array(let elements) = try request.json(bytesMax: DefinitionRoutes.listBytesMax) else {
@@ -77,11 +86,13 @@ package struct WorkloadRoutes: Sendable {
             let now = context.queries.now.nanoseconds
             for change in changes { try change.apply(to: &table, now: now) }
         }
-        if changes.contains(where: { (1_000_000_000..<10_000_000_000).contains(($0.start ?? 0) / Workload.millisecond) }) {
+        if changes.contains(where: { (1_000_000_000..<10_000_000_000).contains(($0.start ?? 0) / Workload.millisecond) }
+        ) {
             request.warnings.add("start is a time in 1970: the unit is milliseconds, not seconds")
         }
         if let start = changes.filter({ $0.hosts?.isEmpty == false }).compactMap(\.start).min() {
-            await hosts.catchUp(to: start, hasNewHosts: !changes.flatMap { $0.hosts ?? [] }.allSatisfy(before.isAssigned))
+            await hosts.catchUp(
+                to: start, hasNewHosts: !changes.flatMap { $0.hosts ?? [] }.allSatisfy(before.isAssigned))
         }
         try await service.commit(term)
         return HTTPResponse(status: 204)
@@ -91,13 +102,17 @@ package struct WorkloadRoutes: Sendable {
         Route(
             .delete, "/workload/{name}/json", needs: .write, group: Self.group, summary: "Delete a workload",
             details: "Weir extension. Its past traffic loses the name too. To end a workload, PUT its `end` instead.",
-            pathParameters: [Self.name], queryParameters: [Route.Parameter("start", "Delete only the assignment with this start.")],
+            pathParameters: [Self.name],
+            queryParameters: [Route.Parameter("start", "Delete only the assignment with this start.")],
             answer: .nothing, problems: [404: "workload not found", 503: "the store is not available"]
         ) { request in
             let start = try time("start", of: request)
             let term = try await service.update { table in
-                let found = table.timeline(ofName: request.parameter("name")).starting(in: start.map { $0..<$0 + 1 } ?? 0..<Int64.max)
-                guard !found.isEmpty else { throw WorkloadError(.notFound, "workload not found among those assigned through the API") }
+                let found = table.timeline(ofName: request.parameter("name")).starting(
+                    in: start.map { $0..<$0 + 1 } ?? 0..<Int64.max)
+                guard !found.isEmpty else {
+                    throw WorkloadError(.notFound, "workload not found among those assigned through the API")
+                }
                 for workload in found { table.remove(workload.id) }
             }
             try await service.commit(term)
@@ -109,15 +124,19 @@ package struct WorkloadRoutes: Sendable {
 
     private var get: Route {
         Route(
-            .get, "/workload/{name}/json", needs: .read, group: Self.group, summary: "Get the latest assignment of a workload",
+            .get, "/workload/{name}/json", needs: .read, group: Self.group,
+            summary: "Get the latest assignment of a workload",
             details: "Weir extension. `hostAddresses` has the addresses that have been learned for each of its hosts.",
             pathParameters: [Self.name], answer: .json(schema: Self.schema), problems: [404: "workload not found"]
         ) { request in
-            let table = try await service.table(), name = request.parameter("name")
-            guard let workload = table.timeline(ofName: name).latest() ?? table.listed(where: { $0.name == name }).first else {
+            let table = try await service.table()
+            let name = request.parameter("name")
+            guard let workload = table.timeline(ofName: name).latest() ?? table.listed(where: { $0.name == name }).first
+            else {
                 throw HTTPProblem.notFound("workload not found; see /workloads/json")
             }
-            var body = workload.json, learned = JSONObject()
+            var body = workload.json
+            var learned = JSONObject()
             for (host, addresses) in zip(workload.hosts, table.hostAddresses(of: workload)) {
                 learned.set(host, .array(addresses.map { .string($0.description) }))
             }
@@ -131,7 +150,8 @@ package struct WorkloadRoutes: Sendable {
             .get, "/workloads/json", needs: .read, group: Self.group, summary: "List and search workloads",
             details: "Weir extension. The matching assignments, the latest first, and their `total` number.",
             queryParameters: [
-                Route.Parameter("search", "An IP address, or a part of a name, a host or a label's value; case is ignored."),
+                Route.Parameter(
+                    "search", "An IP address, or a part of a name, a host or a label's value; case is ignored."),
                 Route.Parameter("name", "Only the assignments of this workload."),
                 Route.Parameter("from", "Only assignments that end after this time.", example: "-1h"),
                 Route.Parameter("to", "Only assignments that start before this time."),
@@ -142,11 +162,16 @@ package struct WorkloadRoutes: Sendable {
                     #"{"type":"object","properties":{"workloads":{"type":"array"},"total":{"type":"integer"},"status":{"type":"object"}}}"#
             ), problems: [400: "invalid parameter"]
         ) { request in
-            let limit = try request.count("limit", default: 100, max: 10_000), name = request.text("name")
-            let from = try time("from", of: request) ?? 0, to = try time("to", of: request) ?? .max
+            let limit = try request.count("limit", default: 100, max: 10_000)
+            let name = request.text("name")
+            let from = try time("from", of: request) ?? 0
+            let to = try time("to", of: request) ?? .max
             guard from < to else { throw HTTPProblem.badRequest("the interval is empty: from must be before to") }
-            let table = try await service.table(), matches = request.text("search").map(table.matcher)
-            let found = table.listed(isSorted: limit > 0) { $0.overlaps(from..<to) && name ?? $0.name == $0.name && matches?($0) ?? true }
+            let table = try await service.table()
+            let matches = request.text("search").map(table.matcher)
+            let found = table.listed(isSorted: limit > 0) {
+                $0.overlaps(from..<to) && name ?? $0.name == $0.name && matches?($0) ?? true
+            }
             let status = await status(table)
             return .json(indent: context.indent) { json in
                 json.object { json in
@@ -168,14 +193,17 @@ package struct WorkloadRoutes: Sendable {
 
     private func status(_ table: WorkloadTable) async -> JSONObject {
         let status = await service.status
-        var object = JSONObject(), watcher = JSONObject()
+        var object = JSONObject()
+        var watcher = JSONObject()
         object.set("assignments", .number(Double(table.count - table.adapterCount)))
         object.set("bytes", .number(Double(table.byteCount)))
         object.set("bytesMax", .number(Double(status.bytesMax)))
         object.set("evicted", .number(Double(status.evicted)))
         object.set("durable", .bool(status.isDurable))
         object.set("complete", .bool(status.isComplete))
-        if let time = await pods.lastContact { watcher.set("lastContact", .number(Double(time / Workload.millisecond))) }
+        if let time = await pods.lastContact {
+            watcher.set("lastContact", .number(Double(time / Workload.millisecond)))
+        }
         if let error = await pods.error { watcher.set("error", .string(error)) }
         if pods.isEnabled { object.set("kubernetes", .object(watcher)) }
         return object
@@ -186,20 +214,27 @@ package struct WorkloadRoutes: Sendable {
             .get, "/workloads/owners/json", needs: .read, group: Self.group, summary: "Look up the owners of addresses",
             details: "Weir extension. The workload that the key function `workload:` finds for each address, or null.",
             queryParameters: [
-                Route.Parameter("address", "Up to 1000 IP addresses, separated by `,`.", example: "10.0.0.1", isRequired: true),
+                Route.Parameter(
+                    "address", "Up to 1000 IP addresses, separated by `,`.", example: "10.0.0.1", isRequired: true),
                 Route.Parameter("time", "By default now.", example: "-1h"),
             ],
-            answer: .json(schema: #"{"type":"object","properties":{"time":{"type":"integer"},"owners":{"type":"object"}}}"#),
+            answer: .json(
+                schema: #"{"type":"object","properties":{"time":{"type":"integer"},"owners":{"type":"object"}}}"#),
             problems: [400: "invalid address or time"]
         ) { request in
             let texts = request.values("address").flatMap { $0.split(separator: ",").map(String.init) }
             guard (1...Self.addressesMax).contains(texts.count) else {
-                throw HTTPProblem.badRequest("address: expected 1 to \(Self.addressesMax) IP addresses, separated by commas")
+                throw HTTPProblem.badRequest(
+                    "address: expected 1 to \(Self.addressesMax) IP addresses, separated by commas")
             }
-            let table = try await service.table(), time = try time("time", of: request) ?? context.queries.now.nanoseconds
-            var owners = JSONObject(), body = JSONObject()
+            let table = try await service.table()
+            let time = try time("time", of: request) ?? context.queries.now.nanoseconds
+            var owners = JSONObject()
+            var body = JSONObject()
             for text in texts {
-                guard let address = IPAddress(text) else { throw HTTPProblem.badRequest("address=\(text): expected an IP address") }
+                guard let address = IPAddress(text) else {
+                    throw HTTPProblem.badRequest("address=\(text): expected an IP address")
+                }
                 var owner = table.owner(of: address, at: time)?.summaryJSON
                 if let host = table.host(of: address, at: time) { owner?.set("host", .string(host)) }
                 owners.set(text, owner.map(JSONValue.object) ?? .null)
@@ -211,6 +246,8 @@ package struct WorkloadRoutes: Sendable {
     }
 
     private func time(_ name: String, of request: RouteRequest) throws -> Int64? {
-        try request.time(name, now: context.queries.now.nanoseconds / Workload.millisecond).map { $0 * Workload.millisecond }
+        try request.time(name, now: context.queries.now.nanoseconds / Workload.millisecond).map {
+            $0 * Workload.millisecond
+        }
     }
 }

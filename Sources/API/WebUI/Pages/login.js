@@ -5,13 +5,15 @@ const base = new URL('..', location.href);
 const form = /** @type {HTMLFormElement} */ (document.getElementById('login'));
 
 /**
- * Where to go after logging in. Only pages of this server qualify, so that a crafted link cannot lead to another site or call the API.
+ * Where to go after logging in. Only pages of this server qualify, so that a crafted link cannot lead to another site
+ * or call the API.
  * @returns {string}
  */
 function destination() {
   try {
     const next = new URL(new URLSearchParams(location.search).get('next') ?? '', base);
-    const isPage = next.href.startsWith(base.href) && /^(html\/|api\/|app\/[^/]+\/(html\/|$))/.test(next.href.slice(base.href.length));
+    const isPage = next.href.startsWith(base.href) &&
+      /^(html\/|api\/|app\/[^/]+\/(html\/|$))/.test(next.href.slice(base.href.length));
     if (isPage) return next.href;
   } catch {
     // Not a URL.
@@ -19,14 +21,16 @@ function destination() {
   return base.href;
 }
 
-form.addEventListener('submit', async event => {
+form.addEventListener('submit', async (event) => {
   event.preventDefault();
-  const {username, password} = /** @type {Record<string, HTMLInputElement>} */ (/** @type {unknown} */ (form.elements));
+  const { username, password } =
+    /** @type {Record<string, HTMLInputElement>} */ (/** @type {unknown} */ (form.elements));
   let message;
   try {
     const response = await fetch(new URL('login', base), {
-      method: 'POST', headers: {'content-type': 'application/json', 'x-requested-with': 'weir'},
-      body: JSON.stringify({user: username.value, password: password.value}),
+      method: 'POST',
+      headers: { 'content-type': 'application/json', 'x-requested-with': 'weir' },
+      body: JSON.stringify({ user: username.value, password: password.value }),
     });
     if (response.ok) return location.replace(destination());
     message = (await response.json()).error.message;

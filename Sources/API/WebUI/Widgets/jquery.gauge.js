@@ -10,7 +10,7 @@
   const arc = 'M16.7 83A50 50 0 1 1 103.3 83';
 
   $.widget('inmon.gauge', {
-    options: {label: '', suffix: '', threshold: null, maxValue: 100, logScale: false, value: null},
+    options: { label: '', suffix: '', threshold: null, maxValue: 100, logScale: false, value: null },
 
     _create() {
       this.element.addClass('gauge').html(`
@@ -23,7 +23,9 @@
       this._draw();
     },
 
-    _destroy() { this.element.removeClass('gauge warn').empty(); },
+    _destroy() {
+      this.element.removeClass('gauge warn').empty();
+    },
 
     _setOptions(options) {
       this._super(options);
@@ -31,27 +33,34 @@
     },
 
     /** Takes a new value, and a new end or threshold with it. */
-    update(values) { this._setOptions(values); },
+    update(values) {
+      this._setOptions(values);
+    },
 
     /** The share of the arc that a value fills. */
     _share(value) {
-      const {maxValue, logScale} = this.options;
-      const scaled = value => logScale ? Math.log1p(Math.max(0, value)) : value;
+      const { maxValue, logScale } = this.options;
+      const scaled = (value) => logScale ? Math.log1p(Math.max(0, value)) : value;
       return Math.min(1, Math.max(0, scaled(value) / scaled(maxValue) || 0));
     },
 
     _draw() {
-      const {label, suffix} = this.options;
+      const { label, suffix } = this.options;
       // Scripts pass on properties, which are always strings.
-      const [value, threshold, maxValue] = ['value', 'threshold', 'maxValue'].map(name => parseFloat(this.options[name]));
+      const [value, threshold, maxValue] = ['value', 'threshold', 'maxValue'].map((name) =>
+        parseFloat(this.options[name])
+      );
       const hasLimit = threshold <= maxValue;
       this.element.toggleClass('warn', value >= threshold);
       this.element.find('.title').text(label);
-      this.element.find('path.value').css({strokeDashoffset: 100 - 100 * this._share(value), opacity: this._share(value) > 0 ? 1 : 0});
+      this.element.find('path.value').css({
+        strokeDashoffset: 100 - 100 * this._share(value),
+        opacity: this._share(value) > 0 ? 1 : 0,
+      });
       this.element.find('.limit').css('display', hasLimit ? '' : 'none')
         .attr('transform', `rotate(${240 * this._share(threshold) - 120} 60 58)`);
-      modules.then(([{scaled}, {tickText}]) => {
-        const [number, end] = [value, maxValue].map(value => tickText(value, scaled));
+      modules.then(([{ scaled }, { tickText }]) => {
+        const [number, end] = [value, maxValue].map((value) => tickText(value, scaled));
         const texts = this.element.find('text');
         [number, suffix, '0', end].forEach((text, index) => texts.eq(index).text(text));
         this.element.find('svg').attr('aria-label', `${label}: ${number} ${suffix} of ${end}`);

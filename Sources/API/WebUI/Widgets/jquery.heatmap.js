@@ -1,5 +1,5 @@
-// The jQuery UI widget `heatmap`: points in a square of 0 to 1, from the left and from below, each with a weight of 0 to 1. Where they
-// are near each other their weights add up.
+// The jQuery UI widget `heatmap`: points in a square of 0 to 1, from the left and from below, each with a weight of 0
+// to 1. Where they are near each other their weights add up.
 //
 //     $(element).heatmap({radius: 0.03, axisInset: 20});
 //     $(element).heatmap('draw', [{x: 0.2, y: 0.7, z: 0.5}]);
@@ -38,13 +38,19 @@
       const canvas = this.element.children('canvas')[0];
       const width = canvas.clientWidth, height = canvas.clientHeight;
       if (!width || !height) return;
-      const {radius, axisInset} = this.options;
+      const { radius, axisInset } = this.options;
       const inset = axisInset < 1 ? axisInset * width : axisInset, size = Math.max(2, radius * width);
-      this.element.children('.axes').css({display: inset > 0 ? '' : 'none', left: inset, bottom: inset, top: 0, right: 0});
+      this.element.children('.axes').css({
+        display: inset > 0 ? '' : 'none',
+        left: inset,
+        bottom: inset,
+        top: 0,
+        right: 0,
+      });
       [canvas.width, canvas.height] = [width, height];
-      const context = canvas.getContext('2d', {willReadFrequently: true});
+      const context = canvas.getContext('2d', { willReadFrequently: true });
       const spot = glow(size);
-      for (const {x, y, z} of this._points) {
+      for (const { x, y, z } of this._points) {
         context.globalAlpha = Math.min(1, Math.max(0, z));
         context.drawImage(spot, inset + x * (width - inset) - size, (1 - y) * (height - inset) - size);
       }
@@ -58,7 +64,9 @@
     canvas.width = canvas.height = Math.ceil(2 * radius);
     const context = canvas.getContext('2d');
     const gradient = context.createRadialGradient(radius, radius, 0, radius, radius, radius);
-    for (const [place, alpha] of [[0, 1], [0.35, 0.62], [0.7, 0.16], [1, 0]]) gradient.addColorStop(place, `rgba(0, 0, 0, ${alpha})`);
+    for (const [place, alpha] of [[0, 1], [0.35, 0.62], [0.7, 0.16], [1, 0]]) {
+      gradient.addColorStop(place, `rgba(0, 0, 0, ${alpha})`);
+    }
     context.fillStyle = gradient;
     context.fillRect(0, 0, canvas.width, canvas.height);
     return canvas;
@@ -66,7 +74,7 @@
 
   /** Turns how opaque a place is into its colour. */
   function colour(context, width, height) {
-    const image = context.getImageData(0, 0, width, height), {data} = image;
+    const image = context.getImageData(0, 0, width, height), { data } = image;
     for (let index = 0; index < data.length; index += 4) {
       const weight = data[index + 3];
       if (weight === 0) continue;
@@ -80,7 +88,7 @@
   let colours = null;
   function palette() {
     if (colours) return colours;
-    const context = Object.assign(document.createElement('canvas'), {width: 256, height: 1}).getContext('2d');
+    const context = Object.assign(document.createElement('canvas'), { width: 256, height: 1 }).getContext('2d');
     const gradient = context.createLinearGradient(0, 0, 256, 0);
     scale.forEach((color, index) => gradient.addColorStop(index / (scale.length - 1), color));
     context.fillStyle = gradient;

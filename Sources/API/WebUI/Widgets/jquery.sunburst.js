@@ -14,19 +14,27 @@
   const turnMin = 0.002;
 
   $.widget('inmon.sunburst', {
-    options: {clickable: false},
+    options: { clickable: false },
 
-    _create() { this.element.addClass('sunburst').toggleClass('clickable', this.options.clickable); },
-    _destroy() { this.element.removeClass('sunburst clickable').empty(); },
+    _create() {
+      this.element.addClass('sunburst').toggleClass('clickable', this.options.clickable);
+    },
+    _destroy() {
+      this.element.removeClass('sunburst clickable').empty();
+    },
 
     draw(node) {
       this._node = node;
-      formatModule.then(({scaled, percent}) => {
+      formatModule.then(({ scaled, percent }) => {
         if (this._node !== node) return;
         this.element.empty();
         const total = valueOf(node ?? {});
         if (!total) return;
-        const drawing = svg('svg', {viewBox: `${-outer - 2} ${-outer - 2} ${2 * outer + 4} ${2 * outer + 4}`, role: 'img', 'aria-label': `${node.label ?? 'Total'}: ${scaled(total)}`});
+        const drawing = svg('svg', {
+          viewBox: `${-outer - 2} ${-outer - 2} ${2 * outer + 4} ${2 * outer + 4}`,
+          role: 'img',
+          'aria-label': `${node.label ?? 'Total'}: ${scaled(total)}`,
+        });
         const rings = levels(node), width = (outer - inner) / rings;
         const texts = [];
         const add = (parent, from, depth, path, color) => {
@@ -35,27 +43,47 @@
           siblings.forEach(([name, child], index) => {
             const turns = valueOf(child) / total;
             if (turns < turnMin) return;
-            const part = {start, end: Math.min(1, start + turns), low: inner + depth * width, high: inner + (depth + 1) * width};
+            const part = {
+              start,
+              end: Math.min(1, start + turns),
+              low: inner + depth * width,
+              high: inner + (depth + 1) * width,
+            };
             // Colours tell the first children apart that have siblings.
             const names = [...path, name], own = color ?? (siblings.length > 1 ? colors[index % colors.length] : null);
-            drawing.append(this._part(part, child, own ?? trunk, depth, `${names.join(' › ')}\n${scaled(valueOf(child))}, ${percent(100 * turns)}`));
+            drawing.append(
+              this._part(
+                part,
+                child,
+                own ?? trunk,
+                depth,
+                `${names.join(' › ')}\n${scaled(valueOf(child))}, ${percent(100 * turns)}`,
+              ),
+            );
             texts.push(...labelOf(part, name));
             add(child, start, depth + 1, names, own);
             start += turns;
           });
         };
         add(node, 0, 0, [], null);
-        drawing.append(...texts, svg('text', {class: 'total', y: node.label ? -7 : 0}, scaled(total)), svg('text', {class: 'label', y: 13}, shortened(node.label ?? '', 2 * inner - 12)));
+        drawing.append(
+          ...texts,
+          svg('text', { class: 'total', y: node.label ? -7 : 0 }, scaled(total)),
+          svg('text', { class: 'label', y: 13 }, shortened(node.label ?? '', 2 * inner - 12)),
+        );
         this.element.append(drawing);
       });
     },
 
-    _part({start, end, low, high}, {id, filter}, fill, depth, title) {
-      const element = svg('path', {d: sector(start, end, low, high), fill: `color-mix(in oklab, ${fill}, white ${Math.min(45, 11 * depth)}%)`});
+    _part({ start, end, low, high }, { id, filter }, fill, depth, title) {
+      const element = svg('path', {
+        d: sector(start, end, low, high),
+        fill: `color-mix(in oklab, ${fill}, white ${Math.min(45, 11 * depth)}%)`,
+      });
       element.append(svg('title', {}, title));
       if (this.options.clickable) {
-        $(element).attr({tabindex: 0, role: 'button'}).on('click keydown', event => {
-          if (event.type === 'click' || event.key === 'Enter') this._trigger('click', event, {id, filter});
+        $(element).attr({ tabindex: 0, role: 'button' }).on('click keydown', (event) => {
+          if (event.type === 'click' || event.key === 'Enter') this._trigger('click', event, { id, filter });
         });
       }
       return element;
@@ -68,7 +96,9 @@
   }
 
   /** How many rings a node's descendants take. */
-  function levels(node) { return Math.max(0, ...Object.values(node.children ?? {}).map(child => 1 + levels(child))); }
+  function levels(node) {
+    return Math.max(0, ...Object.values(node.children ?? {}).map((child) => 1 + levels(child)));
+  }
 
   function svg(tag, attributes, text) {
     const element = document.createElementNS('http://www.w3.org/2000/svg', tag);
@@ -78,16 +108,20 @@
   }
 
   /** A point at an angle in turns, clockwise from the top. */
-  const point = (turn, radius) => [radius * Math.sin(2 * Math.PI * turn), -radius * Math.cos(2 * Math.PI * turn)].map(x => x.toFixed(2)).join(' ');
+  const point = (turn, radius) =>
+    [radius * Math.sin(2 * Math.PI * turn), -radius * Math.cos(2 * Math.PI * turn)].map((x) => x.toFixed(2)).join(' ');
 
   function sector(start, end, low, high) {
     if (end - start > 0.999) return circle(high) + circle(low);
     const isLarge = end - start > 0.5 ? 1 : 0;
-    return `M${point(start, high)}A${high} ${high} 0 ${isLarge} 1 ${point(end, high)}L${point(end, low)}A${low} ${low} 0 ${isLarge} 0 ${point(start, low)}Z`;
+    return `M${point(start, high)}A${high} ${high} 0 ${isLarge} 1 ${point(end, high)}L${
+      point(end, low)
+    }A${low} ${low} 0 ${isLarge} 0 ${point(start, low)}Z`;
   }
 
   /** An arc cannot lead to the point where it starts: a circle is two. */
-  const circle = radius => `M0 ${-radius}A${radius} ${radius} 0 1 1 0 ${radius}A${radius} ${radius} 0 1 1 0 ${-radius}Z`;
+  const circle = (radius) =>
+    `M0 ${-radius}A${radius} ${radius} 0 1 1 0 ${radius}A${radius} ${radius} 0 1 1 0 ${-radius}Z`;
 
   const characterWidth = 6;
   function shortened(text, width) {
@@ -96,7 +130,7 @@
   }
 
   /** The name, across the radius or along it, wherever is more room for it. */
-  function labelOf({start, end, low, high}, name) {
+  function labelOf({ start, end, low, high }, name) {
     const turn = end - start > 0.98 ? 0 : (start + end) / 2, radius = (low + high) / 2;
     const length = 2 * Math.PI * radius * (end - start), lineHeight = 13;
     const across = Math.min(length - 6, 2 * Math.sqrt(Math.max(0, high ** 2 - (radius + lineHeight / 2) ** 2)));
@@ -104,6 +138,6 @@
     const text = shortened(name, Math.max(across, along));
     const isTurned = across >= along ? turn > 0.25 && turn < 0.75 : turn > 0.5;
     const angle = 360 * turn - (across >= along ? 0 : 90) + (isTurned ? 180 : 0);
-    return text ? [svg('text', {transform: `translate(${point(turn, radius)}) rotate(${angle})`}, text)] : [];
+    return text ? [svg('text', { transform: `translate(${point(turn, radius)}) rotate(${angle})` }, text)] : [];
   }
 })(jQuery);

@@ -3,9 +3,9 @@
 //     single value    the document itself; the only format of the 0.1 releases
 //     manifest        {"newerStoreFormat":2,"parts":[{"text":"…"},{"chunk":"KEY-BASE-HASH"},…]}
 //
-// The document is the concatenation of a manifest's parts. A chunk is an immutable value: a compressed part, named after its hash and
-// after the *base*, the revision of the document that its writer was about to replace. The 0.1 releases reject a manifest because of
-// its first member, and then neither lead nor overwrite it.
+// The document is the concatenation of a manifest's parts. A chunk is an immutable value: a compressed part, named
+// after its hash and after the *base*, the revision of the document that its writer was about to replace. The 0.1
+// releases reject a manifest because of its first member, and then neither lead nor overwrite it.
 
 private import COpenSSL
 internal import JSON
@@ -60,7 +60,8 @@ enum DocumentFormat {
         guard text.starts(with: "{\"\(marker)\"".utf8) else { return nil }
         let manifest = try AnswerReader(text, source: "the value \(key)", sizeMax: text.count)
         guard try manifest.number(marker) == version else {
-            throw StoreFault(.rejected, "the value \(key) was written by a newer release of Weir; upgrade this coordinator")
+            throw StoreFault(
+                .rejected, "the value \(key) was written by a newer release of Weir; upgrade this coordinator")
         }
         var entries: [Entry] = []
         for part in try manifest.objects("parts") {
@@ -83,7 +84,8 @@ enum DocumentFormat {
     /// nil if the key is not that of a chunk of this document.
     static func hash(inChunkKey chunkKey: String, of key: String) -> String? {
         let fields = chunkKey.dropFirst(key.count + 1).split(separator: "-", omittingEmptySubsequences: false)
-        guard chunkKey.hasPrefix(key + "-"), fields.map(\.count) == [baseDigits, hashDigits], fields.joined().allSatisfy(\.isHexDigit)
+        guard chunkKey.hasPrefix(key + "-"), fields.map(\.count) == [baseDigits, hashDigits],
+            fields.joined().allSatisfy(\.isHexDigit)
         else { return nil }
         return String(fields[1])
     }

@@ -11,7 +11,8 @@ package struct StoredDocument: Sendable {
 }
 
 package actor DocumentReader {
-    /// A read starts again when the document was replaced meanwhile. It retains its chunks, so every attempt has less to fetch.
+    /// A read starts again when the document was replaced meanwhile. It retains its chunks, so every attempt has less
+    /// to fetch.
     private static let attemptsMax = 10
 
     private let key: String
@@ -38,21 +39,25 @@ package actor DocumentReader {
                 if value == current { throw error }
             }
         }
-        throw StoreFault(.timeout, "the value \(key) changed during each of \(DocumentReader.attemptsMax) attempts to read it")
+        throw StoreFault(
+            .timeout, "the value \(key) changed during each of \(DocumentReader.attemptsMax) attempts to read it")
     }
 
     private func assemble(_ value: StoredValue) async throws(StoreFault) -> StoredDocument {
         var text = value.bytes
         // An operator may have stored uncompressed text.
         if text.starts(with: Compression.signature) {
-            text = try Compression.decompress(text, name: "the value \(key)", bytesMax: DocumentFormat.singleValueBytesMax)
+            text = try Compression.decompress(
+                text, name: "the value \(key)", bytesMax: DocumentFormat.singleValueBytesMax)
         }
         guard let entries = try DocumentFormat.entries(ofManifest: text, key: key) else {
             cache = [:]
             return StoredDocument(text: text, isSingleValue: true, value: value, chunks: [:])
         }
         let hashes = Set(
-            entries.compactMap { if case .chunk(let name) = $0 { DocumentFormat.hash(inChunkKey: name, of: key) } else { nil } })
+            entries.compactMap {
+                if case .chunk(let name) = $0 { DocumentFormat.hash(inChunkKey: name, of: key) } else { nil }
+            })
         cache = cache.filter { hashes.contains($0.key) }
         text = []
         var chunks: [String: Chunk] = [:]
@@ -65,7 +70,8 @@ package actor DocumentReader {
                 text += part
             }
             guard text.count <= DocumentFormat.documentBytesMax else {
-                throw StoreFault(.damaged, "the value \(key) describes more than \(DocumentFormat.documentBytesMax) bytes")
+                throw StoreFault(
+                    .damaged, "the value \(key) describes more than \(DocumentFormat.documentBytesMax) bytes")
             }
         }
         return StoredDocument(text: text, isSingleValue: false, value: value, chunks: chunks)
@@ -79,7 +85,9 @@ package actor DocumentReader {
         if compressed == nil { compressed = try await store.read(name)?.bytes }
         guard let compressed else { throw StoreFault(.damaged, "the chunk \(name) is missing") }
         let part = try Compression.decompress(compressed, name: "the chunk \(name)", bytesMax: DocumentPart.bytesMax)
-        guard DocumentFormat.hash(part) == hash else { throw StoreFault(.damaged, "the chunk \(name) does not match its hash") }
+        guard DocumentFormat.hash(part) == hash else {
+            throw StoreFault(.damaged, "the chunk \(name) does not match its hash")
+        }
         cache[hash] = compressed
         return (hash, compressed, part)
     }

@@ -1,10 +1,10 @@
-// The leader's side of a document. A write stores the new chunks first and then replaces the manifest by compare-and-swap, so a
-// writer that dies at any point leaves the previous document and, at most, unreferenced chunks.
+// The leader's side of a document. A write stores the new chunks first and then replaces the manifest by
+// compare-and-swap, so a writer that dies at any point leaves the previous document and, at most, unreferenced chunks.
 //
-// Garbage collection needs no lock and no grace period. A manifest refers only to chunks of the manifest that it replaces, and to
-// chunks whose key names that manifest's revision as their base. So a chunk that the current manifest does not refer to, and whose base
-// is an earlier revision, can never be referred to again: not by a write in flight, and not by another leader. Deleting it is safe
-// however late the request arrives.
+// Garbage collection needs no lock and no grace period. A manifest refers only to chunks of the manifest that it
+// replaces, and to chunks whose key names that manifest's revision as their base. So a chunk that the current manifest
+// does not refer to, and whose base is an earlier revision, can never be referred to again: not by a write in flight,
+// and not by another leader. Deleting it is safe however late the request arrives.
 
 package actor DocumentWriter {
     /// The revision that the next write replaces, and its chunks by hash.
@@ -22,8 +22,8 @@ package actor DocumentWriter {
     private let key: String
     private let store: any ClusterStore
     private var base: Base
-    /// Values that the store may have without another writer: the last confirmed one, and those sent since without a response. By
-    /// their hash, each with its chunks.
+    /// Values that the store may have without another writer: the last confirmed one, and those sent since without a
+    /// response. By their hash, each with its chunks.
     private var known: [String: [String: Chunk]] = [:]
     private let conflicts: AsyncStream<Never>
     private let conflict: AsyncStream<Never>.Continuation
@@ -37,16 +37,19 @@ package actor DocumentWriter {
         (conflicts, conflict) = AsyncStream.makeStream()
     }
 
-    /// Returns when the store has the document. Throws `.conflict` when another process has written. Calls must not overlap.
+    /// Returns when the store has the document. Throws `.conflict` when another process has written. Calls must not
+    /// overlap.
     /// - Parameters:
     ///   - prefersSingleValue: uses the format of the 0.1 releases if the document fits into one value.
     ///   - admit: called with the number of bytes before they are written; throws to reject the write.
     /// - Returns: whether the document was stored as a single value.
     @discardableResult package func write(
-        _ parts: [DocumentPart], prefersSingleValue: Bool = false, admit: @Sendable (Int) async throws(StoreFault) -> Void = { _ in }
+        _ parts: [DocumentPart], prefersSingleValue: Bool = false,
+        admit: @Sendable (Int) async throws(StoreFault) -> Void = { _ in }
     ) async throws(StoreFault) -> Bool {
         let size = parts.reduce(0) { $0 + $1.bytes.count }
-        guard size <= DocumentFormat.documentBytesMax, parts.allSatisfy({ $0.bytes.count <= DocumentPart.bytesMax }) else {
+        guard size <= DocumentFormat.documentBytesMax, parts.allSatisfy({ $0.bytes.count <= DocumentPart.bytesMax })
+        else {
             throw StoreFault(.tooLarge, "\(key) is \(size) bytes; the limit is \(DocumentFormat.documentBytesMax)")
         }
         if size <= (prefersSingleValue ? DocumentFormat.singleValueBytesMax : DocumentWriter.smallDocumentBytes) {
@@ -63,19 +66,21 @@ package actor DocumentWriter {
         return false
     }
 
-    /// Returns when a write has shown that another process has written, or when the task is cancelled. This process must then
-    /// stop writing and read the document again.
+    /// Returns when a write has shown that another process has written, or when the task is cancelled. This process
+    /// must then stop writing and read the document again.
     package func waitForConflict() async { for await _ in conflicts {} }
 
-    /// Deletes the chunks that no manifest will refer to again, and restores those that somebody has deleted by mistake. May overlap
-    /// with writes.
+    /// Deletes the chunks that no manifest will refer to again, and restores those that somebody has deleted by
+    /// mistake. May overlap with writes.
     /// - Returns: the number of restored chunks; nil if the document changed meanwhile and nothing was done.
     @discardableResult package func collectGarbage() async throws(StoreFault) -> Int? {
         // In this order: the base of every listed chunk is then the revision that is read, or an earlier one.
-        let listed = Set(try await store.keys(withPrefix: key + "-").filter { DocumentFormat.hash(inChunkKey: $0, of: key) != nil })
+        let listed = Set(
+            try await store.keys(withPrefix: key + "-").filter { DocumentFormat.hash(inChunkKey: $0, of: key) != nil })
         guard let revision = try await store.read(key)?.revision else { return listed.isEmpty ? 0 : nil }
         guard revision == base.revision else { return nil }
-        let chunks = base.chunks.values, inProgress = DocumentFormat.chunkPrefix(of: key, base: revision)
+        let chunks = base.chunks.values
+        let inProgress = DocumentFormat.chunkPrefix(of: key, base: revision)
         var restored = 0
         for chunk in chunks where !listed.contains(chunk.key) {
             if try await create(chunk) { restored += 1 }
@@ -91,9 +96,13 @@ package actor DocumentWriter {
         of parts: [DocumentPart], admit: @Sendable (Int) async throws(StoreFault) -> Void
     ) async throws(StoreFault) -> (value: [UInt8], chunks: [String: Chunk]) {
         let prefix = DocumentFormat.chunkPrefix(of: key, base: base.revision)
-        var entries: [DocumentFormat.Entry] = [], chunks: [String: Chunk] = [:], new: [Chunk] = []
+        var entries: [DocumentFormat.Entry] = []
+        var chunks: [String: Chunk] = [:]
+        var new: [Chunk] = []
         for part in parts {
-            if part.bytes.count <= DocumentWriter.smallPartBytes, let text = String(validating: part.bytes, as: UTF8.self) {
+            if part.bytes.count <= DocumentWriter.smallPartBytes,
+                let text = String(validating: part.bytes, as: UTF8.self)
+            {
                 entries.append(.text(text))
                 continue
             }
@@ -125,7 +134,8 @@ package actor DocumentWriter {
         }
     }
 
-    /// - Parameter prepare: called again whenever the base has changed, because a manifest is valid only for its own base.
+    /// - Parameter prepare: called again whenever the base has changed, because a manifest is valid only for its own
+    ///   base.
     private func replace(
         _ prepare: () async throws(StoreFault) -> (value: [UInt8], chunks: [String: Chunk])
     ) async throws(StoreFault) {
@@ -141,18 +151,25 @@ package actor DocumentWriter {
                 }
                 // Even a write that reports a definite error may have been repeated after one that took effect.
                 known[hash] = chunks
-                guard error.isWorthAnotherTry, let stored = try? await store.read(key), stored.bytes == value else { throw error }
+                guard error.isWorthAnotherTry, let stored = try? await store.read(key), stored.bytes == value else {
+                    throw error
+                }
                 base = Base(revision: stored.revision, chunks: chunks)
             }
             known = [hash: chunks]
             return
         }
-        throw StoreFault(.unreachable, "the revision of \(key) changed during each of \(DocumentWriter.attemptsMax) attempts to write it")
+        throw StoreFault(
+            .unreachable,
+            "the revision of \(key) changed during each of \(DocumentWriter.attemptsMax) attempts to write it")
     }
 
     /// Continues from the store's value if the store has lost the document, or has one that this process wrote.
     private func rebase() async throws(StoreFault) {
-        guard let stored = try await store.read(key) else { return base = Base(revision: nil, chunks: [:]) }
+        guard let stored = try await store.read(key) else {
+            base = Base(revision: nil, chunks: [:])
+            return
+        }
         guard let chunks = known[DocumentFormat.hash(stored.bytes)] else {
             conflict.finish()
             throw .conflict(key)

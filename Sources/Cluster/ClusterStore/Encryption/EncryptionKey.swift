@@ -1,4 +1,5 @@
-// Authenticated encryption of short texts: AES-256-GCM with a random nonce. A ciphertext is the Base64 of nonce, data and tag.
+// Authenticated encryption of short texts: AES-256-GCM with a random nonce. A ciphertext is the Base64 of nonce, data
+// and tag.
 
 private import COpenSSL
 
@@ -11,8 +12,11 @@ package struct EncryptionKey: Hashable, Sendable {
 
     let material: [UInt8]
 
-    /// Printable, so that operators can copy it. `SystemRandomNumberGenerator` reads the kernel's cryptographic generator.
-    static func random() -> EncryptionKey { EncryptionKey(material: Array(Base64.text(randomBytes(materialBytesMin)).utf8)) }
+    /// Printable, so that operators can copy it. `SystemRandomNumberGenerator` reads the kernel's cryptographic
+    /// generator.
+    static func random() -> EncryptionKey {
+        EncryptionKey(material: Array(Base64.text(randomBytes(materialBytesMin)).utf8))
+    }
 
     /// Exactly 32 bytes, from material of any length.
     private var cipherKey: [UInt8] {
@@ -48,13 +52,18 @@ package struct EncryptionKey: Hashable, Sendable {
     }
 
     /// Decrypts if there is a tag to verify. Otherwise encrypts, and appends the tag.
-    private func cipher(_ input: [UInt8], nonce: [UInt8], context: String, verifying expectedTag: [UInt8]?) -> [UInt8]? {
+    private func cipher(_ input: [UInt8], nonce: [UInt8], context: String, verifying expectedTag: [UInt8]?) -> [UInt8]?
+    {
         guard let state = EVP_CIPHER_CTX_new() else { return nil }
         defer { EVP_CIPHER_CTX_free(state) }
-        let isEncrypting = expectedTag == nil, associated = Array(context.utf8), tagBytes = Int32(EncryptionKey.tagBytes)
-        var output = input, tag = expectedTag ?? [UInt8](repeating: 0, count: EncryptionKey.tagBytes)
+        let isEncrypting = expectedTag == nil
+        let associated = Array(context.utf8)
+        let tagBytes = Int32(EncryptionKey.tagBytes)
+        var output = input
+        var tag = expectedTag ?? [UInt8](repeating: 0, count: EncryptionKey.tagBytes)
         // GCM is a stream cipher, so the final step has no output.
-        var final: UInt8 = 0, count: Int32 = 0
+        var final: UInt8 = 0
+        var count: Int32 = 0
         guard EVP_CipherInit_ex(state, EVP_aes_256_gcm(), nil, cipherKey, nonce, isEncrypting ? 1 : 0) == 1,
             EVP_CipherUpdate(state, nil, &count, associated, Int32(associated.count)) == 1,
             EVP_CipherUpdate(state, &output, &count, input, Int32(input.count)) == 1,

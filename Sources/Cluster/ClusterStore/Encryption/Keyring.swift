@@ -1,5 +1,6 @@
-// The key that protects secrets in ConfigMaps, which the `view` role can read. It is in one Secret with a fixed name, so that RBAC can
-// grant exactly that one. `create` cannot be limited to a name: the manifests create the Secret empty, and the first coordinator fills it.
+// The key that protects secrets in ConfigMaps, which the `view` role can read. It is in one Secret with a fixed name,
+// so that RBAC can grant exactly that one. `create` cannot be limited to a name: the manifests create the Secret empty,
+// and the first coordinator fills it.
 
 internal import Clocks
 internal import JSON
@@ -14,7 +15,8 @@ package actor Keyring {
     }
 
     package static let refreshInterval = Duration.seconds(10)
-    /// A key remains in use for this long without its Secret, which may be being replaced. A starting API server can also deny requests.
+    /// A key remains in use for this long without its Secret, which may be being replaced. A starting API server can
+    /// also deny requests.
     private static let gracePeriod = Duration.seconds(30)
     private static let knownKeysMax = 8
     private static let member = "key"
@@ -24,7 +26,8 @@ package actor Keyring {
     private let time: JobClock
     /// nil until the API server has responded.
     package private(set) var state: State?
-    /// The keys that the Secret has had, newest first. The store uses an older one until the leader has noticed the change.
+    /// The keys that the Secret has had, newest first. The store uses an older one until the leader has noticed the
+    /// change.
     package private(set) var knownKeys: [EncryptionKey] = []
     private var refreshedAt = Duration.zero
     private var missingSince: Duration?
@@ -51,7 +54,11 @@ package actor Keyring {
         } catch {
             let isDefinite = [.notPermitted, .rejected].contains(error.reason)
             if isDefinite { missingSince = missingSince ?? time.elapsed() }
-            if let state, !isDefinite || state.key != nil && time.elapsed() - (missingSince ?? .zero) < Keyring.gracePeriod { return state }
+            if let state,
+                !isDefinite || state.key != nil && time.elapsed() - (missingSince ?? .zero) < Keyring.gracePeriod
+            {
+                return state
+            }
             guard isDefinite else { throw error }
             let unavailable = State.unavailable(reason: error.message)
             state = unavailable
@@ -65,7 +72,9 @@ package actor Keyring {
     }
 
     private func key(in secret: KubernetesObject) throws(StoreFault) -> EncryptionKey? {
-        guard let material = try secret.reader.object("data")?.bytes(Keyring.member), !material.isEmpty else { return nil }
+        guard let material = try secret.reader.object("data")?.bytes(Keyring.member), !material.isEmpty else {
+            return nil
+        }
         guard material.count >= EncryptionKey.materialBytesMin else {
             throw StoreFault(.rejected, "its \(Keyring.member) is shorter than \(EncryptionKey.materialBytesMin) bytes")
         }
@@ -75,7 +84,8 @@ package actor Keyring {
     /// Retains the rest of the Secret, because deployment tools recognize their objects by labels and annotations.
     private func generateKey(in secret: KubernetesObject) async throws(StoreFault) -> EncryptionKey {
         let new = EncryptionKey.random()
-        var changed = secret.reader.object, data = changed["data"]?.object ?? JSONObject()
+        var changed = secret.reader.object
+        var data = changed["data"]?.object ?? JSONObject()
         data.set(Keyring.member, .string(Base64.text(new.material)))
         changed.set("data", .object(data))
         do throws(StoreFault) {

@@ -1,4 +1,5 @@
-// A collector that receives the agents' datagrams unchanged: `{"address":"10.0.0.9","port":6343,"agents":["10.0.7.1"]}`.
+// A collector that receives the agents' datagrams unchanged:
+// `{"address":"10.0.0.9","port":6343,"agents":["10.0.7.1"]}`.
 
 package import Bytes
 package import JSON
@@ -34,11 +35,13 @@ package struct CollectorEndpoint: Hashable, Sendable {
         port = try members.integer(portMember, in: 1...65_535) ?? 6343
         guard IPAddress(host) != nil || CollectorEndpoint.isHostName(host) else {
             throw DefinitionError(
-                .badValue, at: hostMember, "expected an address or a host name, with the port in \(portMember); found \(shown(host))")
+                .badValue, at: hostMember,
+                "expected an address or a host name, with the port in \(portMember); found \(shown(host))")
         }
     }
 
-    /// The last label must begin with a letter: the resolver would read a mistyped address such as 10.0.9 as another address.
+    /// The last label must begin with a letter: the resolver would read a mistyped address such as 10.0.9 as another
+    /// address.
     private static func isHostName(_ text: String) -> Bool {
         text.utf8.count <= 253 && text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || ".-_".contains($0)) }
             && text.split(separator: ".").last?.first?.isLetter == true
@@ -46,7 +49,9 @@ package struct CollectorEndpoint: Hashable, Sendable {
 }
 
 extension MemberReader {
-    func parsedList<Item>(_ name: String, expected: String, _ parse: (String) -> Item?) throws(DefinitionError) -> [Item] {
+    func parsedList<Item>(_ name: String, expected: String, _ parse: (String) -> Item?) throws(DefinitionError)
+        -> [Item]
+    {
         var items: [Item] = []
         for text in try list(name, countMax: DefinitionLimits.forwardingFilterItems) {
             guard let item = parse(text) else {

@@ -6,7 +6,9 @@ package import JSON
 
 package struct TenantDefinition: DefinitionValue, Hashable {
     /// A port of an agent, by ifIndex or by name; written `AGENT_PORT`.
-    package struct Port<Key: Hashable & Sendable & LosslessStringConvertible>: Hashable, Sendable, CustomStringConvertible {
+    package struct Port<Key: Hashable & Sendable & LosslessStringConvertible>: Hashable, Sendable,
+        CustomStringConvertible
+    {
         package let agent: IPAddress
         package let key: Key
 
@@ -32,26 +34,35 @@ package struct TenantDefinition: DefinitionValue, Hashable {
 
     package init(json: JSONValue, _ warnings: inout [DefinitionWarning]) throws(DefinitionError) {
         let members = try MemberReader(json, at: "", what: "an object with collectorAddress and filters")
-        members.warnAboutOthers(than: ["collectorAddress", "collectorPort", "filters"], knownElsewhere: ["state"], &warnings)
+        members.warnAboutOthers(
+            than: ["collectorAddress", "collectorPort", "filters"], knownElsewhere: ["state"], &warnings)
         collector = try CollectorEndpoint(members, host: "collectorAddress", port: "collectorPort")
-        let filters = try MemberReader(members.value("filters") ?? .object(JSONObject()), at: "filters", what: "an object")
+        let filters = try MemberReader(
+            members.value("filters") ?? .object(JSONObject()), at: "filters", what: "an object")
         filters.warnAboutOthers(than: TenantDefinition.filterNames, &warnings)
         ifIndexes = try filters.parsedList("ifindex", expected: "AGENT_IFINDEX, such as 10.0.0.1_12", Port.init(_:))
         ifNames = try filters.parsedList("ifname", expected: "AGENT_IFNAME, such as 10.0.0.1_swp5", Port.init(_:))
         prefixes = try filters.parsedList("cidr", expected: "an address or a prefix", AddressPrefix.init)
-        macAddresses = try filters.parsedList("mac", expected: "a MAC address such as 020000AA00BB", NextHops.macAddress)
+        macAddresses = try filters.parsedList(
+            "mac", expected: "a MAC address such as 020000AA00BB", NextHops.macAddress)
         guard !(ifIndexes.isEmpty && ifNames.isEmpty && prefixes.isEmpty && macAddresses.isEmpty) else {
             throw DefinitionError(
                 .missing, at: "filters",
-                "expected at least one of \(TenantDefinition.filterNames.joined(separator: ", ")); use /forwarding to forward everything")
+                """
+                expected at least one of \(TenantDefinition.filterNames.joined(separator: ", ")); use /forwarding to \
+                forward everything
+                """
+            )
         }
     }
 
     package var json: JSONValue {
         let lists = [
-            ifIndexes.map(\.description), ifNames.map(\.description), prefixes.map(\.description), macAddresses.map(\.description),
+            ifIndexes.map(\.description), ifNames.map(\.description), prefixes.map(\.description),
+            macAddresses.map(\.description),
         ]
-        var object = JSONObject(), filters = JSONObject()
+        var object = JSONObject()
+        var filters = JSONObject()
         for (name, list) in zip(TenantDefinition.filterNames, lists) where !list.isEmpty {
             filters.set(name, .array(list.map(JSONValue.string)))
         }

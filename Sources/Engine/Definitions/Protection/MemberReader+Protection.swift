@@ -8,13 +8,16 @@ extension MemberReader {
     /// For definitions in which an ignored member would change what routers do.
     func refuseOthers(than known: [String]) throws(DefinitionError) {
         guard let other = names.first(where: { !known.contains($0) && value($0) != nil }) else { return }
-        throw DefinitionError(.unknownMember, at: place(of: other), "unknown member\(didYouMean(closest(to: other, among: known)))")
+        throw DefinitionError(
+            .unknownMember, at: place(of: other), "unknown member\(didYouMean(closest(to: other, among: known)))")
     }
 
     func word(_ name: String, of words: [String]) throws(DefinitionError) -> String? {
         guard let text = try text(name)?.trimmed else { return nil }
         guard words.contains(text) else {
-            throw DefinitionError(.badValue, at: place(of: name), "expected one of \(words.joined(separator: ", ")), found \(shown(text))")
+            throw DefinitionError(
+                .badValue, at: place(of: name), "expected one of \(words.joined(separator: ", ")), found \(shown(text))"
+            )
         }
         return text
     }
@@ -30,7 +33,8 @@ extension MemberReader {
         for text in try list(name, countMax: Policy.Action.allCases.count) {
             guard let action = Policy.Action(rawValue: text) else {
                 let words = Policy.Action.allCases.map(\.rawValue).joined(separator: ", ")
-                throw DefinitionError(.badValue, at: place(of: name), "expected one or more of \(words), found \(shown(text))")
+                throw DefinitionError(
+                    .badValue, at: place(of: name), "expected one or more of \(words), found \(shown(text))")
             }
             actions.append(action)
         }
@@ -41,7 +45,8 @@ extension MemberReader {
         guard let number = try number(name) else { return nil }
         guard range.contains(number) else {
             throw DefinitionError(
-                .badValue, at: place(of: name), "expected a number from \(Int(range.lowerBound)) to \(Int(range.upperBound))")
+                .badValue, at: place(of: name),
+                "expected a number from \(Int(range.lowerBound)) to \(Int(range.upperBound))")
         }
         return number
     }
@@ -50,7 +55,8 @@ extension MemberReader {
         var prefixes: [AddressPrefix] = []
         for text in try list(name, countMax: ProtectionLimits.prefixes) {
             guard let prefix = AddressPrefix(text) else {
-                throw DefinitionError(.badValue, at: place(of: name), "expected prefixes such as 192.0.2.0/24, found \(shown(text))")
+                throw DefinitionError(
+                    .badValue, at: place(of: name), "expected prefixes such as 192.0.2.0/24, found \(shown(text))")
             }
             warnings.checkHostBits(of: text, at: place(of: name), reason: .badValue)
             prefixes.append(prefix)
@@ -61,7 +67,8 @@ extension MemberReader {
     func address(_ name: String, isIPv6: Bool) throws(DefinitionError) -> IPAddress? {
         guard let text = try text(name)?.trimmed else { return nil }
         guard let address = IPAddress(text), address.isIPv6 == isIPv6 else {
-            throw DefinitionError(.badValue, at: place(of: name), "expected an IPv\(isIPv6 ? 6 : 4) address, found \(shown(text))")
+            throw DefinitionError(
+                .badValue, at: place(of: name), "expected an IPv\(isIPv6 ? 6 : 4) address, found \(shown(text))")
         }
         return address
     }
@@ -81,16 +88,19 @@ extension MemberReader {
     /// `{"ntp":{"packets":20000,"bits":2e8,"actions":["limit"]}}`, without the actions.
     func thresholds(_ name: String) throws(DefinitionError) -> [String: Thresholds] {
         guard let value = value(name) else { return [:] }
-        let kinds = try MemberReader(value, at: place(of: name), what: "an object such as {\"udp\":{\"packets\":100000}}")
+        let kinds = try MemberReader(
+            value, at: place(of: name), what: "an object such as {\"udp\":{\"packets\":100000}}")
         var thresholds: [String: Thresholds] = [:]
         for kind in kinds.names {
             guard let value = kinds.value(kind) else { continue }
             guard FloodKind(name: kind) != nil else {
                 let words = FloodKind.names.joined(separator: ", ")
                 throw DefinitionError(
-                    .unknownMember, at: kinds.place(of: kind), "unknown attack kind; valid kinds: \(words) and protocol-NUMBER")
+                    .unknownMember, at: kinds.place(of: kind),
+                    "unknown attack kind; valid kinds: \(words) and protocol-NUMBER")
             }
-            let members = try MemberReader(value, at: kinds.place(of: kind), what: "an object such as {\"packets\":100000}")
+            let members = try MemberReader(
+                value, at: kinds.place(of: kind), what: "an object such as {\"packets\":100000}")
             try members.refuseOthers(than: ["packets", "bits", "sources", "actions"])
             let read = Thresholds(
                 packets: try members.amount("packets", in: 1...1e15), bits: try members.amount("bits", in: 1...1e15),

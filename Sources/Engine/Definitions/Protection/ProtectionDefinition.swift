@@ -23,8 +23,10 @@ package struct ProtectionDefinition: DefinitionValue {
     private static let divertMembers = ["divert", "divert6", "divertCommunities", "divertLargecommunities"]
     private static let members =
         [
-            "groups", "group", "mode", "actions", "patience", "limits", "thresholds", "learn", "floor", "prefixFactor", "widePrefixFactor",
-            "outgoingFactor", "exceptions", "partners", "excludeSources", "hold", "maxRules", "minLength", "minLength6", "rate", "dscp",
+            "groups", "group", "mode", "actions", "patience", "limits", "thresholds", "learn", "floor", "prefixFactor",
+            "widePrefixFactor",
+            "outgoingFactor", "exceptions", "partners", "excludeSources", "hold", "maxRules", "minLength", "minLength6",
+            "rate", "dscp",
             "redirect", "upstreams", "neighbors", "aggMode",
         ] + blackholeMembers + divertMembers
 
@@ -35,7 +37,8 @@ package struct ProtectionDefinition: DefinitionValue {
     }
 
     package init(json: JSONValue, _ warnings: inout [DefinitionWarning]) throws(DefinitionError) {
-        let members = try MemberReader(json, at: "", what: "an object such as {\"groups\":{\"web\":{\"prefixes\":[\"192.0.2.0/24\"]}}}")
+        let members = try MemberReader(
+            json, at: "", what: "an object such as {\"groups\":{\"web\":{\"prefixes\":[\"192.0.2.0/24\"]}}}")
         try members.refuseOthers(than: ProtectionDefinition.members)
         var policy = Policy()
         policy.groups = try ProtectionDefinition.groups(members, &warnings)
@@ -77,19 +80,25 @@ package struct ProtectionDefinition: DefinitionValue {
     private static func thresholdsMember(_ members: MemberReader) throws(DefinitionError) -> String {
         guard members.value("thresholds") != nil else { return "limits" }
         guard members.value("limits") == nil else {
-            throw DefinitionError(.badValue, at: members.place(of: "thresholds"), "is another name for limits; use only one of them")
+            throw DefinitionError(
+                .badValue, at: members.place(of: "thresholds"), "is another name for limits; use only one of them")
         }
         return "thresholds"
     }
 
-    private static func groups(_ members: MemberReader, _ warnings: inout [DefinitionWarning]) throws(DefinitionError) -> [Policy.Group] {
+    private static func groups(_ members: MemberReader, _ warnings: inout [DefinitionWarning]) throws(DefinitionError)
+        -> [Policy.Group]
+    {
         guard let value = members.value("groups") else { return [] }
         let named = try MemberReader(value, at: "groups", what: "an object with a member for each group")
         var groups: [Policy.Group] = []
         for name in named.names {
             guard let value = named.value(name) else { continue }
-            let group = try MemberReader(value, at: named.place(of: name), what: "an object such as {\"prefixes\":[\"192.0.2.0/24\"]}")
-            try group.refuseOthers(than: ["prefixes", "mode", "actions", "limits", "thresholds", "groupThresholds", "learn"])
+            let group = try MemberReader(
+                value, at: named.place(of: name), what: "an object such as {\"prefixes\":[\"192.0.2.0/24\"]}")
+            try group.refuseOthers(than: [
+                "prefixes", "mode", "actions", "limits", "thresholds", "groupThresholds", "learn",
+            ])
             var read = Policy.Group(name: name, prefixes: try group.prefixes("prefixes", &warnings))
             let thresholds = try thresholdsMember(group)
             read.mode = try group.choice("mode")
@@ -97,7 +106,8 @@ package struct ProtectionDefinition: DefinitionValue {
             read.thresholds = try group.thresholds(thresholds)
             read.groupThresholds = try group.thresholds("groupThresholds")
             guard read.groupThresholds["total"] == nil, try group.actionsByKind("groupThresholds").isEmpty else {
-                throw DefinitionError(.badValue, at: group.place(of: "groupThresholds"), "supports neither the kind total nor actions")
+                throw DefinitionError(
+                    .badValue, at: group.place(of: "groupThresholds"), "supports neither the kind total nor actions")
             }
             read.actionsByKind = try group.actionsByKind(thresholds)
             read.learn = try group.amount("learn", in: 0...100)
@@ -113,7 +123,8 @@ package struct ProtectionDefinition: DefinitionValue {
         for name in named.names {
             guard let value = named.value(name) else { continue }
             try DefinitionName.check(name, of: .neighbor)
-            let settings = try MemberReader(value, at: named.place(of: name), what: "an object such as {\"communities\":\"64500:666\"}")
+            let settings = try MemberReader(
+                value, at: named.place(of: name), what: "an object such as {\"communities\":\"64500:666\"}")
             try settings.refuseOthers(than: blackholeMembers + divertMembers)
             var upstream = Policy.Upstream(neighbor: name)
             upstream.blackhole = try settings.routeSettings(blackholeMembers)
@@ -127,7 +138,8 @@ package struct ProtectionDefinition: DefinitionValue {
     private static func redirect(_ members: MemberReader) throws(DefinitionError) -> RuleMember? {
         guard let value = members.value("redirect") else { return nil }
         let actions = PacketAction.allCases.map(\.rawValue).filter { $0.hasPrefix("redirect") }
-        let redirect = try MemberReader(value, at: "redirect", what: "an object such as {\"redirect-as\":\"65000:100\"}")
+        let redirect = try MemberReader(
+            value, at: "redirect", what: "an object such as {\"redirect-as\":\"65000:100\"}")
         try redirect.refuseOthers(than: actions)
         for action in actions { if let text = try redirect.text(action) { return RuleMember(action, text) } }
         return nil
@@ -138,18 +150,26 @@ package struct ProtectionDefinition: DefinitionValue {
         var policy = policy
         // Any other neighbor gets the global settings.
         policy.allNeighbors = ["other"]
-        let prefixes = policy.groups.flatMap(\.prefixes), used = policy.allActions
+        let prefixes = policy.groups.flatMap(\.prefixes)
+        let used = policy.allActions
         for target in ["192.0.2.0/24", "2001:db8::/48"].compactMap({ AddressPrefix($0) }) {
-            let isIPv6 = target.address.isIPv6, isProtected = prefixes.isEmpty ? !isIPv6 : prefixes.contains { $0.address.isIPv6 == isIPv6 }
+            let isIPv6 = target.address.isIPv6
+            let isProtected = prefixes.isEmpty ? !isIPv6 : prefixes.contains { $0.address.isIPv6 == isIPv6 }
             for action in Policy.Action.allCases where action != .hook {
                 let examples = policy.examples(of: action, against: target)
                 for example in examples { _ = try ProtectionDefinition.definition(of: example) }
                 guard isProtected, used.contains(action) else { continue }
-                let member = action.rawValue + (isIPv6 && action != .redirect ? "6" : ""), message: String
+                let member = action.rawValue + (isIPv6 && action != .redirect ? "6" : "")
+                let message: String
                 if examples.isEmpty {
-                    message = "\(action.rawValue) is skipped for IPv\(isIPv6 ? 6 : 4) targets: the member \(member) is missing"
+                    message =
+                        """
+                        \(action.rawValue) is skipped for IPv\(isIPv6 ? 6 : 4) targets: the member \(member) is \
+                        missing
+                        """
                 } else if action == .blackhole, policy.partners.contains(where: { $0.address.isIPv6 == isIPv6 }) {
-                    message = "blackhole is skipped for IPv\(isIPv6 ? 6 : 4) targets: it would drop the packets of partners"
+                    message =
+                        "blackhole is skipped for IPv\(isIPv6 ? 6 : 4) targets: it would drop the packets of partners"
                 } else {
                     continue
                 }
@@ -177,7 +197,8 @@ package struct ProtectionDefinition: DefinitionValue {
 
     /// A copy with a member changed.
     package func setting(_ name: String, to value: JSONValue) throws(DefinitionError) -> ProtectionDefinition {
-        var changed = object.without(name), warnings: [DefinitionWarning] = []
+        var changed = object.without(name)
+        var warnings: [DefinitionWarning] = []
         changed.set(name, value)
         return try ProtectionDefinition(json: .object(changed), &warnings)
     }
@@ -203,7 +224,9 @@ package struct ProtectionDefinition: DefinitionValue {
         func object(_ members: [RuleMember]) -> JSONObject {
             members.reduce(into: JSONObject()) { $0.set($1.name, .string($1.text)) }
         }
-        var definition: JSONObject, kind = DefinitionKind.rule, warnings: [DefinitionWarning] = []
+        var definition: JSONObject
+        var kind = DefinitionKind.rule
+        var warnings: [DefinitionWarning] = []
         switch mitigation.content {
         case .rule(let match, let then):
             definition = JSONObject()
@@ -213,7 +236,9 @@ package struct ProtectionDefinition: DefinitionValue {
             definition = object(members)
             kind = .route
         }
-        if !mitigation.neighbors.isEmpty { definition.set("neighbors", .array(mitigation.neighbors.map(JSONValue.string))) }
+        if !mitigation.neighbors.isEmpty {
+            definition.set("neighbors", .array(mitigation.neighbors.map(JSONValue.string)))
+        }
         definition.set("ttl", .number(lifetime))
         return try Definition(kind, json: .object(definition), &warnings)
     }
@@ -234,7 +259,9 @@ extension DefinitionSet {
     private func policy(of protection: ProtectionDefinition) -> Policy {
         var policy = protection.policy(groups: groups)
         policy.neighbors = policy.neighbors.map(neighborName)
-        for index in policy.upstreams.indices { policy.upstreams[index].neighbor = neighborName(policy.upstreams[index].neighbor) }
+        for index in policy.upstreams.indices {
+            policy.upstreams[index].neighbor = neighborName(policy.upstreams[index].neighbor)
+        }
         if !policy.upstreams.isEmpty { policy.allNeighbors = names(of: .neighbor) }
         return policy
     }
@@ -245,20 +272,41 @@ extension DefinitionSet {
         let policy = new.policy(groups: groups)
         for (place, names) in [("neighbors", policy.neighbors), ("upstreams", policy.upstreams.map(\.neighbor))] {
             for name in names.filter({ neighbors[neighborName($0)] == nil }).prefix(DefinitionWarning.countMax) {
-                found.append((place, "unknown neighbor \(shown(name))\(didYouMean(closest(to: name, among: self.names(of: .neighbor))))"))
+                found.append(
+                    (
+                        place,
+                        """
+                        unknown neighbor \
+                        \(shown(name))\(didYouMean(closest(to: name, among: self.names(of: .neighbor))))
+                        """
+                    ))
             }
         }
         if let name = new.addressGroup, groups[name] == nil {
-            found.append(("group", "unknown address group \(shown(name))\(didYouMean(closest(to: name, among: names(of: .group))))"))
+            found.append(
+                (
+                    "group",
+                    "unknown address group \(shown(name))\(didYouMean(closest(to: name, among: names(of: .group))))"
+                ))
         }
         for group in policy.groups.filter({ $0.prefixes.isEmpty }).prefix(DefinitionWarning.countMax) {
             let labels = new.addressGroup.flatMap { groups[$0] }?.labels.map(\.label) ?? []
-            found.append(("groups", "\(shown(group.name)) has no prefixes\(didYouMean(closest(to: group.name, among: labels)))"))
+            found.append(
+                ("groups", "\(shown(group.name)) has no prefixes\(didYouMean(closest(to: group.name, among: labels)))"))
         }
-        let before = protection.policy(groups: [:]).groups.first { $0.name == ProtectionDefinition.commandLineGroup }?.prefixes ?? []
+        let before =
+            protection.policy(groups: [:]).groups.first { $0.name == ProtectionDefinition.commandLineGroup }?.prefixes
+            ?? []
         let dropped = before.filter { policy.group(of: $0) == nil }.prefix(8).map(\.description)
         if !dropped.isEmpty {
-            found.append(("groups", "no longer protected: \(dropped.joined(separator: ", ")) of the group protect, which holds --protect"))
+            found.append(
+                (
+                    "groups",
+                    """
+                    no longer protected: \(dropped.joined(separator: ", ")) of the group protect, which holds \
+                    --protect
+                    """
+                ))
         }
         return found.map { DefinitionWarning(DefinitionError(.badValue, at: $0.place, $0.message), isRefusal: false) }
     }

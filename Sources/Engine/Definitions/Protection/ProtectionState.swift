@@ -1,7 +1,8 @@
 // What protection must remember across restarts and failovers besides its rules: operators' decisions.
 //
-// It is stored inside the baseline's document, in the form of a group with one hour. Older coordinators refuse documents with unknown top-level
-// members and protection settings with unknown members, but skip unknown members there, so upgrades and downgrades are unaffected.
+// It is stored inside the baseline's document, in the form of a group with one hour. Older coordinators refuse
+// documents with unknown top-level members and protection settings with unknown members, but skip unknown members
+// there, so upgrades and downgrades are unaffected.
 
 internal import Bytes
 internal import JSON
@@ -19,13 +20,16 @@ package struct ProtectionState: Hashable, Sendable {
 
     init(baseline json: JSONValue) {
         let object = json.object?[ProtectionState.member]?.object?["0"]?.object
-        if case .array(let names)? = object?["ignoredAttacks"] { for case .string(let name) in names { ignoredAttacks.insert(name) } }
+        if case .array(let names)? = object?["ignoredAttacks"] {
+            for case .string(let name) in names { ignoredAttacks.insert(name) }
+        }
         if case .string(let digest)? = object?["defineDigest"] { defineDigest = digest }
     }
 
     func added(toBaseline json: JSONValue) -> JSONValue {
         guard self != ProtectionState(), var groups = json.object else { return json }
-        var state = JSONObject(), hours = JSONObject()
+        var state = JSONObject()
+        var hours = JSONObject()
         state.set("ignoredAttacks", .array(ignoredAttacks.ordered().map(JSONValue.string)))
         if let defineDigest { state.set("defineDigest", .string(defineDigest)) }
         hours.set("0", .object(state))
@@ -35,16 +39,19 @@ package struct ProtectionState: Hashable, Sendable {
 }
 
 extension DefinitionSet {
-    /// Applies a `--define` file. Its protection settings are applied only if they differ from those of the previous start: otherwise a restart
-    /// or a failover would undo an emergency stop.
-    package func applying(defineFile document: DefinitionDocument, reservedMetricNames: Set<String>) throws(DefinitionError)
+    /// Applies a `--define` file. Its protection settings are applied only if they differ from those of the previous
+    /// start: otherwise a restart or a failover would undo an emergency stop.
+    package func applying(defineFile document: DefinitionDocument, reservedMetricNames: Set<String>)
+        throws(DefinitionError)
         -> DefinitionSet
     {
         guard let settings = document.entries.first(where: { $0.kind == .protection })?.body else {
             return try applying(document, reservedMetricNames: reservedMetricNames)
         }
         // FNV-1a
-        let hash = settings.bytes(indent: 0).reduce(0xCBF2_9CE4_8422_2325 as UInt64) { ($0 ^ UInt64($1)) &* 0x100_0000_01B3 }
+        let hash = settings.bytes(indent: 0).reduce(0xCBF2_9CE4_8422_2325 as UInt64) {
+            ($0 ^ UInt64($1)) &* 0x100_0000_01B3
+        }
         let digest = String(hash, radix: 16)
         var document = document
         if protectionState.defineDigest == digest { document.entries.removeAll { $0.kind == .protection } }

@@ -16,7 +16,8 @@ enum Community {
         for item in try members.list(name, countMax: DefinitionLimits.communities) {
             for part in parts(of: item) {
                 guard let value = parse(part) else {
-                    throw DefinitionError(.badValue, at: members.place(of: name), "expected \(expected), found \(shown(part))")
+                    throw DefinitionError(
+                        .badValue, at: members.place(of: name), "expected \(expected), found \(shown(part))")
                 }
                 values.insert(value)
             }
@@ -46,25 +47,31 @@ enum Community {
         if text.hasPrefix("0x") { return UInt64(text.dropFirst(2), radix: 16) }
         let parts = text.split(separator: ":", omittingEmptySubsequences: false)
         guard parts.count == 3, let type = ["rt": UInt64(2), "soo": 3][parts[0]] else { return nil }
-        if let system = UInt16(parts[1]), let number = UInt32(parts[2]) { return type << 48 | UInt64(system) << 32 | UInt64(number) }
+        if let system = UInt16(parts[1]), let number = UInt32(parts[2]) {
+            return type << 48 | UInt64(system) << 32 | UInt64(number)
+        }
         guard let system = UInt32(parts[1]), let number = UInt16(parts[2]) else { return nil }
         return 0x0200 << 48 | type << 48 | UInt64(system) << 16 | UInt64(number)
     }
 
     /// Any extended community by its type, its subtype and the rest: `128:6:0`.
     static func typed(_ text: String) -> UInt64? {
-        guard let parts = numbers(text, UInt64.self, count: 3), parts[0] < 256, parts[1] < 256, parts[2] < 1 << 48 else { return nil }
+        guard let parts = numbers(text, UInt64.self, count: 3), parts[0] < 256, parts[1] < 256, parts[2] < 1 << 48
+        else { return nil }
         return parts[0] << 56 | parts[1] << 48 | parts[2]
     }
 
     static func typedText(_ value: UInt64) -> String { "\(value >> 56):\(value >> 48 & 255):\(value & (1 << 48 - 1))" }
 
     static func text(_ value: UInt32) -> String { "\(value >> 16):\(value & 0xFFFF)" }
-    static func text(_ value: RouteAttributes.LargeCommunity) -> String { value.parts.map(String.init).joined(separator: ":") }
+    static func text(_ value: RouteAttributes.LargeCommunity) -> String {
+        value.parts.map(String.init).joined(separator: ":")
+    }
     static func text(_ value: UInt64) -> String { "0x" + String(value, radix: 16) }
 
     private static func numbers<Number: FixedWidthInteger>(_ text: String, _: Number.Type, count: Int) -> [Number]? {
         let numbers = text.split(separator: ":", omittingEmptySubsequences: false).compactMap { Number($0) }
-        return numbers.count == count && text.utf8.count(where: { $0 == UInt8(ascii: ":") }) == count - 1 ? numbers : nil
+        return numbers.count == count && text.utf8.count(where: { $0 == UInt8(ascii: ":") }) == count - 1
+            ? numbers : nil
     }
 }

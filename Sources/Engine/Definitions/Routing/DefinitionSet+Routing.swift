@@ -11,11 +11,14 @@ extension DefinitionSet {
     /// - Parameter plan: that of an earlier set, whose unchanged offers are reused.
     package func routingPlan(updating plan: RoutingPlan, of old: DefinitionSet) -> RoutingPlan {
         // Offers may name neighbors by address.
-        let isReusable = neighbors == old.neighbors, old = isReusable ? old : .empty
+        let isReusable = neighbors == old.neighbors
+        let old = isReusable ? old : .empty
         var plan = isReusable ? plan : RoutingPlan()
         if !isReusable { plan.neighbors = neighbors.dictionary }
         for kind in [DefinitionKind.route, .rule] {
-            for name in changedNames(of: kind, since: old) { plan.offers["\(kind.name) \(name)"] = offer(of: kind, name: name) }
+            for name in changedNames(of: kind, since: old) {
+                plan.offers["\(kind.name) \(name)"] = offer(of: kind, name: name)
+            }
         }
         plan.sources = names(of: .source).compactMap { sources[$0].map(source) }
         plan.nextHops = nextHops.macAddresses
@@ -30,7 +33,9 @@ extension DefinitionSet {
 
     /// With the names of its neighbours.
     package func source(_ definition: SourceDefinition) -> RoutingPlan.Source {
-        .init(agents: definition.agents, neighbor: neighborName(definition.neighbor), neighbor6: neighborName(definition.neighbor6))
+        .init(
+            agents: definition.agents, neighbor: neighborName(definition.neighbor),
+            neighbor6: neighborName(definition.neighbor6))
     }
 
     /// Traffic that belongs to a neighbour's routes.
@@ -46,19 +51,27 @@ extension DefinitionSet {
         package let isEdge: Bool
     }
 
-    /// The agents whose samples a neighbour's routes are looked up for. If several sources name an agent, the first counts.
+    /// The agents whose samples a neighbour's routes are looked up for. If several sources name an agent, the first
+    /// counts.
     package func traffic(of neighbor: String, isIPv6: Bool, bySource: Bool) -> [Traffic] {
-        var named: Set<IPAddress> = [], hasAll = false, found: [Traffic] = []
+        var named: Set<IPAddress> = []
+        var hasAll = false
+        var found: [Traffic] = []
         for definition in names(of: .source).compactMap({ sources[$0] }) {
-            let source = source(definition), isAll = source.agents.isEmpty, agents = source.agents.subtracting(named)
+            let source = source(definition)
+            let isAll = source.agents.isEmpty
+            let agents = source.agents.subtracting(named)
             defer {
                 named.formUnion(agents)
                 hasAll = hasAll || isAll
             }
-            guard (isIPv6 ? source.neighbor6 : source.neighbor) == neighbor, isAll ? !hasAll : !agents.isEmpty else { continue }
+            guard (isIPv6 ? source.neighbor6 : source.neighbor) == neighbor, isAll ? !hasAll : !agents.isEmpty else {
+                continue
+            }
             found.append(
                 Traffic(
-                    flow: definition.traffic(bySource: bySource), total: definition.totalTraffic(bySource: bySource), agents: agents,
+                    flow: definition.traffic(bySource: bySource), total: definition.totalTraffic(bySource: bySource),
+                    agents: agents,
                     isEdge: definition.isEdge && !topology.isEmpty))
         }
         for place in found.indices where found[place].agents.isEmpty { found[place].others = named }
@@ -95,7 +108,8 @@ extension DefinitionSet {
         let isOver = { (terms: OfferTerms) in
             if let expires = terms.expires, expires <= now { return true }
             guard terms.isWhileUp else { return false }
-            return terms.neighbors.isEmpty ? connected.isEmpty : !terms.neighbors.contains { connected.contains(neighborName($0)) }
+            return terms.neighbors.isEmpty
+                ? connected.isEmpty : !terms.neighbors.contains { connected.contains(neighborName($0)) }
         }
         return routes.filter { isOver($0.value.terms) }.map { .delete(.route, name: $0.key) }
             + rules.filter { isOver($0.value.terms) }.map { .delete(.rule, name: $0.key) }

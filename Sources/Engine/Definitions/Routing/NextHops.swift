@@ -1,5 +1,5 @@
-// The MAC addresses of next hops, as users write them: `{"198.51.100.1":"0200000000AA"}`. Where a neighbour announces several routes to one
-// prefix, the MAC address that a packet is sent to says which of them it takes.
+// The MAC addresses of next hops, as users write them: `{"198.51.100.1":"0200000000AA"}`. Where a neighbour announces
+// several routes to one prefix, the MAC address that a packet is sent to says which of them it takes.
 
 package import Bytes
 package import JSON
@@ -37,7 +37,9 @@ package struct NextHops: DefinitionValue, Hashable {
 
     package var json: JSONValue {
         var object = JSONObject()
-        for (address, mac) in macAddresses.ordered(by: { $0.key < $1.key }) { object.set("\(address)", .string("\(mac)")) }
+        for (address, mac) in macAddresses.ordered(by: { $0.key < $1.key }) {
+            object.set("\(address)", .string("\(mac)"))
+        }
         return .object(object)
     }
 }

@@ -14,7 +14,8 @@ package struct OfferTerms: Hashable, Sendable {
     /// Whether it may be for everything.
     let isForced: Bool
     var hasBegun: Bool { lifetime == nil }
-    /// The neighbor, if there is only one and the definition ends with its session, as those of `bgpAddRoute` and `bgpAddFlow` do.
+    /// The neighbor, if there is only one and the definition ends with its session, as those of `bgpAddRoute` and
+    /// `bgpAddFlow` do.
     package var onlySession: String? { isWhileUp && neighbors.count == 1 ? neighbors[0] : nil }
 
     static let members = ["neighbors", "ttl", "expires", "whileUp", "force"]
@@ -29,7 +30,8 @@ package struct OfferTerms: Hashable, Sendable {
         lifetime = try members.number("ttl")
         guard let lifetime else { return }
         guard lifetime > 0, lifetime <= OfferTerms.lifetimeMax else {
-            throw DefinitionError(.badValue, at: members.place(of: "ttl"), "expected seconds from 1 to \(Int(OfferTerms.lifetimeMax))")
+            throw DefinitionError(
+                .badValue, at: members.place(of: "ttl"), "expected seconds from 1 to \(Int(OfferTerms.lifetimeMax))")
         }
         expires = nil
     }

@@ -1,4 +1,5 @@
-// Routes to advertise, as users write them: `{"prefix":"203.0.113.7","nexthop":"198.51.100.1","communities":"blackhole"}`.
+// Routes to advertise, as users write them:
+// `{"prefix":"203.0.113.7","nexthop":"198.51.100.1","communities":"blackhole"}`.
 
 package import BGP
 internal import Bytes
@@ -13,18 +14,23 @@ package struct RouteDefinition: DefinitionValue, Hashable {
 
     private static let members =
         [
-            "prefix", "nexthop", "nexthoplinklocal", "communities", "largecommunities", "extendedcommunities", "localpref", "med", "aspath",
+            "prefix", "nexthop", "nexthoplinklocal", "communities", "largecommunities", "extendedcommunities",
+            "localpref", "med", "aspath",
             "origin",
         ]
         + OfferTerms.members
 
     package init(json: JSONValue, _ warnings: inout [DefinitionWarning]) throws(DefinitionError) {
-        let members = try MemberReader(json, at: "", what: "an object such as {\"prefix\":\"203.0.113.7\",\"nexthop\":\"198.51.100.1\"}")
+        let members = try MemberReader(
+            json, at: "", what: "an object such as {\"prefix\":\"203.0.113.7\",\"nexthop\":\"198.51.100.1\"}")
         // The last two are in the answer of /bgp/topprefixes, whose elements can be announced as they are.
-        members.warnAboutOthers(than: RouteDefinition.members, knownElsewhere: ["state", "parentprefix", "value"], &warnings)
+        members.warnAboutOthers(
+            than: RouteDefinition.members, knownElsewhere: ["state", "parentprefix", "value"], &warnings)
         let text = try members.requiredText("prefix", meaning: "a prefix such as 203.0.113.0/24, or an address")
         guard let prefix = AddressPrefix(text) else {
-            throw DefinitionError(.badValue, at: "prefix", "expected a prefix such as 203.0.113.0/24, or an address; found \(shown(text))")
+            throw DefinitionError(
+                .badValue, at: "prefix", "expected a prefix such as 203.0.113.0/24, or an address; found \(shown(text))"
+            )
         }
         warnings.checkHostBits(of: text, at: "prefix")
         let nextHopText = try members.requiredText("nexthop", meaning: "the address that routers send the packets to")
@@ -38,23 +44,29 @@ package struct RouteDefinition: DefinitionValue, Hashable {
         var attributes = RouteAttributes()
         attributes.nextHop = nextHop
         if let text = try members.text("nexthoplinklocal")?.trimmed {
-            guard nextHop.isIPv6, let address = IPAddress(text), address.isIPv6, address.high >> 54 == 0xFE80 >> 6 else {
+            guard nextHop.isIPv6, let address = IPAddress(text), address.isIPv6, address.high >> 54 == 0xFE80 >> 6
+            else {
                 throw DefinitionError(
-                    .badValue, at: "nexthoplinklocal", "expected an address such as fe80::1, together with an IPv6 next hop")
+                    .badValue, at: "nexthoplinklocal",
+                    "expected an address such as fe80::1, together with an IPv6 next hop")
             }
             attributes.linkLocalNextHop = address
         }
-        attributes.communities = try Community.read(members, "communities", expected: "65000:666 or blackhole", Community.standard)
-        attributes.largeCommunities = try Community.read(members, "largecommunities", expected: "65000:1:2", Community.large)
+        attributes.communities = try Community.read(
+            members, "communities", expected: "65000:666 or blackhole", Community.standard)
+        attributes.largeCommunities = try Community.read(
+            members, "largecommunities", expected: "65000:1:2", Community.large)
         attributes.extendedCommunities = try Community.read(
-            members, "extendedcommunities", expected: "rt:65000:100, soo:65000:100 or 0x and 16 digits", Community.extended)
+            members, "extendedcommunities", expected: "rt:65000:100, soo:65000:100 or 0x and 16 digits",
+            Community.extended)
         attributes.localPreference = try members.integer("localpref", in: 0...Int(UInt32.max)).map(UInt32.init)
         attributes.med = try members.integer("med", in: 0...Int(UInt32.max)).map(UInt32.init)
         attributes.path = try RouteDefinition.path(members)
         attributes.origin = try RouteDefinition.origin(members)
         self.attributes = attributes
         guard prefix.length > 0 || terms.isForced else {
-            throw DefinitionError(.badValue, at: "prefix", "this is a default route; if that is intended, add \"force\":true")
+            throw DefinitionError(
+                .badValue, at: "prefix", "this is a default route; if that is intended, add \"force\":true")
         }
         guard offer.announcement.fitsMessage else {
             throw DefinitionError(.limitExceeded, at: "", "too many communities and AS numbers for one UPDATE message")
@@ -66,7 +78,8 @@ package struct RouteDefinition: DefinitionValue, Hashable {
         for item in try members.list("aspath", countMax: DefinitionLimits.communities) {
             for part in item.split(whereSeparator: { "- ".contains($0) }) {
                 guard let system = UInt32(part), system > 0 else {
-                    throw DefinitionError(.badValue, at: "aspath", "expected AS numbers joined by -, found \(shown(item))")
+                    throw DefinitionError(
+                        .badValue, at: "aspath", "expected AS numbers joined by -, found \(shown(item))")
                 }
                 path.append(system)
             }
@@ -89,7 +102,9 @@ package struct RouteDefinition: DefinitionValue, Hashable {
         object.set("prefix", .string("\(prefix)"))
         if let nextHop = attributes.nextHop { object.set("nexthop", .string("\(nextHop)")) }
         if let nextHop = attributes.linkLocalNextHop { object.set("nexthoplinklocal", .string("\(nextHop)")) }
-        func set(_ name: String, _ texts: [String]) { if !texts.isEmpty { object.set(name, .string(texts.joined(separator: "-"))) } }
+        func set(_ name: String, _ texts: [String]) {
+            if !texts.isEmpty { object.set(name, .string(texts.joined(separator: "-"))) }
+        }
         set("communities", attributes.communities.ordered().map(Community.text))
         set("largecommunities", attributes.largeCommunities.ordered().map(Community.text))
         set("extendedcommunities", attributes.extendedCommunities.ordered().map(Community.text))
@@ -103,7 +118,8 @@ package struct RouteDefinition: DefinitionValue, Hashable {
 }
 
 extension [DefinitionWarning] {
-    /// Refuses a prefix such as `203.0.113.7/3`: a typing error in the length would widen it to a large part of the internet.
+    /// Refuses a prefix such as `203.0.113.7/3`: a typing error in the length would widen it to a large part of the
+    /// internet.
     mutating func checkHostBits(of text: String, at place: String, reason: DefinitionError.Reason = .ambiguous) {
         guard count < DefinitionWarning.countMax, let prefix = AddressPrefix(text),
             let address = IPAddress(String(text.prefix { $0 != "/" })),

@@ -22,19 +22,22 @@ package struct RuleDefinition: DefinitionValue, Hashable {
 
     package init(json: JSONValue, _ warnings: inout [DefinitionWarning]) throws(DefinitionError) {
         let members = try MemberReader(
-            json, at: "", what: "an object such as {\"match\":{\"destination\":\"203.0.113.7\"},\"then\":{\"traffic-rate\":\"0\"}}")
+            json, at: "",
+            what: "an object such as {\"match\":{\"destination\":\"203.0.113.7\"},\"then\":{\"traffic-rate\":\"0\"}}")
         members.warnAboutOthers(than: ["match", "then"] + OfferTerms.members, knownElsewhere: ["state"], &warnings)
         terms = try OfferTerms(members)
         let match = try MemberReader(
             members.value("match") ?? .null, at: "match", what: "an object such as {\"destination\":\"203.0.113.7\"}")
-        let then = try MemberReader(members.value("then") ?? .null, at: "then", what: "an object such as {\"traffic-rate\":\"0\"}")
+        let then = try MemberReader(
+            members.value("then") ?? .null, at: "then", what: "an object such as {\"traffic-rate\":\"0\"}")
         let (packets, matched) = try RuleDefinition.read(match, &warnings)
         let (attributes, done) = try RuleDefinition.readActions(then)
         // Ignoring a misspelt condition would widen the rule.
         try match.refuseOthers(than: matched.map(\.name))
         try then.refuseOthers(than: done.map(\.name))
         guard !packets.isEverything || terms.isForced else {
-            throw DefinitionError(.badValue, at: "match", "matches all packets; if that is intended, add \"force\":true")
+            throw DefinitionError(
+                .badValue, at: "match", "matches all packets; if that is intended, add \"force\":true")
         }
         self.match = matched
         self.then = done
@@ -44,9 +47,11 @@ package struct RuleDefinition: DefinitionValue, Hashable {
         }
     }
 
-    private static func read(_ members: MemberReader, _ warnings: inout [DefinitionWarning]) throws(DefinitionError) -> (
-        PacketMatch, [Member]
-    ) {
+    private static func read(_ members: MemberReader, _ warnings: inout [DefinitionWarning]) throws(DefinitionError)
+        -> (
+            PacketMatch, [Member]
+        )
+    {
         var found: [(component: PacketMatch.Component, text: String)] = []
         for component in PacketMatch.Component.allCases {
             if let text = try members.conditionText(component.name) { found.append((component, text)) }
@@ -58,28 +63,41 @@ package struct RuleDefinition: DefinitionValue, Hashable {
         let hasColon = found.contains { [.destination, .source].contains($0.component) && $0.text.contains(":") }
         var match = PacketMatch(isIPv6: version.map { $0 == "6" } ?? hasColon)
         for (component, text) in found {
-            try explain(members.place(of: component.name)) { () throws(RuleError) in try match.set(component, to: text) }
-            if [.destination, .source].contains(component) { warnings.checkHostBits(of: text, at: members.place(of: component.name)) }
+            try explain(members.place(of: component.name)) { () throws(RuleError) in try match.set(component, to: text)
+            }
+            if [.destination, .source].contains(component) {
+                warnings.checkHostBits(of: text, at: members.place(of: component.name))
+            }
         }
         for component in match.tautologies {
-            let message = "its alternatives together match every packet; join comparisons that must all hold with &, as in >=1024&<2048"
-            warnings.append(DefinitionWarning(DefinitionError(.ambiguous, at: members.place(of: component.name), message), isRefusal: true))
+            let message =
+                """
+                its alternatives together match every packet; join comparisons that must all hold with &, as in \
+                >=1024&<2048
+                """
+            warnings.append(
+                DefinitionWarning(
+                    DefinitionError(.ambiguous, at: members.place(of: component.name), message), isRefusal: true))
         }
         for component in match.overlongComponents {
             let message =
-                "needs more than \(PacketMatch.portableComparisonsMax) comparisons (each != takes two), at which FRR resets the session; "
-                + "split the rule if a neighbor runs FRR"
-            warnings.append(DefinitionWarning(DefinitionError(.badValue, at: members.place(of: component.name), message), isRefusal: false))
+                "needs more than \(PacketMatch.portableComparisonsMax) comparisons (each != takes two), at which FRR "
+                + "resets the session; split the rule if a neighbor runs FRR"
+            warnings.append(
+                DefinitionWarning(
+                    DefinitionError(.badValue, at: members.place(of: component.name), message), isRefusal: false))
         }
         return (
             match,
-            found.map { Member(name: $0.component.name, text: $0.text) } + (version.map { [Member(name: "version", text: $0)] } ?? [])
+            found.map { Member(name: $0.component.name, text: $0.text) }
+                + (version.map { [Member(name: "version", text: $0)] } ?? [])
         )
     }
 
     /// Scripts write actions that have no name here as communities, too.
     private enum Mark: Hashable {
-        case standard(UInt32), extended(UInt64)
+        case standard(UInt32)
+        case extended(UInt64)
 
         var text: String {
             switch self {
@@ -90,7 +108,8 @@ package struct RuleDefinition: DefinitionValue, Hashable {
     }
 
     private static func readActions(_ members: MemberReader) throws(DefinitionError) -> (RouteAttributes, [Member]) {
-        var attributes = RouteAttributes(), done: [Member] = []
+        var attributes = RouteAttributes()
+        var done: [Member] = []
         for action in PacketAction.allCases {
             guard let text = try members.text(action.rawValue)?.trimmed else { continue }
             try explain(members.place(of: action.rawValue)) { () throws(RuleError) in
@@ -107,7 +126,9 @@ package struct RuleDefinition: DefinitionValue, Hashable {
             case .extended(let community): attributes.extendedCommunities.insert(community)
             }
         }
-        if !marks.isEmpty { done.append(Member(name: "communities", text: marks.map(\.text).ordered().joined(separator: "-"))) }
+        if !marks.isEmpty {
+            done.append(Member(name: "communities", text: marks.map(\.text).ordered().joined(separator: "-")))
+        }
         guard !done.isEmpty else {
             let actions = PacketAction.allCases.map(\.rawValue).joined(separator: ", ")
             throw DefinitionError(.missing, at: "then", "no action; expected one of \(actions), communities")
@@ -138,7 +159,9 @@ extension MemberReader {
     fileprivate func conditionText(_ name: String) throws(DefinitionError) -> String? {
         guard case .array(let elements) = value(name) else { return try text(name)?.trimmed }
         var texts: [String] = []
-        for element in elements.prefix(DefinitionLimits.filterItems) { texts.append(try readText(element, at: place(of: name))) }
+        for element in elements.prefix(DefinitionLimits.filterItems) {
+            texts.append(try readText(element, at: place(of: name)))
+        }
         return texts.joined(separator: "|")
     }
 }

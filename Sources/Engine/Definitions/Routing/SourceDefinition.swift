@@ -21,7 +21,8 @@ package struct SourceDefinition: DefinitionValue, Hashable {
     private static let edge = "EDGE", everybody = ["ALL", edge]
 
     package init(json: JSONValue, _ warnings: inout [DefinitionWarning]) throws(DefinitionError) {
-        let members = try MemberReader(json, at: "", what: "an object such as {\"agents\":\"10.0.0.1\",\"neighbor\":\"edge1\"}")
+        let members = try MemberReader(
+            json, at: "", what: "an object such as {\"agents\":\"10.0.0.1\",\"neighbor\":\"edge1\"}")
         members.warnAboutOthers(than: SourceDefinition.members, knownElsewhere: ["state"], &warnings)
         neighbor = try members.requiredText("neighbor", meaning: "the name of a BGP neighbor")
         neighbor6 = try members.text("neighbor6") ?? neighbor
@@ -29,7 +30,8 @@ package struct SourceDefinition: DefinitionValue, Hashable {
         let texts = try members.list("agents", countMax: DefinitionLimits.sourceAgents)
         for text in texts where !SourceDefinition.everybody.contains(text) {
             guard let agent = IPAddress(text) else {
-                throw DefinitionError(.badValue, at: "agents", "expected addresses of agents, ALL or EDGE; found \(shown(text))")
+                throw DefinitionError(
+                    .badValue, at: "agents", "expected addresses of agents, ALL or EDGE; found \(shown(text))")
             }
             agents.insert(agent.unmapped)
         }
@@ -48,22 +50,29 @@ package struct SourceDefinition: DefinitionValue, Hashable {
     /// Counts the agents' traffic by the prefix of its source or destination.
     package func traffic(bySource: Bool) -> FlowDefinition {
         FlowDefinition(
-            keys: [bySource ? "ipsourceprefix" : "ipdestinationprefix"], value: value, n: FlowLimits.flowCount.upperBound, t: seconds)
+            keys: [bySource ? "ipsourceprefix" : "ipdestinationprefix"], value: value,
+            n: FlowLimits.flowCount.upperBound, t: seconds)
     }
 
     /// Counts the same traffic under the keys `0.0.0.0/0` and `::/0`.
     package func totalTraffic(bySource: Bool) -> FlowDefinition {
         let side = bySource ? "source" : "destination"
         return FlowDefinition(
-            keys: ["or:[mask:ip\(side):0]:[mask:ip6\(side):0]"], value: value, filter: "ip\(side)prefix!=null", t: seconds)
+            keys: ["or:[mask:ip\(side):0]:[mask:ip6\(side):0]"], value: value, filter: "ip\(side)prefix!=null",
+            t: seconds)
     }
 
-    package func warnings(in scope: NameScope) -> [DefinitionWarning] { scope.set.absentNeighbors([neighbor, neighbor6]) }
+    package func warnings(in scope: NameScope) -> [DefinitionWarning] {
+        scope.set.absentNeighbors([neighbor, neighbor6])
+    }
 
     package var json: JSONValue {
         var object = JSONObject()
         object.set(
-            "agents", .array(agents.isEmpty ? [.string(isEdge ? SourceDefinition.edge : "ALL")] : agents.ordered().map { .string("\($0)") })
+            "agents",
+            .array(
+                agents.isEmpty
+                    ? [.string(isEdge ? SourceDefinition.edge : "ALL")] : agents.ordered().map { .string("\($0)") })
         )
         object.set("neighbor", .string(neighbor))
         if neighbor6 != neighbor { object.set("neighbor6", .string(neighbor6)) }

@@ -30,7 +30,8 @@ struct LinkProblems {
     static let edgeLifetime = hour
     /// How long its incident counts as failing. After that, unplugged ports must make room for new incidents.
     private static let edgeIncidentLifetime = 24 * hour
-    /// A switch with at most so many links lacks so much capacity without one of them that this also explains later congestion.
+    /// A switch with at most so many links lacks so much capacity without one of them that this also explains later
+    /// congestion.
     private static let fewLinks = 8
     /// The mean utilization from which bursts of rerouted traffic are a likely reason for a full queue.
     private static let busyUtilization: Float = 0.5
@@ -40,7 +41,9 @@ struct LinkProblems {
         let survey = report.survey
         // An agent that is newer than the survey is checked after the next one. A LAG has only its members' faults.
         let changed = report.faulty.devices.flatMap { device in
-            device.ports.filter(\.counters.hasChanged).compactMap { survey.inventory.endpoint(device.agent, $0.ifIndex) }
+            device.ports.filter(\.counters.hasChanged).compactMap {
+                survey.inventory.endpoint(device.agent, $0.ifIndex)
+            }
         }
         var checked: Set<Endpoint> = []
         for end in changed + survey.portsDown where survey.inventory.lags[end] == nil {
@@ -52,16 +55,21 @@ struct LinkProblems {
         }
     }
 
-    private func subjects(_ ports: [Endpoint]) -> [String] { ports.map { Subject.status(report.survey.inventory.location($0)) } }
+    private func subjects(_ ports: [Endpoint]) -> [String] {
+        ports.map { Subject.status(report.survey.inventory.location($0)) }
+    }
 
     private func transitions(at end: Endpoint) -> [Int64] { report.port(end)?.faults?.transitions ?? [] }
 
     /// The problems of a port outlast their cause by two polls.
     private mutating func noteRecovery(of end: Endpoint) {
-        let agent = report.survey.inventory.devices[end.device].agent, interval = report.liveness.pollingInterval(agent)
+        let agent = report.survey.inventory.devices[end.device].agent
+        let interval = report.liveness.pollingInterval(agent)
         guard let poll = report.port(end)?.counters, poll.status == .up, poll.hasChanged else { return }
         let peer = report.survey.link(at: end)?.peer.map { report.survey.inventory.devices[$0.device].agent }
-        guard report.time - poll.statusSince < 4 * max(interval, peer.map(report.liveness.pollingInterval) ?? 0) else { return }
+        guard report.time - poll.statusSince < 4 * max(interval, peer.map(report.liveness.pollingInterval) ?? 0) else {
+            return
+        }
         let failure = Failure(
             subjects: subjects([end]), effects: .min...poll.statusSince + 2 * interval, recovery: poll.statusSince,
             transitions: transitions(at: end))
@@ -70,15 +78,22 @@ struct LinkProblems {
     }
 
     private mutating func check(_ cable: LinkStatus) {
-        guard !cable.down.contains(where: { report.liveness.inventory.isRetired($0.agent, $0.end.ifIndex) }) else { return }
-        let ends = [cable.near.end] + (cable.far.count == 1 ? [cable.far[0].end] : []), isEdge = cable.link == nil
-        let inventory = report.survey.inventory, location = inventory.location(ends[0])
+        guard !cable.down.contains(where: { report.liveness.inventory.isRetired($0.agent, $0.end.ifIndex) }) else {
+            return
+        }
+        let ends = [cable.near.end] + (cable.far.count == 1 ? [cable.far[0].end] : [])
+        let isEdge = cable.link == nil
+        let inventory = report.survey.inventory
+        let location = inventory.location(ends[0])
         let peer = (ends.count == 2 ? ends[1] : report.survey.link(at: ends[0])?.peer).map(inventory.location)
         let subject = peer.map { "The link between \(location) and \($0)" } ?? location.description
-        let since = cable.since ?? report.time, endsDown = Double(cable.down.count)
-        var subjects = subjects(ends), latest = since
+        let since = cable.since ?? report.time
+        let endsDown = Double(cable.down.count)
+        var subjects = subjects(ends)
+        var latest = since
         func problem(
-            _ kind: FabricProblem.Kind, _ severity: FabricProblem.Severity, start: Int64, _ text: String, flaps: Int? = nil
+            _ kind: FabricProblem.Kind, _ severity: FabricProblem.Severity, start: Int64, _ text: String,
+            flaps: Int? = nil
         ) -> FabricProblem {
             var problem = FabricProblem(
                 kind, severity, at: location, start: start, "\(subject) \(text)",
@@ -107,7 +122,8 @@ struct LinkProblems {
             earliest = flaps[0]
             latest = report.time
             let text = "has gone down or up \(flaps.count) times in 10 minutes"
-            problems.append(problem(.linkFlapping, isEdge ? .warning : .critical, start: flaps[0], text, flaps: flaps.count))
+            problems.append(
+                problem(.linkFlapping, isEdge ? .warning : .critical, start: flaps[0], text, flaps: flaps.count))
         case .explained(let agent):
             subjects.append(Subject.device(agent))
             guard !isEdge else { break }
@@ -127,19 +143,23 @@ struct LinkProblems {
         if !isEdge { for agent in cable.agents { failuresAtSwitch[agent, default: []].append(failure) } }
     }
 
-    /// The problem as a symptom, if a failed link explains it: its own, or for congestion another one of the same switch.
-    /// Congestion is a symptom without subjects while a poll that could show its cause is missing.
+    /// The problem as a symptom, if a failed link explains it: its own, or for congestion another one of the same
+    /// switch. Congestion is a symptom without subjects while a poll that could show its cause is missing.
     func attributed(_ problem: FabricProblem) -> FabricProblem {
-        guard !failureAtPort.isEmpty || problem.kind.isCongestion, problem.kind != .miscabling, problem.kind != .railMismatch else {
+        guard !failureAtPort.isEmpty || problem.kind.isCongestion, problem.kind != .miscabling,
+            problem.kind != .railMismatch
+        else {
             return problem
         }
         let locations = [problem.location, problem.peer].compactMap(\.self)
         let ends = locations.compactMap { at in
             at.agent.flatMap { agent in at.ifIndex.flatMap { report.survey.inventory.endpoint(agent, $0) } }
         }
-        var causes = ends.compactMap { failureAtPort[$0] }, isCauseOpen = false
+        var causes = ends.compactMap { failureAtPort[$0] }
+        var isCauseOpen = false
         // Errors and low power that a later poll still shows are not left over from the failure.
-        if [.errors, .opticalPower].contains(problem.kind), let port = ends.first.flatMap(report.port), let agent = problem.location.agent,
+        if [.errors, .opticalPower].contains(problem.kind), let port = ends.first.flatMap(report.port),
+            let agent = problem.location.agent,
             port.faults?.active.contains(where: { $0.kind.problemKind == problem.kind && !$0.isFading }) == true
         {
             let measured = port.counters.polled - report.liveness.pollingInterval(agent) / 2
@@ -151,14 +171,18 @@ struct LinkProblems {
             // Missing capacity explains a high load at any time, but the start of traffic loss is news.
             let mayBeginLater = !problem.losesTraffic || !isStartKnown(of: problem, at: end)
             for agent in locations.compactMap(\.agent) {
-                let links = report.survey.linksOfSwitch[agent] ?? [], hasFewLinks = links.count <= LinkProblems.fewLinks
-                if hasFewLinks, links.contains(where: { mayHaveFailedUnseen(report.survey.links[$0], at: agent, before: problem) }) {
+                let links = report.survey.linksOfSwitch[agent] ?? []
+                let hasFewLinks = links.count <= LinkProblems.fewLinks
+                if hasFewLinks,
+                    links.contains(where: { mayHaveFailedUnseen(report.survey.links[$0], at: agent, before: problem) })
+                {
                     isCauseOpen = true
                 }
                 causes += (failuresAtSwitch[agent] ?? []).filter { failure in
                     guard let effects = failure.effects, problem.start >= effects.lowerBound else { return false }
                     if problem.losesTraffic, failure.hasFlapped(during: problem) { return false }
-                    return problem.start <= effects.upperBound || failure.recovery == nil && hasFewLinks && mayBeginLater
+                    return problem.start <= effects.upperBound
+                        || failure.recovery == nil && hasFewLinks && mayBeginLater
                 }
             }
         }
@@ -192,12 +216,17 @@ struct LinkProblems {
         return problem.start - device.firstArrival > silenceLimit(report.liveness.pollingInterval(device.agent))
     }
 
-    /// Whether the poll that would have shown a link down before some congestion was lost. That delays a page by at most one poll.
-    private func mayHaveFailedUnseen(_ link: FabricLink, at agent: IPAddress, before congestion: FabricProblem) -> Bool {
-        let survey = report.survey, interval = report.liveness.pollingInterval(agent)
+    /// Whether the poll that would have shown a link down before some congestion was lost. That delays a page by at
+    /// most one poll.
+    private func mayHaveFailedUnseen(_ link: FabricLink, at agent: IPAddress, before congestion: FabricProblem) -> Bool
+    {
+        let survey = report.survey
+        let interval = report.liveness.pollingInterval(agent)
         guard report.time - congestion.start < interval else { return false }
         let oldestPolls = link.ends.map { end in
-            let polls = survey.inventory.physicalPorts(end).compactMap { report.port($0)?.counters }.filter { $0.status == .up }
+            let polls = survey.inventory.physicalPorts(end).compactMap { report.port($0)?.counters }.filter {
+                $0.status == .up
+            }
             return (agent: survey.inventory.devices[end.device].agent, time: polls.map(\.polled).min() ?? .max)
         }
         return oldestPolls.allSatisfy {

@@ -1,5 +1,5 @@
-// Decides whether a cable is down. Its ends are polled at different times, and one end alone cannot tell a cut from a shutdown or a
-// reboot at the other, so a verdict waits for both unless one is conclusive.
+// Decides whether a cable is down. Its ends are polled at different times, and one end alone cannot tell a cut from a
+// shutdown or a reboot at the other, so a verdict waits for both unless one is conclusive.
 
 internal import Bytes
 internal import NetworkTopology
@@ -28,7 +28,8 @@ struct LinkStatus {
         case explained(by: IPAddress)
     }
 
-    /// The port at which the status is reported, and the ports at the other end: several if it is one of a LAG's members.
+    /// The port at which the status is reported, and the ports at the other end: several if it is one of a LAG's
+    /// members.
     let near: Port, far: [Port]
     /// Of both ends, also if one has no known port.
     let agents: [IPAddress]
@@ -50,16 +51,20 @@ struct LinkStatus {
     var pollingInterval: Int64 { agents.map(report.liveness.pollingInterval).max() ?? 0 }
 
     var verdict: Verdict {
-        let down = down, flaps = ports.map(\.transitions).max { $0.count < $1.count } ?? []
+        let down = down
+        let flaps = ports.map(\.transitions).max { $0.count < $1.count } ?? []
         if down.contains(where: { $0.poll.status == .disabled }) { return .shutDown }
         if let polled = down.map(\.poll.polled).min() {
             let cause = agents.first { report.liveness.isSilent($0) || polled < LinkStatus.endOfBoot($0, report) }
             if let cause { return .explained(by: cause) }
         }
         guard let since else { return flaps.count >= LinkStatus.flapsMin ? .flapping(flaps) : .up }
-        let isNegotiating = down.contains { !$0.wasUp && $0.poll.polled - $0.poll.statusSince < LinkStatus.negotiationTime }
+        let isNegotiating = down.contains {
+            !$0.wasUp && $0.poll.polled - $0.poll.statusSince < LinkStatus.negotiationTime
+        }
         let waits =
-            hasOutdatedEnd || agents.contains { agent in !down.contains { $0.agent == agent } && !hasConfirmed(agent, since: since) }
+            hasOutdatedEnd
+            || agents.contains { agent in !down.contains { $0.agent == agent } && !hasConfirmed(agent, since: since) }
         // The latest change may yet turn out to be a shutdown or a reboot.
         if flaps.count >= LinkStatus.flapsMin + (waits ? 1 : 0) { return .flapping(flaps) }
         return isNegotiating || waits || isPairingOpen || hasCarriedFrames ? .pending : .down
@@ -67,27 +72,32 @@ struct LinkStatus {
 
     /// Whether one end was last polled during an earlier outage than the one that the other end shows.
     private var hasOutdatedEnd: Bool {
-        let down = down, lastUp = down.compactMap { $0.wasUp ? $0.transitions.dropLast().last : nil }.max() ?? .min
+        let down = down
+        let lastUp = down.compactMap { $0.wasUp ? $0.transitions.dropLast().last : nil }.max() ?? .min
         return down.contains { $0.poll.polled < lastUp }
     }
 
     /// Whether a packet sample is newer than the polls that show it down.
     private var hasCarriedFrames: Bool {
         let polled = down.map(\.poll.polled).max() ?? .max
-        return down.compactMap { report.survey.inventory[$0.end] }.contains { max($0.frames.seen, $0.lldp?.seen ?? 0) > polled }
+        return down.compactMap { report.survey.inventory[$0.end] }.contains {
+            max($0.frames.seen, $0.lldp?.seen ?? 0) > polled
+        }
     }
 
     /// Whether the end that is not down has had its chance to report a shutdown.
     private func hasConfirmed(_ agent: IPAddress, since: Int64) -> Bool {
-        let interval = report.liveness.pollingInterval(agent), up = ports.filter { $0.agent == agent && $0.poll.status == .up }
+        let interval = report.liveness.pollingInterval(agent)
+        let up = ports.filter { $0.agent == agent && $0.poll.status == .up }
         guard report.liveness.inventory.switches[agent] != nil || !up.isEmpty else { return true }
         // It may be up because the link has just returned, and the other end not know that yet.
         // Or the cables have been moved, and this end is still negotiating with another port.
-        let upSince = up.map(\.poll.statusSince).max() ?? since,
-            hasComeUp = up.contains { $0.poll.hasChanged && $0.poll.statusSince > since }
+        let upSince = up.map(\.poll.statusSince).max() ?? since
+        let hasComeUp = up.contains { $0.poll.hasChanged && $0.poll.statusSince > since }
         let disagreement = max(since, upSince) + (hasComeUp ? LinkStatus.negotiationTime : LinkStatus.staleness)
         guard down.allSatisfy({ $0.poll.polled >= disagreement + (up.isEmpty ? 0 : interval) }) else { return false }
-        return !up.isEmpty && up.allSatisfy { $0.poll.polled >= disagreement } || report.wouldHavePolled(agent, since: since)
+        return !up.isEmpty && up.allSatisfy { $0.poll.polled >= disagreement }
+            || report.wouldHavePolled(agent, since: since)
     }
 
     static func endOfBoot(_ agent: IPAddress, _ report: FabricReport) -> Int64 {
@@ -96,7 +106,8 @@ struct LinkStatus {
 }
 
 extension FabricReport {
-    /// Whether an agent has been heard for so long that it evidently does not report a port. Some omit those that are down.
+    /// Whether an agent has been heard for so long that it evidently does not report a port. Some omit those that are
+    /// down.
     func wouldHavePolled(_ agent: IPAddress, since: Int64) -> Bool {
         guard let heard = liveness.heard(agent), liveness.pollingInterval(agent) > 0 else { return false }
         return heard.upperBound - max(since, heard.lowerBound) > silenceLimit(liveness.pollingInterval(agent))
@@ -105,7 +116,9 @@ extension FabricReport {
     /// Whether a port that is down has not been up since it, or its other end, was shut down lately.
     func isDownSinceShutdown(_ end: Endpoint) -> Bool {
         let agent = survey.inventory.devices[end.device].agent
-        guard let shutdown = shutdowns[FabricProblem.Location(agent: agent, node: "", ifIndex: end.ifIndex)] else { return false }
+        guard let shutdown = shutdowns[FabricProblem.Location(agent: agent, node: "", ifIndex: end.ifIndex)] else {
+            return false
+        }
         return port(end)?.faults?.transitions.last ?? .min <= shutdown + liveness.pollingInterval(agent)
     }
 
@@ -133,7 +146,9 @@ extension FabricReport {
         func cable(_ near: LinkStatus.Port, _ far: [LinkStatus.Port]) -> LinkStatus {
             LinkStatus(near: near, far: far, agents: agents, link: link, report: self)
         }
-        guard sides.contains(where: { $0.count > 1 }) else { return [cable(sides[0][0], sides.dropFirst().flatMap(\.self))] }
+        guard sides.contains(where: { $0.count > 1 }) else {
+            return [cable(sides[0][0], sides.dropFirst().flatMap(\.self))]
+        }
         // Which members face each other is unknown, but the ends of a cable go down together, and equally often.
         let affected = sides.map { side in
             side.filter(\.isDown).ordered { ($0.poll.statusSince, $0.end) < ($1.poll.statusSince, $1.end) }
@@ -141,7 +156,8 @@ extension FabricReport {
         }
         guard sides.count == 2 else { return affected[0].map { cable($0, []) } }
         let fewer = affected[0].count <= affected[1].count ? 0 : 1
-        var unpaired = affected[1 - fewer], cables: [LinkStatus] = []
+        var unpaired = affected[1 - fewer]
+        var cables: [LinkStatus] = []
         for port in affected[fewer] {
             let other = unpaired.remove(at: unpaired.firstIndex { $0.isFlapping == port.isFlapping } ?? 0)
             var pair = fewer == 0 ? cable(port, [other]) : cable(other, [port])
@@ -156,7 +172,9 @@ extension FabricReport {
     private func isPairingOpen(_ pair: LinkStatus, among sides: [[LinkStatus.Port]]) -> Bool {
         guard let since = pair.since else { return false }
         let round = pair.pollingInterval + LinkStatus.staleness
-        let failures = sides.map { $0.filter { $0.isDown && abs($0.poll.statusSince - since) <= 2 * round }.map(\.poll.statusSince) }
+        let failures = sides.map {
+            $0.filter { $0.isDown && abs($0.poll.statusSince - since) <= 2 * round }.map(\.poll.statusSince)
+        }
         let oldestUp = sides.joined().filter { $0.poll.status == .up }.map(\.poll.polled).min() ?? .max
         // A lost poll of a healthy member must not delay the page for a single cut.
         return failures[0].count == failures[1].count
@@ -166,21 +184,30 @@ extension FabricReport {
     private func ports(of sides: [[Endpoint]], _ agents: [IPAddress]) -> [[LinkStatus.Port]] {
         let interval = agents.map(liveness.pollingInterval).max() ?? 0
         let shutdown = sides.joined().compactMap { end in
-            shutdowns[FabricProblem.Location(agent: survey.inventory.devices[end.device].agent, node: "", ifIndex: end.ifIndex)]
+            shutdowns[
+                FabricProblem.Location(
+                    agent: survey.inventory.devices[end.device].agent, node: "", ifIndex: end.ifIndex)]
         }
         let excused = (shutdown + agents.map { LinkStatus.endOfBoot($0, self) }).max() ?? .min
         let oldest = max(time - PortFaults.transitionLifetime, excused + 2 * interval)
         return sides.map { side in
             side.map { end in
-                let agent = survey.inventory.devices[end.device].agent, state = liveness.isSilent(agent) ? nil : port(end)
-                let transitions = state?.faults?.transitions ?? [], poll = state?.counters ?? PortPoll.unknown
+                let agent = survey.inventory.devices[end.device].agent
+                let state = liveness.isSilent(agent) ? nil : port(end)
+                let transitions = state?.faults?.transitions ?? []
+                let poll = state?.counters ?? PortPoll.unknown
                 // A whole shutdown may have passed before the first poll after a gap.
-                let heard = liveness.contacts[agent]?.gapEnd ?? .min, first = survey.inventory.devices[end.device].firstArrival
-                let followsGap = heard > first + interval && poll.statusSince >= heard && poll.statusSince - heard < interval - second / 2
+                let heard = liveness.contacts[agent]?.gapEnd ?? .min
+                let first = survey.inventory.devices[end.device].firstArrival
+                let followsGap =
+                    heard > first + interval && poll.statusSince >= heard
+                    && poll.statusSince - heard < interval - second / 2
                 var counted = transitions.filter { $0 >= oldest }
                 // Coming up after a shutdown or a reboot is part of it, however long that takes.
                 let beginsWithRecovery = counted.count.isMultiple(of: 2) != (poll.status == .up)
-                if beginsWithRecovery, let fall = transitions.dropLast(counted.count).last, fall < excused + 2 * interval {
+                if beginsWithRecovery, let fall = transitions.dropLast(counted.count).last,
+                    fall < excused + 2 * interval
+                {
                     counted = Array(counted.dropFirst())
                 }
                 return LinkStatus.Port(

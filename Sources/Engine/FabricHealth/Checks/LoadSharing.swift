@@ -1,7 +1,8 @@
 // Groups of ports that should carry equal loads: ECMP next hops and the members of LAGs.
 //
-// sFlow does not export routes, so ECMP groups follow from the topology: the uplinks of a switch, and parallel links to one neighbor.
-// Nor does it export the state of spanning trees and bonds, so their standby links are recognized by being idle.
+// sFlow does not export routes, so ECMP groups follow from the topology: the uplinks of a switch, and parallel links to
+// one neighbor. Nor does it export the state of spanning trees and bonds, so their standby links are recognized by
+// being idle.
 
 internal import Bytes
 package import JSON
@@ -22,10 +23,11 @@ package struct LoadSharingGroup: Sendable {
 
         var utilization: Double { rate / speed }
 
-        /// Whether it carries only control traffic while the busiest member is in use. The forwarding end of a link that spanning tree
-        /// has blocked still sends broadcasts, but receives nothing.
+        /// Whether it carries only control traffic while the busiest member is in use. The forwarding end of a link
+        /// that spanning tree has blocked still sends broadcasts, but receives nothing.
         fileprivate func isStandby(beside busiest: Member) -> Bool {
-            let control = max(1e4, 1e-5 * speed), sent = Double.maximum(rate, previousRate)
+            let control = max(1e4, 1e-5 * speed)
+            let sent = Double.maximum(rate, previousRate)
             guard busiest.rate > control, sent < busiest.rate / 100 else { return false }
             return sent < control || inputRate < min(control, busiest.inputRate / 100)
         }
@@ -46,7 +48,8 @@ package struct LoadSharingGroup: Sendable {
 
     package var busiest: Member { members.dropFirst().reduce(members[0]) { $1.utilization > $0.utilization ? $1 : $0 } }
 
-    /// The busiest member's utilization relative to the mean: 1 if the load is even, the number of members if one has all of it.
+    /// The busiest member's utilization relative to the mean: 1 if the load is even, the number of members if one has
+    /// all of it.
     package var imbalance: Double {
         let mean = members.reduce(0) { $0 + $1.utilization } / Double(members.count)
         return mean > 0 ? busiest.utilization / mean : 1
@@ -55,23 +58,28 @@ package struct LoadSharingGroup: Sendable {
     /// Whether it is balanced, or clearly no longer serious.
     /// - Parameter utilization: of the busiest member when the imbalance was last reported.
     func hasRecovered(from utilization: Double) -> Bool {
-        let harmless = utilization >= LoadSharingGroup.serious ? LoadSharingGroup.serious * 0.75 : LoadSharingGroup.reported
+        let harmless =
+            utilization >= LoadSharingGroup.serious ? LoadSharingGroup.serious * 0.75 : LoadSharingGroup.reported
         let limit = max(harmless, 2 * (members.map(\.utilization).min() ?? 0))
         return members.allSatisfy { $0.isSettled && max($0.rate, $0.previousRate) / $0.speed < limit }
     }
 
-    /// The busiest member has more than twice the load of another. Two intervals must show it, because ports are polled at different times.
+    /// The busiest member has more than twice the load of another. Two intervals must show it, because ports are polled
+    /// at different times.
     package var problem: FabricProblem? {
-        let busiest = busiest, sustained = min(busiest.rate, busiest.previousRate) / busiest.speed
+        let busiest = busiest
+        let sustained = min(busiest.rate, busiest.previousRate) / busiest.speed
         guard !busiest.previousRate.isNaN, sustained >= LoadSharingGroup.reported,
-            let least = members.filter(\.isSettled).map({ max($0.rate, $0.previousRate) / $0.speed }).min(), least < sustained / 2
+            let least = members.filter(\.isSettled).map({ max($0.rate, $0.previousRate) / $0.speed }).min(),
+            least < sustained / 2
         else { return nil }
         let lowest = members.map(\.utilization).min() ?? 0
         var problem = FabricProblem(
-            isLAG ? .lagImbalance : .ecmpImbalance, sustained >= LoadSharingGroup.serious ? .warning : .info, at: busiest.location,
+            isLAG ? .lagImbalance : .ecmpImbalance, sustained >= LoadSharingGroup.serious ? .warning : .info,
+            at: busiest.location,
             start: busiest.polled,
-            "\(busiest.location) is \(busiest.utilization.percent) utilized while another member of its \(isLAG ? "LAG" : "ECMP group") "
-                + "is at \(lowest.percent)",
+            "\(busiest.location) is \(busiest.utilization.percent) utilized while another member of its "
+                + "\(isLAG ? "LAG" : "ECMP group") is at \(lowest.percent)",
             evidence: [
                 "utilization": 100 * busiest.utilization, "lowestUtilization": 100 * lowest, "imbalance": imbalance,
                 "members": Double(members.count),
@@ -97,8 +105,10 @@ package struct LoadSharingGroup: Sendable {
             "members": .array(
                 members.map {
                     .members([
-                        "port": $0.location.port.map(JSONValue.string), "ifindex": $0.location.ifIndex.map { .string(String($0)) },
-                        "peer": $0.peer?.json, "bitsPerSecond": .number($0.rate), "utilization": .number(100 * $0.utilization),
+                        "port": $0.location.port.map(JSONValue.string),
+                        "ifindex": $0.location.ifIndex.map { .string(String($0)) },
+                        "peer": $0.peer?.json, "bitsPerSecond": .number($0.rate),
+                        "utilization": .number(100 * $0.utilization),
                     ])
                 }), "flows": flows,
         ])
@@ -114,7 +124,8 @@ extension Inventory {
         var groups: [LoadSharingGroup] = []
         func add(_ name: String, isLAG: Bool, _ ends: [Endpoint]) {
             guard ends.count > 1, !devices[ends[0].device].isSilent(at: now) else { return }
-            let hasLACP = isLAG && ends.contains(where: isDistributing), ends = ends.ordered()
+            let hasLACP = isLAG && ends.contains(where: isDistributing)
+            let ends = ends.ordered()
             let up = (hasLACP ? ends.filter(isDistributing) : ends).filter { !upPorts($0).isEmpty }
             let measured = up.compactMap { end in member(end, peer: peers[end]).map { (end: end, member: $0) } }
             guard let busiest = measured.map(\.member).max(by: { $0.rate < $1.rate }) else { return }
@@ -122,23 +133,34 @@ extension Inventory {
             let members = measured.filter { end, member in
                 !member.isStandby(beside: busiest) || (isLAG ? hasLACP : routes(over: end, to: peers[end], at: now))
             }.map(\.member)
-            let down = ends.filter { physicalPorts($0).allSatisfy { [.down, .disabled].contains(counters($0)?.status) } }
+            let down = ends.filter {
+                physicalPorts($0).allSatisfy { [.down, .disabled].contains(counters($0)?.status) }
+            }
             guard members.count + down.count > 1 else { return }
             let upCount = up.count - (measured.count - members.count)
-            groups.append(LoadSharingGroup(isLAG: isLAG, name: name, members: members, down: down.map(location), upCount: upCount))
+            groups.append(
+                LoadSharingGroup(isLAG: isLAG, name: name, members: members, down: down.map(location), upCount: upCount)
+            )
         }
         /// Links of the members of one LAG are one next hop.
         func nextHops(_ links: [(end: Endpoint, peer: Endpoint)]) -> [Endpoint] {
             guard links.count > 1, !lags.isEmpty else { return links.map(\.end) }
-            return Array(Set(links.map { link in self[link.end].map { logicalPort($0, of: link.end.device) } ?? link.end }))
+            return Array(
+                Set(links.map { link in self[link.end].map { logicalPort($0, of: link.end.device) } ?? link.end }))
         }
         for device in devices.indices where ends[device].count > 1 {
             let isUplink = { (link: (end: Endpoint, peer: Endpoint)) in tiers[link.peer.device] > tiers[device] }
             add("uplinks", isLAG: false, nextHops(ends[device].filter(isUplink)))
-            let parallel = Dictionary(grouping: ends[device].filter { !isUplink($0) }, by: \.peer.device).filter { $0.value.count > 1 }
-            for (peer, links) in parallel.ordered(by: { $0.key < $1.key }) { add(names[peer], isLAG: false, nextHops(links)) }
+            let parallel = Dictionary(grouping: ends[device].filter { !isUplink($0) }, by: \.peer.device).filter {
+                $0.value.count > 1
+            }
+            for (peer, links) in parallel.ordered(by: { $0.key < $1.key }) {
+                add(names[peer], isLAG: false, nextHops(links))
+            }
         }
-        for (lag, members) in lags.ordered(by: { $0.key < $1.key }) { add(location(lag).port ?? "", isLAG: true, members) }
+        for (lag, members) in lags.ordered(by: { $0.key < $1.key }) {
+            add(location(lag).port ?? "", isLAG: true, members)
+        }
         return groups
     }
 
@@ -146,36 +168,44 @@ extension Inventory {
 
     /// The port, or the members of a LAG, that are up and not on LACP standby.
     private func upPorts(_ end: Endpoint) -> [PortPoll] {
-        let ports = physicalPorts(end), distributing = ports.filter(isDistributing)
+        let ports = physicalPorts(end)
+        let distributing = ports.filter(isDistributing)
         return (distributing.isEmpty ? ports : distributing).compactMap(counters).filter { $0.status == .up }
     }
 
     /// Whether the last hour's samples at either end show that a switch routes the packets that it sends over a link.
     private func routes(over end: Endpoint, to peer: Endpoint?, at now: Int64) -> Bool {
         func frames(at end: Endpoint?) -> [PortFrames] {
-            (end.map(physicalPorts) ?? []).compactMap { self[$0]?.frames }.filter { $0.isPointToPoint && now - $0.seen < hour }
+            (end.map(physicalPorts) ?? []).compactMap { self[$0]?.frames }.filter {
+                $0.isPointToPoint && now - $0.seen < hour
+            }
         }
         let near = frames(at: end)
         if near.contains(where: { $0.traits.contains(.routed) }) { return true }
         // A bridge passes on the packets of a router behind it.
         if near.contains(where: { $0.traits.contains(.sameVLAN) }) { return false }
-        return near.contains { $0.traits.contains(.sentDecrementedTTL) } || frames(at: peer).contains(where: \.receivesRoutedPackets)
+        return near.contains { $0.traits.contains(.sentDecrementedTTL) }
+            || frames(at: peer).contains(where: \.receivesRoutedPackets)
     }
 
     /// nil unless it is up, with a known rate and speed.
     private func member(_ end: Endpoint, peer: Endpoint?) -> LoadSharingGroup.Member? {
-        let ports = physicalPorts(end), up = upPorts(end)
+        let ports = physicalPorts(end)
+        let up = upPorts(end)
         func sum(_ value: (PortPoll) -> Float) -> Double { up.reduce(0) { $0 + Double(value($1)) } }
-        let rate = sum(\.outputRate), speed = sum(\.speed)
+        let rate = sum(\.outputRate)
+        let speed = sum(\.speed)
         guard speed > 0, rate.isFinite else { return nil }
         return LoadSharingGroup.Member(
-            location: location(end), peer: peer.map(location), ifIndexes: (ports == [end] ? ports : [end] + ports).map(\.ifIndex),
+            location: location(end), peer: peer.map(location),
+            ifIndexes: (ports == [end] ? ports : [end] + ports).map(\.ifIndex),
             rate: rate, previousRate: sum(\.previousOutputRate), inputRate: sum(\.inputRate), speed: speed,
             polled: up.map(\.polled).max() ?? 0,
             isSettled: up.allSatisfy { poll in
-                let interval = devices[end.device].pollingInterval,
-                    isRecent = devices[end.device].lastArrival - poll.polled < interval / 2 * 3
-                return !poll.previousOutputRate.isNaN && isRecent && (!poll.hasChanged || poll.polled - poll.statusSince > interval / 2 * 3)
+                let interval = devices[end.device].pollingInterval
+                let isRecent = devices[end.device].lastArrival - poll.polled < interval / 2 * 3
+                return !poll.previousOutputRate.isNaN && isRecent
+                    && (!poll.hasChanged || poll.polled - poll.statusSince > interval / 2 * 3)
             })
     }
 
@@ -184,15 +214,19 @@ extension Inventory {
         let neighbors = links.map { Set($0.map(\.peer.device)) }
         let shares =
             devices.indices.map { device in
-                neighbors[device].isEmpty ? (0, 0) : unlinkedShares(device, core: Set(links[device].flatMap { physicalPorts($0.end) }))
+                neighbors[device].isEmpty
+                    ? (0, 0) : unlinkedShares(device, core: Set(links[device].flatMap { physicalPorts($0.end) }))
             } as [(fromHosts: Double, all: Double)]
-        // Ports that receive routed packets are usually links that are not known yet. But hosts route too, for their containers.
-        // Such a switch is a leaf if it is cabled like one.
-        let certain = devices.indices.filter { shares[$0].fromHosts > 0.1 }, cablings = Set(certain.map { neighbors[$0] })
+        // Ports that receive routed packets are usually links that are not known yet. But hosts route too, for their
+        // containers. Such a switch is a leaf if it is cabled like one.
+        let certain = devices.indices.filter { shares[$0].fromHosts > 0.1 }
+        let cablings = Set(certain.map { neighbors[$0] })
         let alike = devices.indices.filter { device in
-            shares[device].fromHosts <= 0.1 && shares[device].all > 0.1 && (certain.isEmpty || cablings.contains(neighbors[device]))
+            shares[device].fromHosts <= 0.1 && shares[device].all > 0.1
+                && (certain.isEmpty || cablings.contains(neighbors[device]))
         }
-        var queue = certain + alike, next = 0
+        var queue = certain + alike
+        var next = 0
         var tiers = [Int](repeating: .max, count: devices.count)
         for leaf in queue { tiers[leaf] = 0 }
         while next < queue.count {
@@ -205,11 +239,15 @@ extension Inventory {
         return tiers
     }
 
-    /// The shares of a switch's traffic at ports without a link: at those that receive no routed packets, and at all of them.
+    /// The shares of a switch's traffic at ports without a link: at those that receive no routed packets, and at all of
+    /// them.
     private func unlinkedShares(_ device: Int, core: Set<Endpoint>) -> (fromHosts: Double, all: Double) {
-        var fromHosts = 0.0, unlinked = 0.0, total = 0.0
+        var fromHosts = 0.0
+        var unlinked = 0.0
+        var total = 0.0
         for port in devices[device].ports {
-            let rate = Double(port.counters.inputRate + port.counters.outputRate), end = Endpoint(device: device, ifIndex: port.ifIndex)
+            let rate = Double(port.counters.inputRate + port.counters.outputRate)
+            let end = Endpoint(device: device, ifIndex: port.ifIndex)
             guard rate > 0, lags[end] == nil else { continue }
             total += rate
             guard !core.contains(end) else { continue }

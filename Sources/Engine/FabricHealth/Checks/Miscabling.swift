@@ -18,9 +18,12 @@ extension Inventory {
     func differences(_ discovered: [FabricLink], from topology: Topology) -> [TopologyDifference] {
         discovered.compactMap { link in
             let names = link.ends.map(configuredLinkNames)
-            guard names.contains(where: { !$0.isEmpty }) else { return TopologyDifference(discovered: link, conflict: nil) }
+            guard names.contains(where: { !$0.isEmpty }) else {
+                return TopologyDifference(discovered: link, conflict: nil)
+            }
             for (side, end) in link.ends.enumerated() {
-                let peer = link.ends[1 - side], node = self[end]?.node ?? devices[end.device].node
+                let peer = link.ends[1 - side]
+                let node = self[end]?.node ?? devices[end.device].node
                 for name in names[side] where !names[1 - side].contains(name) {
                     guard let expected = node.flatMap({ topology.link(named: name)?.end(oppositeTo: $0) }),
                         isCertainly(peer, not: expected)
@@ -38,17 +41,20 @@ extension Inventory {
         guard let node = self[end]?.node ?? device.node else { return devices.contains { $0.node == expected.node } }
         // Only a poll shows whether a port is a member of a LAG.
         let isLAG = lags[end] != nil
-        return node != expected.node || device.ports.contains { $0.name == expected.port && !(isLAG && $0.counters.status == .unknown) }
+        return node != expected.node
+            || device.ports.contains { $0.name == expected.port && !(isLAG && $0.counters.status == .unknown) }
     }
 
     /// The name by which the topology knows a port arrives with the port's first poll.
     private func mayGetName(_ end: Endpoint) -> Bool {
-        let device = devices[end.device], heard: Int64 = device.lastArrival - device.firstArrival
+        let device = devices[end.device]
+        let heard: Int64 = device.lastArrival - device.firstArrival
         return self[end]?.name == nil && (device.pollingInterval == 0 || heard / 2 < device.pollingInterval)
     }
 
     func miscablingProblem(_ difference: TopologyDifference, at now: Int64) -> FabricProblem? {
-        let ends = difference.discovered.ends, end = difference.conflict?.end ?? ends[0]
+        let ends = difference.discovered.ends
+        let end = difference.conflict?.end ?? ends[0]
         let (here, there) = (location(end), location(ends[0] == end ? ends[1] : ends[0]))
         var summary = "\(here) is connected to \(there), but the topology has "
         if let expected = difference.conflict?.expected {

@@ -12,13 +12,17 @@ struct PortProblems {
         let inventory = report.survey.inventory
         for device in report.faulty.devices {
             for port in device.ports where port.counters.status != .disabled {
-                // An agent that is newer than the survey is checked after the next one. A LAG has only its members' faults.
-                guard let end = inventory.endpoint(device.agent, port.ifIndex), inventory.lags[end] == nil else { continue }
+                // An agent that is newer than the survey is checked after the next one. A LAG has only its members'
+                // faults.
+                guard let end = inventory.endpoint(device.agent, port.ifIndex), inventory.lags[end] == nil else {
+                    continue
+                }
                 for fault in port.faults?.active ?? [] {
                     // A module without a fibre is dark, and the fault outlasts that by two polls.
                     let poll = port.counters
                     let wasDown =
-                        poll.status != .up || fault.start < poll.statusSince && (fault.isFading || poll.polled == poll.statusSince)
+                        poll.status != .up
+                        || fault.start < poll.statusSince && (fault.isFading || poll.polled == poll.statusSince)
                     // Links have a few errors and discards when they come up.
                     let isTraining =
                         poll.status == .up && poll.hasChanged && fault.start == poll.statusSince
@@ -43,7 +47,8 @@ struct PortProblems {
             let senders = survey.inventory.physicalPorts(peer).compactMap(report.port)
             if senders.contains(where: { $0.faults?.active.contains { $0.kind == counterpart } == true }) { return }
             // The sender's next poll will show it too, or its problem has just ended.
-            let agent = survey.inventory.devices[peer.device].agent, polled = report.port(end)?.counters.polled ?? 0
+            let agent = survey.inventory.devices[peer.device].agent
+            let polled = report.port(end)?.counters.polled ?? 0
             let heardSince = report.liveness.contacts[agent].map { max($0.heardSince, $0.excusedUntil) } ?? .min
             let isConfirmed =
                 polled - max(fault.start, heardSince) > 3
@@ -90,12 +95,16 @@ extension PortFault.Kind {
 extension PortFault {
     fileprivate func problem(at location: FabricProblem.Location) -> FabricProblem {
         let isInput = [.inputErrors, .inputDiscards, .inputSaturation, .pauseReceived, .receivePower].contains(kind)
-        let direction = isInput ? "input" : "output", share = value / reference
-        func problem(_ kind: FabricProblem.Kind, isCritical: Bool, _ text: String, _ evidence: KeyValuePairs<String, Double>)
+        let direction = isInput ? "input" : "output"
+        let share = value / reference
+        func problem(
+            _ kind: FabricProblem.Kind, isCritical: Bool, _ text: String, _ evidence: KeyValuePairs<String, Double>
+        )
             -> FabricProblem
         {
             FabricProblem(
-                kind, isCritical ? .critical : .warning, at: location, variant: isInput ? "in" : "out", start: start, "\(location) \(text)",
+                kind, isCritical ? .critical : .warning, at: location, variant: isInput ? "in" : "out", start: start,
+                "\(location) \(text)",
                 evidence: evidence)
         }
         switch kind {
@@ -103,7 +112,10 @@ extension PortFault {
             let isError = kind == .inputErrors || kind == .outputErrors
             return problem(
                 isError ? .errors : .discards, isCritical: share >= (isError ? 0.001 : 0.01) && value >= 10,
-                "has \(value.brief) \(direction) \(isError ? "errors" : "discards") per second, \(share.percent) of its packets",
+                """
+                has \(value.brief) \(direction) \(isError ? "errors" : "discards") per second, \(share.percent) of \
+                its packets
+                """,
                 ["packetsPerSecond": value, "percent": 100 * share])
         case .inputSaturation, .outputSaturation:
             return problem(
@@ -112,12 +124,18 @@ extension PortFault {
         case .pauseReceived, .pauseSent:
             return problem(
                 .pfcPause, isCritical: detail.isPauseStorm || reference >= 0.5,
-                "\(isInput ? "receives" : "sends") \(value.brief) PFC pause frames per second\(detail.isPauseStorm ? " and reports a pause storm" : "")",
+                """
+                \(isInput ? "receives" : "sends") \(value.brief) PFC pause frames per \
+                second\(detail.isPauseStorm ? " and reports a pause storm" : "")
+                """,
                 ["framesPerSecond": value, "pausedPercent": isInput ? 100 * reference : .nan])
         case .receivePower, .transmitPower:
             return problem(
                 .opticalPower, isCritical: detail.isBelowMinimum || share < 0.1,
-                "\(isInput ? "receives" : "transmits") \(value.brief) µW on lane \(detail.lane); expected \(detail.isBelowMinimum ? "at least " : "")\(reference.brief) µW",
+                """
+                \(isInput ? "receives" : "transmits") \(value.brief) µW on lane \(detail.lane); expected \
+                \(detail.isBelowMinimum ? "at least " : "")\(reference.brief) µW
+                """,
                 ["lane": Double(detail.lane), "microwatts": value, "expectedMicrowatts": reference])
         }
     }

@@ -1,4 +1,5 @@
-// Reports the ports whose samples disagree with their counters. The network may be fine, but its flows are measured wrongly.
+// Reports the ports whose samples disagree with their counters. The network may be fine, but its flows are measured
+// wrongly.
 
 package import Bytes
 internal import ShardEngine
@@ -31,9 +32,12 @@ struct SamplingProblems: Sendable {
 
     func problems(in report: FabricReport) -> [FabricProblem] {
         mismatched.flatMap { port, found -> [FabricProblem] in
-            guard !report.liveness.isSilent(port.agent), report.survey.inventory.indexOfAgent[port.agent] != nil else { return [] }
+            guard !report.liveness.isSilent(port.agent), report.survey.inventory.indexOfAgent[port.agent] != nil else {
+                return []
+            }
             return found.verdict.mismatches.map { mismatch in
-                var problem = mismatch.problem(at: report.location(agent: port.agent, ifIndex: port.ifIndex), start: found.start)
+                var problem = mismatch.problem(
+                    at: report.location(agent: port.agent, ifIndex: port.ifIndex), start: found.start)
                 // The settings of one agent are one cause.
                 problem.subjects = [Subject.sampling(port.agent)]
                 return problem
@@ -58,8 +62,10 @@ extension FabricReport {
 extension FabricSurvey {
     /// The next agents in a circular order that together have about so many ports.
     package func agents(after last: IPAddress?, withPorts count: Int) -> [IPAddress] {
-        let devices = inventory.devices, first = last.flatMap { last in devices.firstIndex { $0.agent > last } } ?? 0
-        var agents: [IPAddress] = [], ports = 0
+        let devices = inventory.devices
+        let first = last.flatMap { last in devices.firstIndex { $0.agent > last } } ?? 0
+        var agents: [IPAddress] = []
+        var ports = 0
         for index in Array(first..<devices.count) + (0..<first) where ports < count && !devices[index].ports.isEmpty {
             agents.append(devices[index].agent)
             ports += devices[index].ports.count
@@ -70,7 +76,8 @@ extension FabricSurvey {
 
 extension SamplingMismatch {
     fileprivate func problem(at location: FabricProblem.Location, start: Int64) -> FabricProblem {
-        let share = sampled / counted, direction = kind == .input ? "input" : "output"
+        let share = sampled / counted
+        let direction = kind == .input ? "input" : "output"
         let cause =
             share > 1
             ? "the reported sampling rate is wrong, or packets are sampled twice"
@@ -82,10 +89,12 @@ extension SamplingMismatch {
             ? "\(location) has input and output reversed: the samples of each direction match the counters of the other"
             : "The samples of \(location) account for \(share.percent) of its \(direction) counters: \(cause)"
         return FabricProblem(
-            .samplingMismatch, .info, at: location, variant: kind == .reversed ? "reversed" : kind == .input ? "in" : "out", start: start,
+            .samplingMismatch, .info, at: location,
+            variant: kind == .reversed ? "reversed" : kind == .input ? "in" : "out", start: start,
             summary,
             evidence: [
-                "sampledPercent": 100 * share, "sampledBitsPerSecond": sampled, "countedBitsPerSecond": counted, "samples": Double(samples),
+                "sampledPercent": 100 * share, "sampledBitsPerSecond": sampled, "countedBitsPerSecond": counted,
+                "samples": Double(samples),
             ])
     }
 }

@@ -1,7 +1,8 @@
 // Compares the packets that one end of a link has sent with those that the other end has received.
 //
-// The ends are polled at different times, and nothing is known about when the packets between two polls were sent. So the counts may
-// differ by the traffic of one polling interval. That difference does not accumulate, but loss does: a longer window shows a smaller loss.
+// The ends are polled at different times, and nothing is known about when the packets between two polls were sent. So
+// the counts may differ by the traffic of one polling interval. That difference does not accumulate, but loss does: a
+// longer window shows a smaller loss.
 
 internal import Bytes
 internal import ShardEngine
@@ -14,12 +15,14 @@ struct LossWindow: Sendable {
     let sent: Double, lost: Double
     /// The smallest loss that the times of the polls cannot explain. Unit: packets.
     let detectable: Double
-    /// Whether the difference grows with the traffic throughout the window. A burst between two polls shifts it only once.
+    /// Whether the difference grows with the traffic throughout the window. A burst between two polls shifts it only
+    /// once.
     let isSustained: Bool
 
     /// Unit: slots.
     static let lengths = [6, 10], count = lengths.count * PacketSeries.levelCount
-    /// Agents report cached counters (Cumulus Linux is up to four seconds behind), and delay a sample by up to a second.
+    /// Agents report cached counters (Cumulus Linux is up to four seconds behind), and delay a sample by up to a
+    /// second.
     static let stalenessSeconds = 5.0
     /// Devices count a few frames differently.
     private static let packetsMin = 100.0, shareMin = 0.001
@@ -30,8 +33,14 @@ struct LossWindow: Sendable {
     ///   - slots: the packets sent and received in each slot, oldest first.
     ///   - pollingSeconds: the longer interval of the two ends.
     ///   - missing: the part of the last slot that lies after `end`. Unit: nanoseconds.
-    init(_ slots: ArraySlice<(sent: Double, received: Double)>, end: Int64, slotLength: Int64, pollingSeconds: Double, missing: Int64 = 0) {
-        var sent = 0.0, lost = 0.0, peak = 0.0, thirds = SIMD3<Double>()
+    init(
+        _ slots: ArraySlice<(sent: Double, received: Double)>, end: Int64, slotLength: Int64, pollingSeconds: Double,
+        missing: Int64 = 0
+    ) {
+        var sent = 0.0
+        var lost = 0.0
+        var peak = 0.0
+        var thirds = SIMD3<Double>()
         for (index, slot) in slots.enumerated() {
             sent = sent + slot.sent
             lost = lost + slot.sent - slot.received
@@ -39,7 +48,9 @@ struct LossWindow: Sendable {
             thirds[3 * index / slots.count] += slot.sent - slot.received
         }
         // How far the difference strays from a constant share of the traffic.
-        var residual = 0.0, lowest = 0.0, highest = 0.0
+        var residual = 0.0
+        var lowest = 0.0
+        var highest = 0.0
         for slot in slots {
             residual += slot.sent - slot.received - (sent > 0 ? lost * slot.sent / sent : lost / Double(slots.count))
             (lowest, highest) = (min(lowest, residual), max(highest, residual))
@@ -50,14 +61,15 @@ struct LossWindow: Sendable {
         self.lost = lost
         let timing = (pollingSeconds + LossWindow.stalenessSeconds) * peak / (Double(slotLength) / 1e9)
         detectable = max(timing, LossWindow.packetsMin, LossWindow.shareMin * sent)
-        // A window with a partial slot begins with the series, so it would report a later loss as older and smaller than it is.
+        // A window with a partial slot begins with the series, so it would report a later loss as older and smaller
+        // than it is.
         isSustained = (thirds / lost).min() >= 0.1 && lost.magnitude > (missing > 0 ? 8 : 2) * (highest - lowest)
     }
 }
 
 extension [LossWindow] {
-    /// The shortest window that shows loss, unless a shorter one suggests that it has ended. That takes less than proof, or a loss
-    /// would return when a longer window is complete.
+    /// The shortest window that shows loss, unless a shorter one suggests that it has ended. That takes less than
+    /// proof, or a loss would return when a longer window is complete.
     var loss: LossWindow? {
         guard let index = firstIndex(where: { $0.lost > $0.detectable && $0.isSustained }) else { return nil }
         let share = self[index].lost / self[index].sent
@@ -81,7 +93,8 @@ struct LossHistory: Sendable {
 
     /// How long a loss that was shown stays a problem while the counters suggest but do not prove it.
     private static let hold = 600 * second
-    private static let longestWindow = 2 * Int64(LossWindow.lengths[1]) * PacketSeries.slotLength(level: PacketSeries.levelCount - 1)
+    private static let longestWindow =
+        2 * Int64(LossWindow.lengths[1]) * PacketSeries.slotLength(level: PacketSeries.levelCount - 1)
 
     func isRelevant(at now: Int64) -> Bool { shown.map { abs(now - $0.end) < LossHistory.longestWindow } ?? false }
 
@@ -106,15 +119,21 @@ extension Inventory {
     /// From the shortest to the longest; empty if the ends cannot be compared.
     func lossWindows(from sender: Endpoint, to receiver: Endpoint) -> [LossWindow] {
         // Servers count offloaded segments as one packet, and the members of an MLAG lead to different switches.
-        let senders = physicalPorts(sender).compactMap(series), receivers = physicalPorts(receiver).compactMap(series)
-        guard !devices[sender.device].isHost, !devices[receiver.device].isHost, !senders.isEmpty, senders.count == receivers.count
+        let senders = physicalPorts(sender).compactMap(series)
+        let receivers = physicalPorts(receiver).compactMap(series)
+        guard !devices[sender.device].isHost, !devices[receiver.device].isHost, !senders.isEmpty,
+            senders.count == receivers.count
         else { return [] }
-        let ports = senders + receivers, pollingSeconds = Double(ports.reduce(0) { max($0, $1.series.longestInterval) })
+        let ports = senders + receivers
+        let pollingSeconds = Double(ports.reduce(0) { max($0, $1.series.longestInterval) })
         // A port that has only ever reported zeros may not count at all.
         guard ports.allSatisfy({ $0.series.longestInterval > 0 }) else { return [] }
-        var windows: [LossWindow] = [], slots: [(sent: Double, received: Double)] = []
+        var windows: [LossWindow] = []
+        var slots: [(sent: Double, received: Double)] = []
         for level in 0..<PacketSeries.levelCount {
-            let common = ports.reduce(0..<Int64.max) { $0.clamped(to: $1.series.slotNumbers(level: level, polled: $1.polled)) }
+            let common = ports.reduce(0..<Int64.max) {
+                $0.clamped(to: $1.series.slotNumbers(level: level, polled: $1.polled))
+            }
             guard common.count >= LossWindow.lengths[0] else { continue }
             slots.removeAll(keepingCapacity: true)
             for number in common {
@@ -128,19 +147,27 @@ extension Inventory {
             let length = PacketSeries.slotLength(level: level)
             for count in LossWindow.lengths where count <= slots.count {
                 windows.append(
-                    LossWindow(slots.suffix(count), end: common.upperBound * length, slotLength: length, pollingSeconds: pollingSeconds))
+                    LossWindow(
+                        slots.suffix(count), end: common.upperBound * length, slotLength: length,
+                        pollingSeconds: pollingSeconds))
             }
-            // Until the second window is complete, one over everything that both ends have reported shows a smaller loss.
+            // Until the second window is complete, one over everything that both ends have reported shows a smaller
+            // loss.
             guard level == 0, slots.count < LossWindow.lengths[1], let end = ports.map(\.polled).min() else { continue }
             let begin = common.upperBound * length
             guard end - begin > second else { continue }
-            func part(_ port: (series: PacketSeries, polled: Int64), _ count: KeyPath<PacketSeries.Packets, Float>) -> Double {
+            func part(_ port: (series: PacketSeries, polled: Int64), _ count: KeyPath<PacketSeries.Packets, Float>)
+                -> Double
+            {
                 let share = Double(end - begin) / Double(min(port.polled - begin, length))
                 return share * Double(port.series.packets(inSlot: common.upperBound, level: 0)[keyPath: count])
             }
-            slots.append((senders.reduce(0) { $0 + part($1, \.sent) }, receivers.reduce(0) { $0 + part($1, \.received) }))
+            slots.append(
+                (senders.reduce(0) { $0 + part($1, \.sent) }, receivers.reduce(0) { $0 + part($1, \.received) }))
             windows.append(
-                LossWindow(slots[...], end: end, slotLength: length, pollingSeconds: pollingSeconds, missing: begin + length - end))
+                LossWindow(
+                    slots[...], end: end, slotLength: length, pollingSeconds: pollingSeconds,
+                    missing: begin + length - end))
         }
         // An agent that captures only received packets, as pmacct may, counts none as sent.
         let isUncounted = windows.allSatisfy { $0.sent == 0 } && windows.contains { -$0.lost > $0.detectable }
@@ -156,21 +183,29 @@ extension Inventory {
     /// Proof that two ports are not the only ones on their segment.
     func receivesMoreThanSent(_ a: Endpoint, _ b: Endpoint) -> Bool {
         [(a, b), (b, a)].contains { sender, receiver in
-            // Output discards are subtracted from the sent packets, although Linux has never counted them there. Octets are not affected.
-            let sent = physicalPorts(sender).compactMap(counters).reduce(0) { $0 + Float.maximum($1.outputRate, $1.previousOutputRate) }
+            // Output discards are subtracted from the sent packets, although Linux has never counted them there. Octets
+            // are not affected.
+            let sent = physicalPorts(sender).compactMap(counters).reduce(0) {
+                $0 + Float.maximum($1.outputRate, $1.previousOutputRate)
+            }
             let received = physicalPorts(receiver).compactMap(counters).reduce(0) { $0 + $1.inputRate }
             if received < 1.5 * sent { return false }
-            return lossWindows(from: sender, to: receiver).contains { -$0.lost > max($0.detectable, $0.sent) && $0.isSustained }
+            return lossWindows(from: sender, to: receiver).contains {
+                -$0.lost > max($0.detectable, $0.sent) && $0.isSustained
+            }
         }
     }
 
-    func lossProblem(_ window: LossWindow, from sender: Endpoint, to receiver: Endpoint, link: String) -> FabricProblem {
-        let share = window.lost / window.sent, (from, to) = (location(sender), location(receiver))
+    func lossProblem(_ window: LossWindow, from sender: Endpoint, to receiver: Endpoint, link: String) -> FabricProblem
+    {
+        let share = window.lost / window.sent
+        let (from, to) = (location(sender), location(receiver))
         var problem = FabricProblem(
             .silentLoss, share >= 0.01 ? .critical : .warning, at: to, start: window.start,
             "\(share.percent) of the packets that \(from) sends do not arrive at \(to)",
             evidence: [
-                "lossPercent": 100 * share, "detectablePercent": 100 * window.detectable / window.sent, "seconds": window.seconds,
+                "lossPercent": 100 * share, "detectablePercent": 100 * window.detectable / window.sent,
+                "seconds": window.seconds,
                 "sentPackets": window.sent.rounded(), "lostPackets": window.lost.rounded(),
             ])
         (problem.peer, problem.link) = (from, link)

@@ -1,5 +1,6 @@
-// Finds a link whose traffic was sampled in one direction only, or too rarely. The source MAC address names the neighbor, and packet
-// counters show which of its ports is the other end: the only one that has sent what this port has received, and the reverse.
+// Finds a link whose traffic was sampled in one direction only, or too rarely. The source MAC address names the
+// neighbor, and packet counters show which of its ports is the other end: the only one that has sent what this port has
+// received, and the reverse.
 
 internal import Bytes
 internal import ShardEngine
@@ -26,10 +27,14 @@ struct CounterMatching {
     private static let candidatesMax = 1_024
 
     /// - Parameter isLinked: whether other evidence has resolved a port.
-    static func links(of ports: [UnresolvedPort], _ discovery: LinkDiscovery, isLinked: @escaping (Endpoint) -> Bool) -> [FabricLink] {
+    static func links(of ports: [UnresolvedPort], _ discovery: LinkDiscovery, isLinked: @escaping (Endpoint) -> Bool)
+        -> [FabricLink]
+    {
         guard !ports.isEmpty else { return [] }
         let matching = CounterMatching(discovery, isLinked: isLinked)
-        return Dictionary(grouping: ports, by: \.neighbor).ordered { $0.key < $1.key }.flatMap { matching.links(of: $1, to: $0) }
+        return Dictionary(grouping: ports, by: \.neighbor).ordered { $0.key < $1.key }.flatMap {
+            matching.links(of: $1, to: $0)
+        }
     }
 
     private init(_ discovery: LinkDiscovery, isLinked: @escaping (Endpoint) -> Bool) {
@@ -37,7 +42,9 @@ struct CounterMatching {
         self.isLinked = isLinked
         for (agent, record) in discovery.stored.switches {
             for (ifIndex, link) in record.links {
-                guard let near = inventory.endpoint(agent, ifIndex), let far = inventory.endpoint(link.peer, link.peerIfIndex) else {
+                guard let near = inventory.endpoint(agent, ifIndex),
+                    let far = inventory.endpoint(link.peer, link.peerIfIndex)
+                else {
                     continue
                 }
                 storedPeers[near] = far
@@ -51,8 +58,10 @@ struct CounterMatching {
         let unsampled = all.indices.filter { all[$0].frames.samples == 0 && all[$0].aggregation == nil }
             .compactMap { counts(Endpoint(device: neighbor, ifIndex: all[$0].ifIndex)) }
         guard unsampled.count <= CounterMatching.candidatesMax else { return [] }
-        // Where loads are similar, a loss on the real link could leave only a wrong port. That one also matches its own peer.
-        var claims = UniqueIndex<Endpoint, Endpoint>(), found: [(port: UnresolvedPort, peer: Endpoint)] = []
+        // Where loads are similar, a loss on the real link could leave only a wrong port. That one also matches its own
+        // peer.
+        var claims = UniqueIndex<Endpoint, Endpoint>()
+        var found: [(port: UnresolvedPort, peer: Endpoint)] = []
         for port in ports {
             guard let own = counts(port.end) else { continue }
             let matches = matches(of: own, among: port.mirror.flatMap(counts).map { unsampled + [$0] } ?? unsampled)
@@ -62,28 +71,37 @@ struct CounterMatching {
         }
         return found.compactMap { port, peer in
             // Too weak to contradict a configured link.
-            guard claims[peer] != nil, inventory.configuredLinkNames(at: port.end) == inventory.configuredLinkNames(at: peer)
+            guard claims[peer] != nil,
+                inventory.configuredLinkNames(at: port.end) == inventory.configuredLinkNames(at: peer)
             else { return nil }
             let pair = port.frames.pair
             let evidence = LinkEvidence(
-                kind: .counters, seen: port.frames.seen, addresses: [pair.local, pair.remote], samples: Int(port.frames.samples))
+                kind: .counters, seen: port.frames.seen, addresses: [pair.local, pair.remote],
+                samples: Int(port.frames.samples))
             return discovery.proposal(port.end, peer, evidence)
         }
     }
 
     /// nil for a LAG, and for a port that has a link or does not count packets.
     private func counts(_ end: Endpoint) -> PacketCounts? {
-        guard !isLinked(end), inventory.lags[end] == nil, let port = inventory.series(end), port.series.start > 0 else { return nil }
+        guard !isLinked(end), inventory.lags[end] == nil, let port = inventory.series(end), port.series.start > 0 else {
+            return nil
+        }
         return PacketCounts(end, port.series, polled: port.polled)
     }
 
     /// The candidates that the counters do not rule out. Of several, those that pass stricter tests.
     private func matches(of own: PacketCounts, among candidates: [PacketCounts]) -> [PacketCounts] {
-        func isPossible(_ other: PacketCounts) -> Bool { own.packetsMatched(by: other, slack: LossWindow.stalenessSeconds) != nil }
-        if let peer = storedPeers[own.end], let known = candidates.first(where: { $0.end == peer }), isPossible(known) { return [known] }
+        func isPossible(_ other: PacketCounts) -> Bool {
+            own.packetsMatched(by: other, slack: LossWindow.stalenessSeconds) != nil
+        }
+        if let peer = storedPeers[own.end], let known = candidates.first(where: { $0.end == peer }), isPossible(known) {
+            return [known]
+        }
         guard own.total.map({ $0.sum() >= CounterMatching.packetsMin }) ?? true else { return [] }
         let close = candidates.filter { own.packetsMatched(by: $0, slack: PacketCounts.noSlack) != nil }
-        let possible = close.isEmpty ? candidates.filter(isPossible) : close, equal = possible.filter(own.hasTotal(of:))
+        let possible = close.isEmpty ? candidates.filter(isPossible) : close
+        let equal = possible.filter(own.hasTotal(of:))
         return equal.isEmpty ? possible : equal
     }
 
@@ -111,7 +129,9 @@ private struct PacketCounts {
         self.end = end
         self.series = series
         self.polled = polled
-        let level = PacketSeries.levelCount - 1, length = PacketSeries.slotLength(level: level), first = series.start / length
+        let level = PacketSeries.levelCount - 1
+        let length = PacketSeries.slotLength(level: level)
+        let first = series.start / length
         guard (0...Int64(LossWindow.lengths[1])).contains(polled / length - first) else { return }
         total = (first...polled / length).reduce(SIMD2<Double>()) { sum, number in
             let packets = series.packets(inSlot: number, level: level)
@@ -126,7 +146,8 @@ private struct PacketCounts {
 
     /// The two ends of a link count a packet less than one polling interval apart.
     /// - Parameter slack: added to that interval. Unit: seconds.
-    /// - Returns: the most packets that could be compared in one direction; nil if the ports cannot be the ends of one link.
+    /// - Returns: the most packets that could be compared in one direction; nil if the ports cannot be the ends of one
+    ///   link.
     func packetsMatched(by other: PacketCounts, slack: Double) -> Double? {
         let seconds = Double(max(series.longestInterval, other.series.longestInterval)) + slack
         // An interval from another process is not validated.
@@ -147,12 +168,15 @@ private struct PacketCounts {
 
     /// nil if any run of slots has more packets than the other port has in that run and `margin` slots on either side.
     private func packetsCovered(by other: PacketCounts, isSent: Bool, level: Int, margin: Int64) -> Double? {
-        let own = series.slotNumbers(level: level, polled: polled), others = other.series.slotNumbers(level: level, polled: other.polled)
+        let own = series.slotNumbers(level: level, polled: polled)
+        let others = other.series.slotNumbers(level: level, polled: other.polled)
         // Devices count a few frames differently.
         func cover(_ number: Int64) -> Double { 1.001 * other.packets(inSlot: number, level: level, isSent: !isSent) }
-        var total = 0.0, excess = -Double.infinity
+        var total = 0.0
+        var excess = -Double.infinity
         for number in stride(
-            from: max(own.lowerBound, others.lowerBound + margin), to: min(own.upperBound, others.upperBound - margin), by: 1)
+            from: max(own.lowerBound, others.lowerBound + margin), to: min(own.upperBound, others.upperBound - margin),
+            by: 1)
         {
             let count = packets(inSlot: number, level: level, isSent: isSent)
             // The largest excess of a run that ends here: either it begins here, or it continues one.
@@ -164,21 +188,25 @@ private struct PacketCounts {
         return total
     }
 
-    /// Polls at different times explain a difference only as far as the traffic varies, so steady rates must be nearly equal.
+    /// Polls at different times explain a difference only as far as the traffic varies, so steady rates must be nearly
+    /// equal.
     func hasRates(of other: PacketCounts) -> Bool {
-        let slots = series.slotNumbers(level: 0, polled: polled).clamped(to: other.series.slotNumbers(level: 0, polled: other.polled))
+        let slots = series.slotNumbers(level: 0, polled: polled).clamped(
+            to: other.series.slotNumbers(level: 0, polled: other.polled))
         let seconds = Double(max(series.longestInterval, other.series.longestInterval)) + LossWindow.stalenessSeconds
         let uncertainSlots = 2 * seconds * 1e9 / Double(PacketSeries.slotLength(level: 0))
         return slots.count >= 3
             && [true, false].allSatisfy { isSent in
                 let here = slots.map { packets(inSlot: $0, level: 0, isSent: isSent) }
                 let there = slots.map { other.packets(inSlot: $0, level: 0, isSent: !isSent) }
-                let spread = [here, there].map { ($0.max() ?? 0) - ($0.min() ?? 0) }.max() ?? 0, sum = here.reduce(0, +)
+                let spread = [here, there].map { ($0.max() ?? 0) - ($0.min() ?? 0) }.max() ?? 0
+                let sum = here.reduce(0, +)
                 return abs(sum - there.reduce(0, +)) <= uncertainSlots * spread + 0.002 * sum + 2
             }
     }
 
-    /// True for a link that was idle at the first and the last polls of its ends. It covers slots that are too new to be compared.
+    /// True for a link that was idle at the first and the last polls of its ends. It covers slots that are too new to
+    /// be compared.
     func hasTotal(of other: PacketCounts) -> Bool {
         guard let total, let others = other.total else { return false }
         return abs(total.x - others.y) < 0.5 && abs(total.y - others.x) < 0.5

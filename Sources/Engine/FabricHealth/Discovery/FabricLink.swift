@@ -12,12 +12,17 @@ struct FabricLink: Sendable {
     var evidence: [LinkEvidence] = []
 
     /// Of a link that is not configured.
-    static func name(_ ends: [FabricProblem.Location]) -> String { ends.map { "\($0.node):\($0.port ?? "")" }.joined(separator: "-") }
+    static func name(_ ends: [FabricProblem.Location]) -> String {
+        ends.map { "\($0.node):\($0.port ?? "")" }.joined(separator: "-")
+    }
 }
 
 struct LinkEvidence: Sendable {
     /// From the most to the least reliable.
-    enum Kind: String, Sendable { case lldpMIB = "lldp-mib", lldp, lacp, lag, mac, adapter, counters, inventory }
+    enum Kind: String, Sendable {
+        case lldpMIB = "lldp-mib"
+        case lldp, lacp, lag, mac, adapter, counters, inventory
+    }
 
     let kind: Kind
     /// Unit: nanoseconds since the Unix epoch.
@@ -42,7 +47,9 @@ extension Inventory {
             let ends = [link.end1, link.end2].compactMap { end in
                 endpoint(
                     among: found.filter { endpoint in
-                        guard let port = self[endpoint], port.node ?? devices[endpoint.device].node == end.node else { return false }
+                        guard let port = self[endpoint], port.node ?? devices[endpoint.device].node == end.node else {
+                            return false
+                        }
                         return link.end1.node != link.end2.node || port.name == end.port
                     })
             }
@@ -55,7 +62,9 @@ extension Inventory {
         guard ports.count > 1 else { return ports.first }
         let physical = ports.filter { lags[$0] == nil }
         // After a change of ifIndex, the old interface remains for a while.
-        guard let newest = physical.max(by: { counters($0)?.polled ?? 0 < counters($1)?.polled ?? 0 }), let port = self[newest] else {
+        guard let newest = physical.max(by: { counters($0)?.polled ?? 0 < counters($1)?.polled ?? 0 }),
+            let port = self[newest]
+        else {
             return ports.first
         }
         let lag = logicalPort(port, of: newest.device)

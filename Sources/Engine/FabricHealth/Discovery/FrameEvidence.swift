@@ -1,5 +1,6 @@
-// Links from the MAC addresses of ordinary traffic. On a routed link one end receives the pair (a, b) and the other (b, a). So do the
-// ports at which two hosts attach to a bridged network, and the wrong ends of parallel links; the conditions here exclude those.
+// Links from the MAC addresses of ordinary traffic. On a routed link one end receives the pair (a, b) and the other (b,
+// a). So do the ports at which two hosts attach to a bridged network, and the wrong ends of parallel links; the
+// conditions here exclude those.
 
 internal import Bytes
 internal import ShardEngine
@@ -42,15 +43,19 @@ struct FrameEvidence {
     }
 
     var mirroredLinks: [FabricLink] {
-        var found: [PortFrames.Pair: PortObservation] = [:], links: [FabricLink] = []
-        for observation in observations where ports[observation.frames.pair.mirrored] != nil && isRouterPort(observation) {
+        var found: [PortFrames.Pair: PortObservation] = [:]
+        var links: [FabricLink] = []
+        for observation in observations
+        where ports[observation.frames.pair.mirrored] != nil && isRouterPort(observation) {
             let pair = observation.frames.pair
             found[pair] = observation
-            guard let other = found[pair.mirrored], Int(observation.frames.samples) + Int(other.frames.samples) >= FrameEvidence.samplesMin,
+            guard let other = found[pair.mirrored],
+                Int(observation.frames.samples) + Int(other.frames.samples) >= FrameEvidence.samplesMin,
                 !inventory.receivesMoreThanSent(observation.end, other.end)
             else { continue }
             let evidence = LinkEvidence(
-                kind: .mac, seen: max(observation.frames.seen, other.frames.seen), addresses: [pair.local, pair.remote],
+                kind: .mac, seen: max(observation.frames.seen, other.frames.seen),
+                addresses: [pair.local, pair.remote],
                 samples: Int(observation.frames.samples) + Int(other.frames.samples))
             if let link = discovery.proposal(observation.end, other.end, evidence) { links.append(link) }
         }
@@ -61,17 +66,21 @@ struct FrameEvidence {
     var adapterLinks: [FabricLink] {
         var owners = UniqueIndex<MACAddress, Endpoint>()
         for (index, device) in inventory.devices.enumerated() where !device.isHost && device.listsPortAddresses {
-            for adapter in device.adapters { owners.add(adapter.mac, Endpoint(device: index, ifIndex: adapter.ifIndex)) }
+            for adapter in device.adapters {
+                owners.add(adapter.mac, Endpoint(device: index, ifIndex: adapter.ifIndex))
+            }
         }
         return observations.compactMap { observation in
             let frames = observation.frames
             guard frames.samples >= FrameEvidence.samplesMin, frames.hasPassedRouter,
                 let other = owners[frames.pair.remote], let port = inventory[other],
-                port.aggregation == nil, port.frames.samples == 0 || port.frames.isPointToPoint && port.frames.pair == frames.pair.mirrored,
+                port.aggregation == nil,
+                port.frames.samples == 0 || port.frames.isPointToPoint && port.frames.pair == frames.pair.mirrored,
                 isRouterPort(observation), !inventory.receivesMoreThanSent(observation.end, other)
             else { return nil }
             let evidence = LinkEvidence(
-                kind: .adapter, seen: frames.seen, addresses: [frames.pair.local, frames.pair.remote], samples: Int(frames.samples))
+                kind: .adapter, seen: frames.seen, addresses: [frames.pair.local, frames.pair.remote],
+                samples: Int(frames.samples))
             return discovery.proposal(observation.end, other, evidence)
         }
     }
@@ -79,10 +88,13 @@ struct FrameEvidence {
     /// The ports without a link whose only neighbor has the address for which another switch receives frames.
     func unresolvedPorts(isLinked: (Endpoint) -> Bool) -> [UnresolvedPort] {
         observations.compactMap { observation in
-            let end = observation.end, pair = observation.frames.pair
-            guard !isLinked(end), observation.frames.hasPassedRouter, ports[pair] == end, let neighbor = receivers[pair.remote],
+            let end = observation.end
+            let pair = observation.frames.pair
+            guard !isLinked(end), observation.frames.hasPassedRouter, ports[pair] == end,
+                let neighbor = receivers[pair.remote],
                 neighbor != end.device, !summaries[neighbor].sources.contains(pair.remote),
-                !inventory.devices[neighbor].isSilent(at: discovery.now), !inventory.devices[end.device].isSilent(at: discovery.now)
+                !inventory.devices[neighbor].isSilent(at: discovery.now),
+                !inventory.devices[end.device].isSilent(at: discovery.now)
             else { return nil }
             let mirror = ports[pair.mirrored].flatMap { $0.device == neighbor ? $0 : nil }
             return UnresolvedPort(end: end, frames: observation.frames, neighbor: neighbor, mirror: mirror)
@@ -95,15 +107,16 @@ struct FrameEvidence {
         let frames = observation.frames
         let local = observation.frames.pair.local
         guard ports[frames.pair] == end, receivers[local] == end.device else { return false }
-        let device = summaries[end.device], members = inventory.physicalPorts(end).compactMap(inventory.index(of:))
+        let device = summaries[end.device]
+        let members = inventory.physicalPorts(end).compactMap(inventory.index(of:))
         var isOutput = inventory.lags[end] != nil && inventory[end]?.isOutput == true
         for index in members {
             let member = inventory.devices[end.device].ports[index].frames
             if member.samples > 0, !member.isPointToPoint { return false }
             if inventory.devices[end.device].ports[index].isOutput { isOutput = true }
         }
-        // An address that also arrives as a source belongs to a station behind a bridge. With parallel links, each direction may use
-        // a different one.
+        // An address that also arrives as a source belongs to a station behind a bridge. With parallel links, each
+        // direction may use a different one.
         guard !device.sources.contains(local), isOutput || !device.hasOneWayOutput else { return false }
         if frames.traits.contains(.routed) || device.adapters.contains(local) { return true }
         let isOnOtherPorts = device.receivingPorts[local, default: 0] > members.count

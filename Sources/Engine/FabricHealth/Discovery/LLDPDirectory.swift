@@ -52,7 +52,9 @@ struct LLDPDirectory {
     mutating func endpoint(of neighbor: LLDPNeighbor) -> Endpoint? {
         let named = Set(neighbor.systemName.map { byName.closest(to: HostName($0)) } ?? [])
         let found =
-            neighbor.managementAddress.flatMap { inventory.indexOfAgent[$0] } ?? neighbor.chassisMAC.flatMap { owners[$0] }
+            neighbor.managementAddress.flatMap { inventory.indexOfAgent[$0] } ?? neighbor.chassisMAC.flatMap {
+                owners[$0]
+            }
             ?? (named.count == 1 ? named.first : nil)
         guard let device = found else { return nil }
         if directories[device] == nil { directories[device] = PortDirectory(inventory.devices[device], polled[device]) }
@@ -67,14 +69,19 @@ private final class PortDirectory {
     private var byID = UniqueIndex<String, UInt32>(), byDescription = UniqueIndex<String, UInt32>()
     private var byName = UniqueIndex<String, UInt32>(), byMAC = UniqueIndex<MACAddress, UInt32>()
     /// Most neighbors are found without these.
-    private lazy var interfaces = InterfaceIndex(device.ports.map { NamedInterface($0.ifIndex, name: $0.name, polled: names) })
-    private lazy var byAlias = (names?.aliases ?? [:]).reduce(into: UniqueIndex<String, UInt32>()) { $0.add($1.value, $1.key) }
+    private lazy var interfaces = InterfaceIndex(
+        device.ports.map { NamedInterface($0.ifIndex, name: $0.name, polled: names) })
+    private lazy var byAlias = (names?.aliases ?? [:]).reduce(into: UniqueIndex<String, UInt32>()) {
+        $0.add($1.value, $1.key)
+    }
 
     init(_ device: DeviceState, _ polled: PolledDevice?) {
         self.device = device
         names = polled?.names
         for port in device.ports { if let name = port.name { byName.add(name, port.ifIndex) } }
-        for adapter in device.adapters where device.index(ofPort: adapter.ifIndex) != nil { byMAC.add(adapter.mac, adapter.ifIndex) }
+        for adapter in device.adapters where device.index(ofPort: adapter.ifIndex) != nil {
+            byMAC.add(adapter.mac, adapter.ifIndex)
+        }
         for port in polled?.ports ?? [] {
             if let name = port.name { byID.add(name, port.ifIndex) }
             if let mac = port.mac { byMAC.add(mac, port.ifIndex) }
@@ -83,11 +90,15 @@ private final class PortDirectory {
     }
 
     func port(advertisedAs neighbor: LLDPNeighbor) -> UInt32? {
-        if let id = neighbor.portName, let found = existing(byID[id]) ?? named(id) ?? existing(byAlias[id]) { return found }
+        if let id = neighbor.portName, let found = existing(byID[id]) ?? named(id) ?? existing(byAlias[id]) {
+            return found
+        }
         if let found = existing(neighbor.portMAC.flatMap { byMAC[$0] }) { return found }
         if let found = existing(neighbor.portDescription.flatMap { byDescription[$0] }) { return found }
-        // A number need not be an ifIndex, and a description may name the port at the other end: they must not disagree.
-        let numbered = existing(neighbor.portName.flatMap { UInt32($0) }), described = neighbor.portDescription.flatMap(named)
+        // A number need not be an ifIndex, and a description may name the port at the other end: they must not
+        // disagree.
+        let numbered = existing(neighbor.portName.flatMap { UInt32($0) })
+        let described = neighbor.portDescription.flatMap(named)
         return numbered == nil || described == nil || numbered == described ? numbered ?? described : nil
     }
 
@@ -97,5 +108,7 @@ private final class PortDirectory {
         return found.count == 1 ? found[0].ifIndex : nil
     }
 
-    private func existing(_ ifIndex: UInt32?) -> UInt32? { ifIndex.flatMap { device.index(ofPort: $0) == nil ? nil : $0 } }
+    private func existing(_ ifIndex: UInt32?) -> UInt32? {
+        ifIndex.flatMap { device.index(ofPort: $0) == nil ? nil : $0 }
+    }
 }

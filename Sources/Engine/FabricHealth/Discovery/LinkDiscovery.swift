@@ -1,5 +1,5 @@
-// Finds the links between switches. Every kind of evidence proposes links; a proposal that is ambiguous, or that contradicts more
-// reliable evidence, is dropped. A missing link is better than a false one.
+// Finds the links between switches. Every kind of evidence proposes links; a proposal that is ambiguous, or that
+// contradicts more reliable evidence, is dropped. A missing link is better than a false one.
 
 internal import Bytes
 internal import ShardEngine
@@ -21,12 +21,14 @@ struct LinkDiscovery {
     /// Unit: nanoseconds since the Unix epoch.
     let now: Int64
 
-    /// How long evidence counts without being confirmed, and how long after its port has come up again. Unit: nanoseconds.
+    /// How long evidence counts without being confirmed, and how long after its port has come up again. Unit:
+    /// nanoseconds.
     private static let lifetime: Int64 = 86_400_000_000_000, grace: Int64 = 300_000_000_000
 
     /// Ordered by their ends.
     func links(reported: [PolledDevice]) -> [FabricLink] {
-        var links: [FabricLink?] = [], linkAt: [Endpoint: Int] = [:]
+        var links: [FabricLink?] = []
+        var linkAt: [Endpoint: Int] = [:]
         func accept(_ all: [FabricLink]) {
             let proposals = withoutReplaced(all)
             var peers = UniqueIndex<Endpoint, Endpoint>()
@@ -36,11 +38,14 @@ struct LinkDiscovery {
             }
             for link in proposals where link.ends.allSatisfy({ peers[$0] != nil }) {
                 if let known = linkAt[link.ends[0]], linkAt[link.ends[1]] == known {
-                    if links[known]?.evidence.last?.kind != link.evidence[0].kind { links[known]?.evidence += link.evidence }
+                    if links[known]?.evidence.last?.kind != link.evidence[0].kind {
+                        links[known]?.evidence += link.evidence
+                    }
                     continue
                 }
                 // A LAG replaces the links of its members, unless all of those are known or one leads elsewhere.
-                let members = link.ends.flatMap(inventory.physicalPorts), replaced = members.compactMap { linkAt[$0] }
+                let members = link.ends.flatMap(inventory.physicalPorts)
+                let replaced = members.compactMap { linkAt[$0] }
                 guard link.ends.allSatisfy({ linkAt[$0] == nil }), replaced.count < members.count,
                     replaced.allSatisfy({ links[$0]?.ends.allSatisfy(members.contains) ?? true })
                 else { continue }
@@ -50,17 +55,22 @@ struct LinkDiscovery {
             }
         }
         let frames = FrameEvidence(self)
-        for proposals in lldpLinks(reported) + [lacpLinks, lagLinks, frames.mirroredLinks, frames.adapterLinks] { accept(proposals) }
+        for proposals in lldpLinks(reported) + [lacpLinks, lagLinks, frames.mirroredLinks, frames.adapterLinks] {
+            accept(proposals)
+        }
         let isLinked = { (end: Endpoint) in linkAt[end] != nil }
         accept(CounterMatching.links(of: frames.unresolvedPorts(isLinked: isLinked), self, isLinked: isLinked))
         return links.compactMap { $0 }.ordered { $0.ends[0] < $1.ends[0] }.map { link in
-            FabricLink(name: FabricLink.name(link.ends.map(inventory.location)), ends: link.ends, evidence: link.evidence)
+            FabricLink(
+                name: FabricLink.name(link.ends.map(inventory.location)), ends: link.ends, evidence: link.evidence)
         }
     }
 
     /// Whether the cable may have been moved since: a port has come up again, or its switch is no longer heard.
     private func mayHaveMoved(_ end: Endpoint, since seen: Int64) -> Bool {
-        if inventory.devices[end.device].isSilent(at: now), seen <= inventory.devices[end.device].lastArrival { return true }
+        if inventory.devices[end.device].isSilent(at: now), seen <= inventory.devices[end.device].lastArrival {
+            return true
+        }
         return inventory.counters(end).map { $0.hasChanged && $0.status == .up && $0.statusSince > seen } ?? false
     }
 
@@ -74,13 +84,18 @@ struct LinkDiscovery {
             for end in link.ends where seen > newest[end]?.seen ?? .min { newest[end] = (seen, link.ends) }
         }
         return zip(proposals, isOld).filter { link, isOld in
-            !isOld || link.ends.compactMap { newest[$0] }.allSatisfy { $0.ends == link.ends || $0.seen == link.evidence[0].seen }
+            !isOld
+                || link.ends.compactMap { newest[$0] }.allSatisfy {
+                    $0.ends == link.ends || $0.seen == link.evidence[0].seen
+                }
         }.map(\.0)
     }
 
     /// nil unless it connects two switches. A server's port must remain an edge port.
     func proposal(_ a: Endpoint, _ b: Endpoint, _ evidence: LinkEvidence) -> FabricLink? {
-        guard a.device != b.device, !inventory.devices[a.device].isHost, !inventory.devices[b.device].isHost else { return nil }
+        guard a.device != b.device, !inventory.devices[a.device].isHost, !inventory.devices[b.device].isHost else {
+            return nil
+        }
         var evidence = evidence
         if b < a { evidence.addresses.reverse() }
         return FabricLink(name: "", ends: [min(a, b), max(a, b)], evidence: [evidence])
@@ -89,7 +104,8 @@ struct LinkDiscovery {
     /// A port that went down and came up again may have another cable.
     func isCurrent(_ seen: Int64, at port: PortState) -> Bool {
         let counters = port.counters
-        let isOutdated = counters.hasChanged && counters.status == .up && counters.statusSince - seen > LinkDiscovery.grace / 5
+        let isOutdated =
+            counters.hasChanged && counters.status == .up && counters.statusSince - seen > LinkDiscovery.grace / 5
         return now - seen <= LinkDiscovery.lifetime && !(isOutdated && now - counters.statusSince > LinkDiscovery.grace)
     }
 
@@ -103,23 +119,29 @@ struct LinkDiscovery {
     // MARK: LAGs
 
     private var lacpLinks: [FabricLink] {
-        var ports = UniqueIndex<[UInt64], Endpoint>(), found: [(Endpoint, LACPNeighbor)] = []
+        var ports = UniqueIndex<[UInt64], Endpoint>()
+        var found: [(Endpoint, LACPNeighbor)] = []
         forEachPort { device, port in
             guard let lacp = port.lacp, isCurrent(lacp.seen, at: port) else { return }
             found.append((Endpoint(device: device, ifIndex: port.ifIndex), lacp))
             ports.add([lacp.local, lacp.remote], Endpoint(device: device, ifIndex: port.ifIndex))
         }
         return found.compactMap { end, lacp in
-            let evidence = LinkEvidence(kind: .lacp, seen: lacp.seen, addresses: [lacp.local, lacp.remote].map { MACAddress($0 >> 16) })
+            let evidence = LinkEvidence(
+                kind: .lacp, seen: lacp.seen, addresses: [lacp.local, lacp.remote].map { MACAddress($0 >> 16) })
             return ports[[lacp.remote, lacp.local]].flatMap { proposal(end, $0, evidence) }
         }
     }
 
-    /// The switches of an MLAG pair have one system ID, so their LAGs are ambiguous or differ in their number of members.
+    /// The switches of an MLAG pair have one system ID, so their LAGs are ambiguous or differ in their number of
+    /// members.
     private var lagLinks: [FabricLink] {
-        var lags = UniqueIndex<[MACAddress], Endpoint>(), found: [(Endpoint, [MACAddress], seen: Int64)] = []
+        var lags = UniqueIndex<[MACAddress], Endpoint>()
+        var found: [(Endpoint, [MACAddress], seen: Int64)] = []
         forEachPort { device, port in
-            guard let lag = port.aggregation, lag.ifIndex != port.ifIndex, let actor = lag.actor, let partner = lag.partner else { return }
+            guard let lag = port.aggregation, lag.ifIndex != port.ifIndex, let actor = lag.actor,
+                let partner = lag.partner
+            else { return }
             found.append((inventory.logicalPort(port, of: device), [actor, partner], port.counters.polled))
             lags.add([actor, partner], inventory.logicalPort(port, of: device))
         }
@@ -128,7 +150,8 @@ struct LinkDiscovery {
                 inventory.physicalPorts(end).count == inventory.physicalPorts(other).count
             else { return nil }
             // Until all ports have been polled, the only known members at the two ends may belong to different cables.
-            let isKnown = inventory.devices[end.device].hasPolledAllPorts && inventory.devices[other.device].hasPolledAllPorts
+            let isKnown =
+                inventory.devices[end.device].hasPolledAllPorts && inventory.devices[other.device].hasPolledAllPorts
             guard isKnown || inventory.lags[end] != nil else { return nil }
             return proposal(end, other, LinkEvidence(kind: .lag, seen: seen, addresses: systems))
         }
@@ -144,13 +167,17 @@ struct LinkDiscovery {
             sampled.append((Endpoint(device: device, ifIndex: port.ifIndex), neighbor))
         }
         let polled = reported.flatMap { entry in
-            inventory.indexOfAgent[entry.agent].map { device in entry.neighbors.map { (Endpoint(device: device, ifIndex: $0), $1) } } ?? []
+            inventory.indexOfAgent[entry.agent].map { device in
+                entry.neighbors.map { (Endpoint(device: device, ifIndex: $0), $1) }
+            } ?? []
         }
         guard !polled.isEmpty || !sampled.isEmpty else { return [] }
         var directory = LLDPDirectory(inventory, polled: reported)
         return [(LinkEvidence.Kind.lldpMIB, polled), (.lldp, sampled)].map { kind, neighbors in
             neighbors.compactMap { end, neighbor in
-                directory.endpoint(of: neighbor).flatMap { proposal(end, $0, LinkEvidence(kind: kind, seen: neighbor.seen)) }
+                directory.endpoint(of: neighbor).flatMap {
+                    proposal(end, $0, LinkEvidence(kind: kind, seen: neighbor.seen))
+                }
             }
         }
     }

@@ -22,7 +22,8 @@ extension FabricSurvey {
 
     /// Of the port, or of a LAG's members that are up; nil if it is down or unknown. Unit: bits per second.
     package func load(of port: SwitchPort) -> (speed: Double, output: Double)? {
-        let up = polls(port).filter { $0.status == .up }, speed = up.reduce(0) { $0 + Double($1.speed) }
+        let up = polls(port).filter { $0.status == .up }
+        let speed = up.reduce(0) { $0 + Double($1.speed) }
         return speed > 0 ? (speed, up.reduce(0) { $0 + Double($1.outputRate) }) : nil
     }
 
@@ -37,18 +38,23 @@ extension FabricSurvey {
     /// The ends of a switch's links.
     package func linkedPorts(of agent: IPAddress) -> [SwitchPort] {
         let device = inventory.indexOfAgent[agent]
-        return (linksOfSwitch[agent] ?? []).flatMap { links[$0].ends }.filter { $0.device == device }.map { SwitchPort(agent, $0.ifIndex) }
+        return (linksOfSwitch[agent] ?? []).flatMap { links[$0].ends }.filter { $0.device == device }.map {
+            SwitchPort(agent, $0.ifIndex)
+        }
     }
 
     /// The members of a LAG, or else the port itself.
     package func members(of port: SwitchPort) -> [SwitchPort] {
-        inventory.endpoint(port.agent, port.ifIndex).map { inventory.physicalPorts($0).map { SwitchPort(port.agent, $0.ifIndex) } } ?? [
+        inventory.endpoint(port.agent, port.ifIndex).map {
+            inventory.physicalPorts($0).map { SwitchPort(port.agent, $0.ifIndex) }
+        } ?? [
             port
         ]
     }
 
     private func polls(_ port: SwitchPort) -> [PortPoll] {
-        guard let end = inventory.endpoint(port.agent, port.ifIndex), !inventory.devices[end.device].isSilent(at: time) else { return [] }
+        guard let end = inventory.endpoint(port.agent, port.ifIndex), !inventory.devices[end.device].isSilent(at: time)
+        else { return [] }
         return inventory.physicalPorts(end).compactMap(inventory.counters)
     }
 }

@@ -22,15 +22,21 @@ package struct JobFindings: Sendable {
 extension FabricReport {
     /// For a problem that is no longer reported.
     /// - Parameter baseline: the problem's `magnitude`. A new leader does not know it otherwise.
-    package func state(of kind: FabricProblem.Kind, job: String, baseline: Double?, start: Int64, lastFailing: Int64) -> CheckState {
+    package func state(of kind: FabricProblem.Kind, job: String, baseline: Double?, start: Int64, lastFailing: Int64)
+        -> CheckState
+    {
         guard let observed = jobs.observed, observed.upperBound > lastFailing else { return .unknown }
         if let end = jobs.ends[job], end >= start - second {
             return .ok(since: observed.upperBound, reason: "the job has ended or was renamed")
         }
-        if let step = jobs.running[job], kind == .jobStalled || step ?? .infinity <= JobFindings.recoveredRatio * (baseline ?? 0) {
+        if let step = jobs.running[job],
+            kind == .jobStalled || step ?? .infinity <= JobFindings.recoveredRatio * (baseline ?? 0)
+        {
             return .ok(since: observed.upperBound)
         }
-        guard !jobs.known.contains(job), observed.upperBound - max(observed.lowerBound, lastFailing) > hour else { return .unknown }
+        guard !jobs.known.contains(job), observed.upperBound - max(observed.lowerBound, lastFailing) > hour else {
+            return .unknown
+        }
         return .ok(since: observed.upperBound, reason: "the job was not seen for an hour")
     }
 

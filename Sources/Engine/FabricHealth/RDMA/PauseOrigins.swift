@@ -1,5 +1,5 @@
-// Follows PFC pauses to where they start. They travel against the traffic: a switch that is paused at an egress port pauses the
-// neighbors that send to it.
+// Follows PFC pauses to where they start. They travel against the traffic: a switch that is paused at an egress port
+// pauses the neighbors that send to it.
 
 internal import Bytes
 internal import ShardEngine
@@ -26,7 +26,9 @@ struct PauseOrigins {
         guard problem.kind == .pfcPause, let agent = problem.location.agent,
             var port = problem.location.ifIndex.flatMap({ survey.inventory.endpoint(agent, $0) })
         else { return problem }
-        var problem = problem, isReceiving = problem.id.hasSuffix(":in"), visited: Set<Int> = []
+        var problem = problem
+        var isReceiving = problem.id.hasSuffix(":in")
+        var visited: Set<Int> = []
         if survey.hasRDMA { problem.subjects += [agent, problem.peer?.agent].compactMap { $0.map(Subject.pauses) } }
         while true {
             if isReceiving {
@@ -45,9 +47,11 @@ struct PauseOrigins {
         problem.origin = FabricProblem.Origin(location: origin, isNeighbor: isReceiving)
         if survey.hasRDMA, let source = origin.agent {
             problem.subjects.append(Subject.pauses(source))
-            // Polls show a storm port by port. Until that switch has reported all its ports, the pauses may come from beyond it.
+            // Polls show a storm port by port. Until that switch has reported all its ports, the pauses may come from
+            // beyond it.
             problem.isSymptom =
-                problem.isSymptom || !isReceiving && report.time - problem.start < report.liveness.pollingInterval(source) / 2 * 3
+                problem.isSymptom
+                || !isReceiving && report.time - problem.start < report.liveness.pollingInterval(source) / 2 * 3
         }
         if origin != problem.location, origin != problem.peer {
             problem.summary += "; the pauses start \(isReceiving ? "behind" : "at") \(origin)"

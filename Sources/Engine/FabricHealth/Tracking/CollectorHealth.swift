@@ -1,4 +1,5 @@
-// Whether Weir itself can hear the network. Its own outage is one problem, whatever the number of switches that it hides.
+// Whether Weir itself can hear the network. Its own outage is one problem, whatever the number of switches that it
+// hides.
 
 internal import Bytes
 internal import JSON
@@ -87,28 +88,37 @@ struct CollectorHealth: Sendable {
         if let former = formerListening, status.isComplete {
             if oldestArrival ?? .max > former, former < now {
                 recordPast(former..<now, "Weir was not running")
-            } else if let interval = liveness.expectedIntervals.first, now - former > CollectorHealth.failoverMax + interval {
-                recordPast(former..<now, "No coordinator was the leader, so the network was not checked", hasLostData: false)
+            } else if let interval = liveness.expectedIntervals.first,
+                now - former > CollectorHealth.failoverMax + interval
+            {
+                recordPast(
+                    former..<now, "No coordinator was the leader, so the network was not checked", hasLostData: false)
             }
             formerListening = nil
         }
         follow(status.ingestNodes, liveness, at: now)
         // Totals fall when an ingest node restarts.
-        let dropped = status.dropped - min(status.dropped, last.dropped), received = status.received - min(status.received, last.received)
+        let dropped = status.dropped - min(status.dropped, last.dropped)
+        let received = status.received - min(status.received, last.received)
         let isOverloaded = operationalSince != nil && dropped > received
         let isBlind = status.ingestNodes != nil && receiving.isEmpty || !missing.isEmpty || isOverloaded
         let isInterrupted = status.pause > 0 || status.hasClockJumped || operationalSince == nil
         let lastLoss = receiving.isEmpty ? nil : missing.values.map(\.since).max()
-        liveness.partialOutageSince = lastLoss.map { isInterrupted || isOverloaded ? now : max($0, liveness.partialOutageSince ?? now) }
+        liveness.partialOutageSince = lastLoss.map {
+            isInterrupted || isOverloaded ? now : max($0, liveness.partialOutageSince ?? now)
+        }
         if isBlind || isInterrupted {
             operationalSince = now
             liveness.interrupt(at: now)
         }
         if dropped > 0, let pause = lastPause, now - pause.upperBound < CollectorHealth.hold {
-            note("Weir was suspended, and the kernel dropped datagrams", since: pause.lowerBound, hasLostData: true, at: now)
+            note(
+                "Weir was suspended, and the kernel dropped datagrams", since: pause.lowerBound, hasLostData: true,
+                at: now)
             lastPause = nil
         }
-        let isQuiet = checkQuiet(&liveness, at: now), hasLostShard = status.isWarming && !last.isWarming
+        let isQuiet = checkQuiet(&liveness, at: now)
+        let hasLostShard = status.isWarming && !last.isWarming
         if isBlind || isQuiet || !status.isComplete {
             healthySince = nil
         } else if hasLostShard || liveness.listeningSince == now || healthySince ?? .max > now {
@@ -117,10 +127,14 @@ struct CollectorHealth: Sendable {
         // A new installation has nothing to miss.
         if !liveness.contacts.isEmpty || !missing.isEmpty || outage != nil {
             if hasLostShard { note("A shard has lost its state", hasLostData: true, at: now) }
-            if isOverloaded, status.pause == 0 { note("Weir is overloaded: the kernel drops most datagrams", hasLostData: true, at: now) }
+            if isOverloaded, status.pause == 0 {
+                note("Weir is overloaded: the kernel drops most datagrams", hasLostData: true, at: now)
+            }
             if status.ingestNodes != nil { checkIngestNodes(liveness, at: now) }
             // The last cause is shown, and a missing worker also holds up the ingest nodes.
-            if !status.isComplete { note("Some shards do not respond, so Weir does not know the state of their agents", at: now) }
+            if !status.isComplete {
+                note("Some shards do not respond, so Weir does not know the state of their agents", at: now)
+            }
         }
         guard let ended = outage, abs(now - ended.end) >= CollectorHealth.hold else { return }
         if ended.hasLostData, problem == nil { recordPast(ended.start..<max(ended.start, ended.end) + 1, ended.cause) }
@@ -141,17 +155,22 @@ struct CollectorHealth: Sendable {
     }
 
     private mutating func recordPast(_ period: Range<Int64>, _ cause: String, hasLostData: Bool = true) {
-        let seconds = (Double(period.count) / 1e9).rounded(.up).brief,
-            severity: FabricProblem.Severity = period.count < 60 * second ? .info : .warning
-        let problem = FabricProblem(.collectorDown, severity, at: .collector, start: period.lowerBound, "\(cause) (\(seconds) s)")
+        let seconds = (Double(period.count) / 1e9).rounded(.up).brief
+        let severity: FabricProblem.Severity = period.count < 60 * second ? .info : .warning
+        let problem = FabricProblem(
+            .collectorDown, severity, at: .collector, start: period.lowerBound, "\(cause) (\(seconds) s)")
         pastOutages = pastOutages.suffix(7) + [(problem, period.upperBound, hasLostData)]
     }
 
     // MARK: Causes
 
-    /// Weir cannot tell which agents send to which node. A node is missed until it is back or replaced, or all switches were heard without it.
+    /// Weir cannot tell which agents send to which node. A node is missed until it is back or replaced, or all switches
+    /// were heard without it.
     private mutating func follow(_ nodes: [CollectorStatus.IngestNode]?, _ liveness: Liveness, at now: Int64) {
-        guard let nodes else { return missing = [:] }
+        guard let nodes else {
+            missing = [:]
+            return
+        }
         let current = Set(nodes.filter(\.isReceiving).map(\.name))
         for name in receiving.subtracting(current) {
             missing[name] = MissingNode(
@@ -166,16 +185,21 @@ struct CollectorHealth: Sendable {
     }
 
     private mutating func checkIngestNodes(_ liveness: Liveness, at now: Int64) {
-        let names = missing.keys.ordered().prefix(5).joined(separator: ", "), since = missing.values.map(\.since).min() ?? now
+        let names = missing.keys.ordered().prefix(5).joined(separator: ", ")
+        let since = missing.values.map(\.since).min() ?? now
         let hasFailed = missing.values.contains { !$0.isOrderly }
         if receiving.isEmpty {
             // A new leader has no ingest nodes until they have found it.
             let hasLostData = hasFailed || last.ingestNodes?.isEmpty == false
-            note("No ingest node is receiving sFlow\(names.isEmpty ? "" : " (missing: \(names))")", hasLostData: hasLostData, at: now)
+            note(
+                "No ingest node is receiving sFlow\(names.isEmpty ? "" : " (missing: \(names))")",
+                hasLostData: hasLostData, at: now)
         } else if !missing.isEmpty, hasFailed || liveness.unheardCount(since: since, overdueAt: now) > 0 {
             let unheard = liveness.unheardCount(since: since)
             let subject = missing.count == 1 ? "The ingest node \(names) is" : "The ingest nodes \(names) are"
-            note("\(subject) not receiving sFlow; switches not heard since then: \(unheard)", since: since, hasLostData: true, at: now)
+            note(
+                "\(subject) not receiving sFlow; switches not heard since then: \(unheard)", since: since,
+                hasLostData: true, at: now)
         }
     }
 
@@ -184,7 +208,9 @@ struct CollectorHealth: Sendable {
         let since = max(liveness.newestArrival, operationalSince ?? now)
         guard now - since > silenceLimit(0) else { return false }
         let intervals = liveness.expectedIntervals
-        guard intervals.count >= Liveness.quorum, now - since > silenceLimit(intervals[Liveness.quorum - 1]) else { return false }
+        guard intervals.count >= Liveness.quorum, now - since > silenceLimit(intervals[Liveness.quorum - 1]) else {
+            return false
+        }
         liveness.interrupt(at: now)
         let cause = "No sFlow arrives from any of \(intervals.count) switches; check the network path to Weir"
         note(cause, since: since, hasLostData: true, at: now)

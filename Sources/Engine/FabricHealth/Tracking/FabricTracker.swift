@@ -33,7 +33,9 @@ package struct FabricReport: Sendable {
 
     /// The LAG of a member port.
     package func lag(of port: FabricProblem.Location) -> FabricProblem.Location? {
-        guard let agent = port.agent, let lag = port.ifIndex.flatMap({ liveness.inventory.switches[agent]?.lagOfMember[$0] }) else {
+        guard let agent = port.agent,
+            let lag = port.ifIndex.flatMap({ liveness.inventory.switches[agent]?.lagOfMember[$0] })
+        else {
             return nil
         }
         return location(agent: agent, ifIndex: lag)
@@ -51,12 +53,13 @@ package struct FabricTracker: Sendable {
     private var wasWarming = false
 
     package init() {
-        let survey = FabricSurvey([], isComplete: false, topology: .empty, reported: [], stored: StoredInventory(), after: nil, at: 0)
+        let survey = FabricSurvey(
+            [], isComplete: false, topology: .empty, reported: [], stored: StoredInventory(), after: nil, at: 0)
         report = FabricReport(survey: survey)
     }
 
-    /// Called with each page of the next survey, whose ports replace those of the last one: the fabric is then in memory only once.
-    /// A silent switch retains its last known ports.
+    /// Called with each page of the next survey, whose ports replace those of the last one: the fabric is then in
+    /// memory only once. A silent switch retains its last known ports.
     package mutating func replacePorts(of devices: [DeviceState], at now: Int64) {
         for device in devices where !device.isSilent(at: now) {
             if let index = report.survey.inventory.indexOfAgent[device.agent] {
@@ -79,9 +82,11 @@ package struct FabricTracker: Sendable {
         if isComplete { report.liveness.inventory.remember(linksOf: report.survey) }
     }
 
-    /// The names and ports of a switch expire before the switch does, so one that is not heard retains its last known state.
+    /// The names and ports of a switch expire before the switch does, so one that is not heard retains its last known
+    /// state.
     private func withAbsentSwitches(_ devices: [DeviceState], at now: Int64) -> [DeviceState] {
-        let stored = report.liveness.inventory, previous = report.survey.inventory
+        let stored = report.liveness.inventory
+        let previous = report.survey.inventory
         func lastKnown(_ agent: IPAddress) -> DeviceState? { previous.indexOfAgent[agent].map { previous.devices[$0] } }
         let present = devices.compactMap { device -> DeviceState? in
             var current = device
@@ -97,14 +102,16 @@ package struct FabricTracker: Sendable {
         let absent = stored.switches.filter { !agents.contains($0.key) }.map { agent, record in
             lastKnown(agent)
                 ?? DeviceState(
-                    agent: agent, firstArrival: record.firstSeen, lastArrival: record.lastSeen, pollingInterval: record.pollingInterval,
+                    agent: agent, firstArrival: record.firstSeen, lastArrival: record.lastSeen,
+                    pollingInterval: record.pollingInterval,
                     hostName: record.hostName, node: record.node)
         }
         return absent.isEmpty ? present : (present + absent).ordered { $0.agent < $1.agent }
     }
 
     /// - Parameter devices: with at least their faulty ports, ordered by agent.
-    package mutating func update(_ devices: [DeviceState], _ status: CollectorStatus = CollectorStatus(), at now: Int64) {
+    package mutating func update(_ devices: [DeviceState], _ status: CollectorStatus = CollectorStatus(), at now: Int64)
+    {
         report.time = now
         report.liveness.note(devices, isShardMissing: !status.isComplete || status.isWarming && !wasWarming, at: now)
         wasWarming = status.isWarming
@@ -112,15 +119,22 @@ package struct FabricTracker: Sendable {
         collector.update(status, &report.liveness, oldestArrival: devices.map(\.firstArrival).min(), at: now)
         report.collector = collector
         report.workers.update(status.workers, at: now)
-        report.liveness.findSilentSwitches(isolated: report.liveness.partialOutageSince == nil ? [] : isolatedSwitches, at: now)
+        report.liveness.findSilentSwitches(
+            isolated: report.liveness.partialOutageSince == nil ? [] : isolatedSwitches, at: now)
         report.isComplete = collector.healthySince != nil && report.survey.isComplete && status.hasInventory
-        if collector.healthySince != nil, report.liveness.newestArrival > .min { lastListening = report.liveness.newestArrival }
+        if collector.healthySince != nil, report.liveness.newestArrival > .min {
+            lastListening = report.liveness.newestArrival
+        }
         notePorts(of: devices, at: now)
 
         // The findings are not renewed while the history cannot be read.
-        if let observed = report.jobs.observed, abs(now - observed.upperBound) > 90 * second { report.jobs = JobFindings() }
+        if let observed = report.jobs.observed, abs(now - observed.upperBound) > 90 * second {
+            report.jobs = JobFindings()
+        }
         let links = LinkProblems(report)
-        let faults = PortProblems(report).problems.map(PauseOrigins(report).traced) + report.survey.problems + report.jobs.problems
+        let faults =
+            PortProblems(report).problems.map(PauseOrigins(report).traced) + report.survey.problems
+            + report.jobs.problems
         let own = [collector.problem, report.workers.problem(at: now)].compactMap(\.self)
         let problems = own + silentSwitches(links) + links.problems + faults.map(links.attributed)
         report.problems = (problems + report.sampling.problems(in: report)).ranked
@@ -137,10 +151,13 @@ package struct FabricTracker: Sendable {
     /// Those with at least two links to neighbors that are heard, all of which are down. One alone may be a cut.
     private var isolatedSwitches: Set<IPAddress> {
         let inventory = report.survey.inventory
-        var linksDown: [IPAddress: Int] = [:], connected: Set<IPAddress> = []
+        var linksDown: [IPAddress: Int] = [:]
+        var connected: Set<IPAddress> = []
         for link in report.survey.links where link.ends.count == 2 {
             for (near, far) in zip(link.ends, link.ends.reversed()) {
-                guard report.liveness.isReporting(inventory.devices[far.device].agent, at: report.time) else { continue }
+                guard report.liveness.isReporting(inventory.devices[far.device].agent, at: report.time) else {
+                    continue
+                }
                 let agent = inventory.devices[near.device].agent
                 let ports = inventory.physicalPorts(far)
                 if !ports.allSatisfy({ inventory.counters($0)?.status == .down }) {
@@ -158,7 +175,9 @@ package struct FabricTracker: Sendable {
         for var device in devices {
             if let index = report.survey.inventory.indexOfAgent[device.agent] {
                 report.survey.inventory.devices[index].lastArrival = device.lastArrival
-                if device.pollingInterval > 0 { report.survey.inventory.devices[index].pollingInterval = device.pollingInterval }
+                if device.pollingInterval > 0 {
+                    report.survey.inventory.devices[index].pollingInterval = device.pollingInterval
+                }
             }
             guard !device.ports.isEmpty else { continue }
             device.ports = device.ports.filter { $0.faults != nil }
@@ -179,8 +198,11 @@ package struct FabricTracker: Sendable {
 
     /// Also at the other end, which loses its link if the cable is moved.
     private mutating func noteShutdown(of agent: IPAddress, _ ifIndex: UInt32, at time: Int64) {
-        let inventory = report.survey.inventory, peer = inventory.endpoint(agent, ifIndex).flatMap { report.survey.peers[$0] }
-        for (agent, ifIndex) in [(agent, ifIndex)] + (peer.map { [(inventory.devices[$0.device].agent, $0.ifIndex)] } ?? []) {
+        let inventory = report.survey.inventory
+        let peer = inventory.endpoint(agent, ifIndex).flatMap { report.survey.peers[$0] }
+        for (agent, ifIndex) in [(agent, ifIndex)]
+            + (peer.map { [(inventory.devices[$0.device].agent, $0.ifIndex)] } ?? [])
+        {
             let port = FabricProblem.Location(agent: agent, node: "", ifIndex: ifIndex)
             report.shutdowns[port] = max(time, min(report.shutdowns[port] ?? .min, report.time))
         }
@@ -188,11 +210,17 @@ package struct FabricTracker: Sendable {
 
     private func silentSwitches(_ links: LinkProblems) -> [FabricProblem] {
         report.liveness.inventory.switches.filter(\.value.isSilent).map { agent, record in
-            let location = report.survey.inventory.location(agent: agent, ifIndex: nil), down = links.linksDown[agent] ?? 0
+            let location = report.survey.inventory.location(agent: agent, ifIndex: nil)
+            let down = links.linksDown[agent] ?? 0
             var problem = FabricProblem(
                 .switchSilent, .critical, at: location, start: record.lastSeen,
-                "\(location) has stopped sending sFlow\(down > 0 ? ", and its neighbors report \(down) of its links down" : "")",
-                evidence: ["pollingSeconds": (Double(record.pollingInterval) / 1e9).rounded(), "linksDown": Double(down)])
+                """
+                \(location) has stopped sending \
+                sFlow\(down > 0 ? ", and its neighbors report \(down) of its links down" : "")
+                """,
+                evidence: [
+                    "pollingSeconds": (Double(record.pollingInterval) / 1e9).rounded(), "linksDown": Double(down),
+                ])
             problem.subjects = [Subject.device(agent)]
             return problem
         }
@@ -216,7 +244,8 @@ package struct FabricTracker: Sendable {
     /// Forgets a link, and ignores its ports until they come up. Call `survey` next.
     /// - Returns: false if there is no such link.
     package mutating func retire(link name: String) -> Bool {
-        let survey = report.survey, links = (survey.links + survey.remembered + survey.confirmed).filter { $0.name == name }
+        let survey = report.survey
+        let links = (survey.links + survey.remembered + survey.confirmed).filter { $0.name == name }
         for link in links { report.liveness.inventory.retire(link, in: survey.inventory) }
         return !links.isEmpty
     }
@@ -238,8 +267,10 @@ package struct FabricTracker: Sendable {
     // MARK: Storing
 
     /// - Parameter collector: an earlier `collectorRecord`.
-    package mutating func restore(_ switches: [IPAddress: StoredInventory.Switch], collector: JSONValue?, at now: Int64) {
-        let stored = collector?.object, former = stored?["lastListening"]?.nanoseconds
+    package mutating func restore(_ switches: [IPAddress: StoredInventory.Switch], collector: JSONValue?, at now: Int64)
+    {
+        let stored = collector?.object
+        let former = stored?["lastListening"]?.nanoseconds
         report.liveness.inventory.restore(switches, lastListening: former.map { min($0, now) }, at: now)
         report.liveness.inventory.restore(retirements: stored?["retired"])
         report.collector.restore(ingestNodes: stored?["ingestNodes"], lastListening: former, at: now)
@@ -251,7 +282,8 @@ package struct FabricTracker: Sendable {
         report.liveness.inventory.takeChanges()
     }
 
-    /// What the next process needs to recognize an outage, and the retired switches that shards may still have; nil if there are none.
+    /// What the next process needs to recognize an outage, and the retired switches that shards may still have; nil if
+    /// there are none.
     package var collectorRecord: JSONValue? {
         let inventory = report.liveness.inventory
         guard !inventory.switches.isEmpty || !inventory.retired.isEmpty else { return nil }

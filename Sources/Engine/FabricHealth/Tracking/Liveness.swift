@@ -1,10 +1,12 @@
-// Decides which switches are silent. Silence counts only for time in which Weir could have heard the switch, and ends only with a datagram.
+// Decides which switches are silent. Silence counts only for time in which Weir could have heard the switch, and ends
+// only with a datagram.
 
 package import Bytes
 internal import ShardEngine
 
 /// Unit: nanoseconds, as of all times in this module.
-let second: Int64 = 1_000_000_000, hour = 3_600 * second
+let second: Int64 = 1_000_000_000
+let hour = 3_600 * second
 
 /// Two missed polls.
 func silenceLimit(_ pollingInterval: Int64) -> Int64 { max(10 * second, pollingInterval / 2 * 5) }
@@ -40,21 +42,25 @@ package struct Liveness: Sendable {
 
     /// - Parameter isShardMissing: whether agents may be absent from `devices` although they are sending.
     mutating func note(_ devices: [DeviceState], isShardMissing: Bool, at now: Int64) {
-        let before = contacts, previous = min(newestArrival, now)
+        let before = contacts
+        let previous = min(newestArrival, now)
         contacts = Dictionary(minimumCapacity: devices.count)
         newestArrival = max(previous, devices.map { min($0.lastArrival, now) }.max() ?? .min)
         listeningSince = min(listeningSince, now)
         for device in devices { note(device, before[device.agent], at: now) }
         for (agent, record) in inventory.switches {
             if contacts[agent] == nil {
-                var contact = before[agent] ?? Contact(lastArrival: record.lastSeen, heardSince: now, excusedUntil: now, interval: (0, now))
+                var contact =
+                    before[agent]
+                    ?? Contact(lastArrival: record.lastSeen, heardSince: now, excusedUntil: now, interval: (0, now))
                 contact.isPresent = false
                 // The clock may have been set back.
                 contact.lastArrival = min(contact.lastArrival, now)
                 contact.excusedUntil = isShardMissing ? now : min(contact.excusedUntil, now)
                 contacts[agent] = contact
             }
-            // A poll that was due while nobody was heard does not count. This applies once, or an idle network would excuse it forever.
+            // A poll that was due while nobody was heard does not count. This applies once, or an idle network would
+            // excuse it forever.
             let interval = record.pollingInterval
             if previous > .min, newestArrival - previous > interval, let contact = contacts[agent],
                 contact.excusedUntil <= contact.lastArrival + interval, contact.lastArrival <= previous
@@ -67,8 +73,12 @@ package struct Liveness: Sendable {
     }
 
     private mutating func note(_ device: DeviceState, _ known: Contact?, at now: Int64) {
-        let arrival = device.lastArrival, record = inventory.switches[device.agent]
-        var contact = known ?? Contact(lastArrival: arrival, heardSince: device.firstArrival, interval: (device.pollingInterval, arrival))
+        let arrival = device.lastArrival
+        let record = inventory.switches[device.agent]
+        var contact =
+            known
+            ?? Contact(
+                lastArrival: arrival, heardSince: device.firstArrival, interval: (device.pollingInterval, arrival))
         let usual = record?.pollingInterval ?? contact.interval.length
         if usual > 0 && arrival - contact.lastArrival > silenceLimit(usual) { contact.heardSince = arrival }
         if contact.lastArrival <= listeningSince { contact.heardSince = arrival }
@@ -79,7 +89,9 @@ package struct Liveness: Sendable {
         contact.returned = min(max(contact.returned, record?.returned ?? .min), now)
         contact.lastArrival = arrival
         contact.isPresent = true
-        if abs(device.pollingInterval - contact.interval.length) > contact.interval.length / 4 || arrival < contact.interval.since {
+        if abs(device.pollingInterval - contact.interval.length) > contact.interval.length / 4
+            || arrival < contact.interval.since
+        {
             contact.interval = (device.pollingInterval, arrival)
         }
         contact.interval.length = max(contact.interval.length, device.pollingInterval)
@@ -87,7 +99,8 @@ package struct Liveness: Sendable {
         // which flaps are counted, or repeated resets would hide their faults forever.
         let rebootSpacing = max(PortFaults.transitionLifetime, silenceLimit(usual))
         for index in device.ports.indices where device.ports[index].counters.wasReset {
-            let poll = device.ports[index].counters, time = poll.status == .up ? poll.polled : poll.statusSince
+            let poll = device.ports[index].counters
+            let time = poll.status == .up ? poll.polled : poll.statusSince
             if time > contact.returned + rebootSpacing, time <= now { contact.returned = time }
         }
         defer { contacts[device.agent] = contact }
@@ -97,7 +110,9 @@ package struct Liveness: Sendable {
             contact.returned = arrival
             inventory.change(device.agent) { $0.isSilent = false }
         }
-        if contact.returned > 0, contact.returned != record.returned { inventory.change(device.agent) { $0.returned = contact.returned } }
+        if contact.returned > 0, contact.returned != record.returned {
+            inventory.change(device.agent) { $0.returned = contact.returned }
+        }
         if inventory.switches[device.agent]?.isSilent == false { inventory.note(arrival: arrival, from: device.agent) }
         // An outage lengthens the interval that a shard measures, and a burst of status changes shortens it.
         let (length, since) = contact.interval
@@ -119,12 +134,18 @@ package struct Liveness: Sendable {
         let heardUntil = reporting.count < Liveness.quorum ? now : newestArrival
         for (agent, record) in reporting {
             guard let contact = contacts[agent] else { continue }
-            // A missing ingest node does not excuse a switch that was heard without it, or that its neighbors have lost too.
-            let unaffected = partialOutageSince.flatMap { contact.lastArrival - 5 * second > $0 || isolated.contains(agent) ? $0 : nil }
+            // A missing ingest node does not excuse a switch that was heard without it, or that its neighbors have lost
+            // too.
+            let unaffected = partialOutageSince.flatMap {
+                contact.lastArrival - 5 * second > $0 || isolated.contains(agent) ? $0 : nil
+            }
             let since = max(contact.lastArrival, contact.excusedUntil, unaffected ?? listeningSince)
-            // A switch that seemed silent may have a longer interval now. Otherwise a longer one means that datagrams were lost.
+            // A switch that seemed silent may have a longer interval now. Otherwise a longer one means that datagrams
+            // were lost.
             let hasReturned = contact.returned > contact.lastArrival - 6 * contact.interval.length
-            if heardUntil > since, heardUntil - since > silenceLimit(max(record.pollingInterval, hasReturned ? contact.interval.length : 0))
+            if heardUntil > since,
+                heardUntil - since
+                    > silenceLimit(max(record.pollingInterval, hasReturned ? contact.interval.length : 0))
             {
                 inventory.change(agent) { $0.isSilent = true }
             }
@@ -132,14 +153,17 @@ package struct Liveness: Sendable {
     }
 
     /// The polling intervals of the switches that are expected to report, the shortest first.
-    var expectedIntervals: [Int64] { inventory.switches.values.filter { !$0.isSilent }.map(\.pollingInterval).ordered() }
+    var expectedIntervals: [Int64] {
+        inventory.switches.values.filter { !$0.isSilent }.map(\.pollingInterval).ordered()
+    }
 
     /// Number of switches that are expected to report, and have not done so since a time.
     /// - Parameter now: if set, only those count that have missed two polls.
     func unheardCount(since time: Int64, overdueAt now: Int64? = nil) -> Int {
         inventory.switches.count { agent, record in
             let arrival = contacts[agent]?.lastArrival ?? record.lastSeen
-            return !record.isSilent && arrival <= time && now.map { $0 - arrival > silenceLimit(record.pollingInterval) } ?? true
+            return !record.isSilent && arrival <= time
+                && now.map { $0 - arrival > silenceLimit(record.pollingInterval) } ?? true
         }
     }
 
@@ -149,7 +173,8 @@ package struct Liveness: Sendable {
         heard(agent).map { now - $0.upperBound <= silenceLimit(pollingInterval(agent)) } ?? false
     }
 
-    /// Whether an agent is heard, and has been for long enough to poll all its ports. True for one that sends no counters.
+    /// Whether an agent is heard, and has been for long enough to poll all its ports. True for one that sends no
+    /// counters.
     package func hasLatestPolls(of agent: IPAddress, at now: Int64) -> Bool {
         let interval = pollingInterval(agent)
         guard interval > 0 else { return true }

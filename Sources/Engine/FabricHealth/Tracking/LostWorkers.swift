@@ -1,4 +1,5 @@
-// Workers that have failed. Others take over their shards, but the cluster lacks their capacity and their history until they are replaced.
+// Workers that have failed. Others take over their shards, but the cluster lacks their capacity and their history until
+// they are replaced.
 
 internal import Bytes
 internal import JSON
@@ -16,9 +17,12 @@ struct LostWorkers: Sendable {
 
     /// - Parameter workers: see `CollectorStatus.workers`.
     mutating func update(_ workers: [String: Bool], at now: Int64) {
-        let current = Set(workers.filter(\.value).keys), failed = running.filter { workers[$0] == false }
+        let current = Set(workers.filter(\.value).keys)
+        let failed = running.filter { workers[$0] == false }
         if lost.isEmpty { (since, expectedCount) = (now, running.count { workers[$0] != nil }) }
-        lost = current.count >= expectedCount ? [] : Set(lost.union(failed).subtracting(current).ordered().prefix(expectedCount))
+        lost =
+            current.count >= expectedCount
+            ? [] : Set(lost.union(failed).subtracting(current).ordered().prefix(expectedCount))
         if current != running { lastChange = now }
         running = current
     }
@@ -34,7 +38,9 @@ struct LostWorkers: Sendable {
 
     /// The former workers count as lost until they have joined.
     mutating func restore(_ record: JSONValue?, at now: Int64) {
-        guard case .number(let number)? = record?.object?["expected"], let count = UInt16(exactly: number) else { return }
+        guard case .number(let number)? = record?.object?["expected"], let count = UInt16(exactly: number) else {
+            return
+        }
         lost = Set((record?.object?["names"]?.elements ?? []).compactMap(\.text))
         expectedCount = Int(count)
         since = now
@@ -46,13 +52,19 @@ struct LostWorkers: Sendable {
         // Without any worker, the outage is the problem.
         guard !lost.isEmpty, !running.isEmpty, now - since >= LostWorkers.delay else { return nil }
         let names =
-            lost.ordered().prefix(LostWorkers.namesMax).joined(separator: ", ") + (lost.count > LostWorkers.namesMax ? " and others" : "")
+            lost.ordered().prefix(LostWorkers.namesMax).joined(separator: ", ")
+            + (lost.count > LostWorkers.namesMax ? " and others" : "")
         return FabricProblem(
             .collectorDown, .warning, at: .collector, variant: "workers", start: since,
-            "\(lost.count == 1 ? "The worker \(names) is" : "The workers \(names) are") down; the cluster runs on \(running.count) of \(expectedCount) workers",
+            """
+            \(lost.count == 1 ? "The worker \(names) is" : "The workers \(names) are") down; the cluster runs on \
+            \(running.count) of \(expectedCount) workers
+            """,
             evidence: ["workers": Double(running.count), "expectedWorkers": Double(expectedCount)])
     }
 
     /// - Parameter count: the number of workers before the failure, from the incident.
-    func state(expecting count: Double) -> CheckState { Double(running.count) >= count ? .ok(since: lastChange) : .unknown }
+    func state(expecting count: Double) -> CheckState {
+        Double(running.count) >= count ? .ok(since: lastChange) : .unknown
+    }
 }

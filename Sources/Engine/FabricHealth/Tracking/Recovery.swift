@@ -1,5 +1,5 @@
-// Decides whether a problem that is no longer reported is over. Its absence proves nothing: the agent, a shard or Weir itself may be
-// away. Each kind has its own evidence.
+// Decides whether a problem that is no longer reported is over. Its absence proves nothing: the agent, a shard or Weir
+// itself may be away. Each kind has its own evidence.
 
 package import Bytes
 internal import NetworkTopology
@@ -20,7 +20,8 @@ extension FabricReport {
     ///   - lastFailing: when the problem was last reported. Only later polls count.
     ///   - isShutdown: whether the problem was only that the link is shut down.
     package func state(
-        of kind: FabricProblem.Kind, agent: IPAddress?, ifIndex: UInt32?, value: Double?, lastFailing: Int64, isShutdown: Bool
+        of kind: FabricProblem.Kind, agent: IPAddress?, ifIndex: UInt32?, value: Double?, lastFailing: Int64,
+        isShutdown: Bool
     )
         -> CheckState
     {
@@ -34,7 +35,8 @@ extension FabricReport {
         guard let agent else { return .unknown }
         if let reason = liveness.retirement(of: agent) { return .ok(since: time, reason: reason) }
         if kind == .switchSilent {
-            guard !liveness.isSilent(agent), liveness.isReporting(agent, at: time), let heard = liveness.heard(agent) else {
+            guard !liveness.isSilent(agent), liveness.isReporting(agent, at: time), let heard = liveness.heard(agent)
+            else {
                 return .unknown
             }
             return .ok(since: heard.lowerBound)
@@ -50,10 +52,13 @@ extension FabricReport {
         if kind == .samplingMismatch { return sampling.state(of: agent, ifIndex, lastFailing: lastFailing, at: time) }
         if kind == .hashCollision { return stateOfCollision(at: agent, lastFailing: lastFailing) }
         let polls = survey.inventory.physicalPorts(end).compactMap(survey.inventory.counters)
-        if kind == .railMismatch, polls.contains(where: { $0.status == .down }) { return .ok(since: time, reason: "the port is down") }
+        if kind == .railMismatch, polls.contains(where: { $0.status == .down }) {
+            return .ok(since: time, reason: "the port is down")
+        }
         // A virtual port has been deleted, or a breakout changed.
         if ends.count == 1, polls.allSatisfy({ $0.polled <= lastFailing }), wouldHavePolled(agent, since: lastFailing),
-            let heard = liveness.heard(agent), heard.upperBound - max(heard.lowerBound, lastFailing) > 2 * FabricReport.stableTime
+            let heard = liveness.heard(agent),
+            heard.upperBound - max(heard.lowerBound, lastFailing) > 2 * FabricReport.stableTime
         {
             return .ok(since: time, reason: "the port is no longer reported")
         }
@@ -64,28 +69,39 @@ extension FabricReport {
         if ends.contains(where: { survey.inventory.counters($0)?.status == .disabled }) {
             return .ok(since: polled, reason: "the port was shut down")
         }
-        let interval = liveness.pollingInterval(agent), up = polls.filter { $0.status == .up }
+        let interval = liveness.pollingInterval(agent)
+        let up = polls.filter { $0.status == .up }
         // Time in which the agent did not report proves nothing.
         let observedSince = max(lastFailing, liveness.heard(agent)?.lowerBound ?? time)
         // Two polls with rates, and a long wait if the agent does not count octets.
         let hasRates = up.allSatisfy {
             !$0.outputRate.isNaN && !$0.previousOutputRate.isNaN && $0.polled - $0.statusSince > interval / 2 * 3
         }
-        guard !up.isEmpty, hasRates || interval > 0 && up.allSatisfy({ $0.polled - max($0.statusSince, observedSince) > 10 * interval }),
+        guard !up.isEmpty,
+            hasRates
+                || interval > 0 && up.allSatisfy({ $0.polled - max($0.statusSince, observedSince) > 10 * interval }),
             showsRecovery(from: kind, at: end, value: value)
         else { return .unknown }
         // A checkpoint leaves a job's links idle for some polls, and an idle link has no errors.
-        if survey.hasRDMA, [.errors, .discards, .pfcPause].contains(kind), polled - observedSince < 60 * second { return .unknown }
+        if survey.hasRDMA, [.errors, .discards, .pfcPause].contains(kind), polled - observedSince < 60 * second {
+            return .unknown
+        }
         // Cached counters make a saturated port seem less so at some polls.
-        let isNearlySaturated = up.contains { max($0.outputRate + $0.previousOutputRate, 2 * $0.inputRate) > 2 * 0.75 * $0.speed }
+        let isNearlySaturated = up.contains {
+            max($0.outputRate + $0.previousOutputRate, 2 * $0.inputRate) > 2 * 0.75 * $0.speed
+        }
         if kind == .saturation, isNearlySaturated, polled - observedSince < 10 * interval { return .unknown }
         return .ok(since: polled - 2 * interval)
     }
 
-    private func linkState(at ends: [Endpoint], wasFlapping: Bool, wasShutDown: Bool, _ lastFailing: Int64) -> CheckState {
+    private func linkState(at ends: [Endpoint], wasFlapping: Bool, wasShutDown: Bool, _ lastFailing: Int64)
+        -> CheckState
+    {
         let agents = ends.map { survey.inventory.devices[$0.device].agent }
-        let polls = zip(ends, agents).map { end, agent in (agent: agent, poll: port(end)?.counters ?? PortPoll.unknown) }
-        let current = polls.filter { $0.poll.status != .unknown && liveness.isReporting($0.agent, at: time) }.map(\.poll)
+        let polls = zip(ends, agents).map { end, agent in (agent: agent, poll: port(end)?.counters ?? PortPoll.unknown)
+        }
+        let current = polls.filter { $0.poll.status != .unknown && liveness.isReporting($0.agent, at: time) }.map(
+            \.poll)
         if !wasShutDown, let shut = current.first(where: { $0.status == .disabled }) {
             return .ok(since: shut.statusSince, reason: "the port was shut down")
         }
@@ -126,12 +142,15 @@ extension FabricReport {
         case .ecmpImbalance, .lagImbalance:
             let location = inventory.location(end)
             if let group = survey.groups.first(where: {
-                $0.members.count > 1 && $0.members.contains { $0.location == location } && $0.isLAG == (kind == .lagImbalance)
+                $0.members.count > 1 && $0.members.contains { $0.location == location }
+                    && $0.isLAG == (kind == .lagImbalance)
             }) {
                 return group.hasRecovered(from: (value ?? 0) / 100)
             }
             // Its group may be gone for good, or only until another member reports again.
-            return inventory.physicalPorts(end).compactMap(inventory.counters).allSatisfy { !($0.outputRate >= 0.45 * $0.speed) }
+            return inventory.physicalPorts(end).compactMap(inventory.counters).allSatisfy {
+                !($0.outputRate >= 0.45 * $0.speed)
+            }
         default:
             // The fault may be hidden, because the other end reports it or the agent is not heard.
             let peer = kind == .pfcPause || kind == .saturation ? survey.link(at: end)?.peer : nil

@@ -7,17 +7,22 @@ extension StoredInventory.Switch {
     package var record: JSONValue {
         let links = links.ordered { $0.key < $1.key }.map { ifIndex, link in
             JSONValue.members([
-                "ifindex": .count(Int(ifIndex)), "port": link.portName.map(JSONValue.string), "peer": .string("\(link.peer)"),
+                "ifindex": .count(Int(ifIndex)), "port": link.portName.map(JSONValue.string),
+                "peer": .string("\(link.peer)"),
                 "peerIfindex": .count(Int(link.peerIfIndex)), "peerPort": link.peerPortName.map(JSONValue.string),
                 "lastSeen": .time(link.lastSeen),
             ])
         }
         return .members([
-            "hostName": hostName.map(JSONValue.string), "node": node.map(JSONValue.string), "pollingInterval": .time(pollingInterval),
-            "firstSeen": .time(firstSeen), "lastSeen": .time(lastSeen), "silent": .bool(isSilent), "returned": returned.map(JSONValue.time),
+            "hostName": hostName.map(JSONValue.string), "node": node.map(JSONValue.string),
+            "pollingInterval": .time(pollingInterval),
+            "firstSeen": .time(firstSeen), "lastSeen": .time(lastSeen), "silent": .bool(isSilent),
+            "returned": returned.map(JSONValue.time),
             "links": .array(links),
             "lagOfMember": .object(
-                lagOfMember.ordered { $0.key < $1.key }.reduce(into: .init()) { $0.set("\($1.key)", .count(Int($1.value))) }),
+                lagOfMember.ordered { $0.key < $1.key }.reduce(into: .init()) {
+                    $0.set("\($1.key)", .count(Int($1.value)))
+                }),
             "retiredPorts": .array(retiredPorts.ordered().map { .count(Int($0)) }),
             "usedPorts": .array(usedPorts.ordered().map { .count(Int($0)) }),
         ])
@@ -25,11 +30,13 @@ extension StoredInventory.Switch {
 
     /// nil if the record is damaged.
     package init?(record: JSONValue) {
-        guard let stored = record.object, let interval = stored["pollingInterval"]?.nanoseconds, (1...hour).contains(interval),
+        guard let stored = record.object, let interval = stored["pollingInterval"]?.nanoseconds,
+            (1...hour).contains(interval),
             let firstSeen = stored["firstSeen"]?.nanoseconds, let lastSeen = stored["lastSeen"]?.nanoseconds
         else { return nil }
         self.init(
-            hostName: stored["hostName"]?.text, node: stored["node"]?.text, pollingInterval: interval, firstSeen: firstSeen,
+            hostName: stored["hostName"]?.text, node: stored["node"]?.text, pollingInterval: interval,
+            firstSeen: firstSeen,
             lastSeen: lastSeen, isSilent: stored["silent"] == .bool(true))
         returned = stored["returned"]?.nanoseconds
         for case .object(let link) in stored["links"]?.elements ?? [] {
@@ -37,7 +44,8 @@ extension StoredInventory.Switch {
                 let peerIfIndex = link["peerIfindex"]?.ifIndex, let seen = link["lastSeen"]?.nanoseconds
             else { return nil }
             links[ifIndex] = StoredInventory.Link(
-                peer: peer, peerIfIndex: peerIfIndex, portName: link["port"]?.text, peerPortName: link["peerPort"]?.text, lastSeen: seen)
+                peer: peer, peerIfIndex: peerIfIndex, portName: link["port"]?.text,
+                peerPortName: link["peerPort"]?.text, lastSeen: seen)
         }
         for member in stored["lagOfMember"]?.object?.members ?? [] {
             if let ifIndex = UInt32(member.name) { lagOfMember[ifIndex] = member.value.ifIndex }
@@ -52,7 +60,11 @@ extension StoredInventory {
     var retirementsRecord: JSONValue {
         let latest = retired.ordered { ($1.value.time, $0.key) < ($0.value.time, $1.key) }.prefix(1_000)
         return .array(
-            latest.map { .members(["agent": .string("\($0.key)"), "time": .time($0.value.time), "reason": .string($0.value.reason)]) })
+            latest.map {
+                .members([
+                    "agent": .string("\($0.key)"), "time": .time($0.value.time), "reason": .string($0.value.reason),
+                ])
+            })
     }
 
     mutating func restore(retirements record: JSONValue?) {
@@ -68,7 +80,8 @@ extension StoredInventory {
 
 extension FabricReport {
     package var inventoryJSON: JSONValue {
-        let inventory = survey.inventory, all = liveness.inventory.switches.ordered { $0.key < $1.key }
+        let inventory = survey.inventory
+        let all = liveness.inventory.switches.ordered { $0.key < $1.key }
         let switches = all.map { agent, record in
             JSONValue.members([
                 "agent": .string("\(agent)"), "name": .string(inventory.location(agent: agent, ifIndex: nil).node),
@@ -80,10 +93,12 @@ extension FabricReport {
         let links = all.flatMap { agent, record in
             record.links.ordered { $0.key < $1.key }.map { ifIndex, link in
                 let ends = [
-                    inventory.location(agent: agent, ifIndex: ifIndex), inventory.location(agent: link.peer, ifIndex: link.peerIfIndex),
+                    inventory.location(agent: agent, ifIndex: ifIndex),
+                    inventory.location(agent: link.peer, ifIndex: link.peerIfIndex),
                 ]
                 return JSONValue.members([
-                    "name": .string(FabricLink.name(ends)), "ends": .array(ends.map(\.json)), "lastSeen": .time(link.lastSeen),
+                    "name": .string(FabricLink.name(ends)), "ends": .array(ends.map(\.json)),
+                    "lastSeen": .time(link.lastSeen),
                 ])
             }
         }
@@ -95,6 +110,8 @@ extension JSONValue {
     var text: String? { if case .string(let text) = self { text } else { nil } }
     var elements: [JSONValue] { if case .array(let elements) = self { elements } else { [] } }
     /// Of a number of milliseconds.
-    var nanoseconds: Int64? { if case .number(let number) = self, (0..<9.2e12).contains(number) { Int64(number) * 1_000_000 } else { nil } }
+    var nanoseconds: Int64? {
+        if case .number(let number) = self, (0..<9.2e12).contains(number) { Int64(number) * 1_000_000 } else { nil }
+    }
     fileprivate var ifIndex: UInt32? { if case .number(let number) = self { UInt32(exactly: number) } else { nil } }
 }

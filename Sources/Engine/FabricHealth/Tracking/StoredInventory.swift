@@ -1,5 +1,5 @@
-// The switches and links that Weir has seen. Shards forget an agent minutes after its last datagram, and everything when they restart;
-// this remains until it is retired, so that a dead switch or a cut cable does not simply disappear.
+// The switches and links that Weir has seen. Shards forget an agent minutes after its last datagram, and everything
+// when they restart; this remains until it is retired, so that a dead switch or a cut cable does not simply disappear.
 
 package import Bytes
 internal import ShardEngine
@@ -17,9 +17,11 @@ package struct StoredInventory: Sendable {
         var links: [UInt32: Link] = [:]
         /// The LAG of each member. Some agents omit it while the member is down.
         var lagOfMember: [UInt32: UInt32] = [:]
-        /// Ports that are expected to be down, because their link was retired or their incident closed. They are checked again once they come up.
+        /// Ports that are expected to be down, because their link was retired or their incident closed. They are
+        /// checked again once they come up.
         var retiredPorts: Set<UInt32> = []
-        /// Ports that are in use. A shard that starts afresh cannot tell one that has failed meanwhile from an unused one.
+        /// Ports that are in use. A shard that starts afresh cannot tell one that has failed meanwhile from an unused
+        /// one.
         var usedPorts: Set<UInt32> = []
     }
 
@@ -30,7 +32,8 @@ package struct StoredInventory: Sendable {
     }
 
     package private(set) var switches: [IPAddress: Switch] = [:]
-    /// Why switches have left the inventory. It is only needed until their incidents have ended and their shards have forgotten them.
+    /// Why switches have left the inventory. It is only needed until their incidents have ended and their shards have
+    /// forgotten them.
     var retired: [IPAddress: (time: Int64, reason: String)] = [:]
     /// The switches whose stored records are outdated, and when each was last written.
     private var changed: Set<IPAddress> = [], written: [IPAddress: Int64] = [:]
@@ -46,7 +49,8 @@ package struct StoredInventory: Sendable {
     /// A record is rewritten this often if only its times have changed.
     private static let refreshInterval = 6 * hour
 
-    /// Adds stored switches. What is already known about them is newer, but may lack what has not been heard since the start.
+    /// Adds stored switches. What is already known about them is newer, but may lack what has not been heard since the
+    /// start.
     /// - Parameter lastListening: when Weir last confirmed that the switches that were not silent were reporting.
     mutating func restore(_ stored: [IPAddress: Switch], lastListening: Int64?, at now: Int64) {
         restored = now
@@ -90,7 +94,8 @@ package struct StoredInventory: Sendable {
         if let last = written[agent], abs(arrival - last) > StoredInventory.refreshInterval { changed.insert(agent) }
     }
 
-    /// Adds the switches among all devices, updates their names, and removes those that have expired or changed their address.
+    /// Adds the switches among all devices, updates their names, and removes those that have expired or changed their
+    /// address.
     mutating func admit(_ devices: [DeviceState], at now: Int64) {
         retired = retired.filter { abs(now - $0.value.time) < hour }
         var appeared: [String: Int64] = [:]
@@ -99,21 +104,26 @@ package struct StoredInventory: Sendable {
                 device.lastArrival > retired[device.agent]?.time ?? .min
             {
                 switches[device.agent] = Switch(
-                    pollingInterval: device.pollingInterval, firstSeen: device.firstArrival, lastSeen: device.lastArrival)
+                    pollingInterval: device.pollingInterval, firstSeen: device.firstArrival,
+                    lastSeen: device.lastArrival)
                 retired[device.agent] = nil
                 changed.insert(device.agent)
             }
             if !device.isSilent(at: now) || switches[device.agent]?.hostName == nil {
                 change(device.agent) { $0.describe(device, at: now) }
             }
-            guard let name = device.hostName, !StoredInventory.defaultNames.contains(name.lowercased()) else { continue }
-            appeared[name] = max(appeared[name] ?? .min, min(switches[device.agent]?.firstSeen ?? .max, device.firstArrival))
+            guard let name = device.hostName, !StoredInventory.defaultNames.contains(name.lowercased()) else {
+                continue
+            }
+            appeared[name] = max(
+                appeared[name] ?? .min, min(switches[device.agent]?.firstSeen ?? .max, device.firstArrival))
         }
         let retiredCount = retired.count
         defer { if retired.count > retiredCount { removeLinksToRetiredSwitches() } }
         // A server is taken for a switch until it has sent enough to tell them apart.
         for device in devices where device.isHost && device.node == nil && !device.isSilent(at: now) {
-            guard let record = switches[device.agent], record.node == nil, record.firstSeen == device.firstArrival else { continue }
+            guard let record = switches[device.agent], record.node == nil, record.firstSeen == device.firstArrival
+            else { continue }
             retire(device.agent, because: "the agent is a server", at: now)
         }
         let namesakes = Dictionary(switches.values.compactMap(\.hostName).map { ($0, 1) }, uniquingKeysWith: +)
@@ -128,7 +138,8 @@ package struct StoredInventory: Sendable {
 
     // MARK: Links
 
-    /// Whether a link is one cable of a stored link between LAGs, some of whose members have no LAG record now. It must not replace that.
+    /// Whether a link is one cable of a stored link between LAGs, some of whose members have no LAG record now. It must
+    /// not replace that.
     func hasLAGLink(containing link: FabricLink, _ inventory: Inventory) -> Bool {
         let lags = link.ends.compactMap { end in
             switches[inventory.devices[end.device].agent].flatMap { record in
@@ -139,7 +150,9 @@ package struct StoredInventory: Sendable {
             inventory.endpoint(stored.peer, stored.peerIfIndex) == lags[1].end
         else { return false }
         return lags.contains { lag, record in
-            record.lagOfMember.contains { $1 == lag.ifIndex && inventory[Endpoint(device: lag.device, ifIndex: $0)]?.aggregation == nil }
+            record.lagOfMember.contains {
+                $1 == lag.ifIndex && inventory[Endpoint(device: lag.device, ifIndex: $0)]?.aggregation == nil
+            }
         }
     }
 
@@ -148,13 +161,16 @@ package struct StoredInventory: Sendable {
         let inventory = survey.inventory
         for (agent, record) in switches {
             for (ifIndex, link) in record.links {
-                let ends = [inventory.endpoint(agent, ifIndex), inventory.endpoint(link.peer, link.peerIfIndex)].compactMap(\.self)
+                let ends = [inventory.endpoint(agent, ifIndex), inventory.endpoint(link.peer, link.peerIfIndex)]
+                    .compactMap(\.self)
                 let others = ends.flatMap { [$0] + inventory.physicalPorts($0) }.compactMap(survey.confirmedLink)
                 if others.contains(where: { $0.ends != ends }) {
                     change(agent) { $0.links[ifIndex] = nil }
                     // Otherwise only the level has changed, between a LAG and its members.
                     let hasLAG = (ends + others.flatMap(\.ends)).contains { inventory.lags[$0] != nil }
-                    guard !hasLAG || others.contains(where: { $0.ends.map(\.device) != ends.map(\.device) }) else { continue }
+                    guard !hasLAG || others.contains(where: { $0.ends.map(\.device) != ends.map(\.device) }) else {
+                        continue
+                    }
                     let unused = ends.filter { survey.confirmedLink(at: $0) == nil }.flatMap(inventory.physicalPorts)
                     retirePorts(unused.filter { inventory.counters($0)?.status ?? .unknown != .unknown }, in: inventory)
                 } else if ends.count == 2, let polled = inventory.lastUp(ends) {
@@ -167,10 +183,13 @@ package struct StoredInventory: Sendable {
         }
         var count = switches.values.reduce(0) { $0 + $1.links.count }
         for link in survey.confirmed {
-            let near = inventory.location(link.ends[0]), far = inventory.location(link.ends[1])
-            guard let agent = near.agent, let peer = far.agent, let record = switches[agent], switches[peer] != nil else { continue }
+            let near = inventory.location(link.ends[0])
+            let far = inventory.location(link.ends[1])
+            guard let agent = near.agent, let peer = far.agent, let record = switches[agent], switches[peer] != nil
+            else { continue }
             let known = record.links[link.ends[0].ifIndex]
-            guard known != nil || count < StoredInventory.linksMax && record.links.count < StoredInventory.portsMax else { continue }
+            guard known != nil || count < StoredInventory.linksMax && record.links.count < StoredInventory.portsMax
+            else { continue }
             let current = Link(
                 peer: peer, peerIfIndex: link.ends[1].ifIndex, portName: near.port, peerPortName: far.port,
                 lastSeen: known?.lastSeen ?? survey.time)
@@ -208,7 +227,9 @@ package struct StoredInventory: Sendable {
         }
     }
 
-    func isRetired(_ agent: IPAddress, _ ifIndex: UInt32) -> Bool { switches[agent]?.retiredPorts.contains(ifIndex) ?? false }
+    func isRetired(_ agent: IPAddress, _ ifIndex: UInt32) -> Bool {
+        switches[agent]?.retiredPorts.contains(ifIndex) ?? false
+    }
 }
 
 extension StoredInventory.Switch {
@@ -216,7 +237,8 @@ extension StoredInventory.Switch {
         hostName = device.hostName ?? hostName
         if device.node != nil || device.hostName != nil { node = device.node }
         for index in device.ports.indices where device.ports[index].counters.status == .up {
-            let ifIndex = device.ports[index].ifIndex, lag = device.ports[index].aggregation?.ifIndex
+            let ifIndex = device.ports[index].ifIndex
+            let lag = device.ports[index].aggregation?.ifIndex
             if !retiredPorts.isEmpty { retiredPorts.remove(ifIndex) }
             guard lag != ifIndex, lag != nil || !lagOfMember.isEmpty, lag != lagOfMember[ifIndex] else { continue }
             // The LAG record of a port that misses its polls expires before its status does.
@@ -231,11 +253,14 @@ extension StoredInventory.Switch {
             usedPorts = usedPorts.filter { device.index(ofPort: $0) != nil }
         }
         for index in device.ports.indices {
-            let ifIndex = device.ports[index].ifIndex, poll = device.ports[index].counters
+            let ifIndex = device.ports[index].ifIndex
+            let poll = device.ports[index].counters
             // Only real changes touch the set, which is shared with the stored record.
             if !usedPorts.contains(ifIndex) {
                 if poll.status == .up, usedPorts.count < StoredInventory.portsMax { usedPorts.insert(ifIndex) }
-            } else if poll.status == .disabled || poll.status == .down && poll.polled - poll.statusSince > LinkProblems.edgeLifetime {
+            } else if poll.status == .disabled
+                || poll.status == .down && poll.polled - poll.statusSince > LinkProblems.edgeLifetime
+            {
                 usedPorts.remove(ifIndex)
             }
         }

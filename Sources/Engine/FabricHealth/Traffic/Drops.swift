@@ -16,7 +16,8 @@ package struct FlowTuple: Hashable, Sendable {
     package init(_ fields: some Sequence<String>) { self.fields = Array(fields) }
 
     package var json: JSONObject {
-        zip(["source", "destination", "protocol", "sourcePort", "destinationPort"], fields).reduce(into: JSONObject()) { object, field in
+        zip(["source", "destination", "protocol", "sourcePort", "destinationPort"], fields).reduce(into: JSONObject()) {
+            object, field in
             if field.1 != "-" { object.set(field.0, UInt16(field.1).map { .number(Double($0)) } ?? .string(field.1)) }
         }
     }
@@ -81,7 +82,8 @@ extension [Drop] {
 
     /// The largest group first; equal ones in order of appearance.
     func groups<Key: Hashable>(by key: (Drop) -> Key) -> [[Drop]] {
-        var indices: [Key: Int] = [:], groups: [[Drop]] = []
+        var indices: [Key: Int] = [:]
+        var groups: [[Drop]] = []
         for drop in self {
             let index = indices[key(drop)] ?? groups.count
             if index == groups.count { groups.append([]) }
@@ -102,7 +104,10 @@ extension [Drop] {
     }
 
     package var reasonsJSON: JSONValue {
-        .array(groups(by: \.reason).map { $0.adding(to: JSONValue.members(["reason": .string($0[0].reason)]).object ?? JSONObject()) })
+        .array(
+            groups(by: \.reason).map {
+                $0.adding(to: JSONValue.members(["reason": .string($0[0].reason)]).object ?? JSONObject())
+            })
     }
 
     package func flowsJSON(_ inventory: Inventory, count: Int) -> JSONValue {
@@ -122,7 +127,9 @@ extension [Drop] {
         let drops = Dictionary(groups.map { ($0[0].dropPort, $0) }, uniquingKeysWith: +)
         let rates = Dictionary(counters.map { ($0.dropPort, $0) }) { first, _ in first }
         var seen: Set<DropPort> = []
-        let keys = (counters.filter { $0.total > 0 }.map(\.dropPort) + groups.map { $0[0].dropPort }).filter { seen.insert($0).inserted }
+        let keys = (counters.filter { $0.total > 0 }.map(\.dropPort) + groups.map { $0[0].dropPort }).filter {
+            seen.insert($0).inserted
+        }
         let weights = keys.map { Swift.max(rates[$0]?.total ?? 0, drops[$0]?.estimate ?? 0) }
         return .array(
             keys.indices.ordered { weights[$0] > weights[$1] }.prefix(count).map { index in
@@ -130,7 +137,8 @@ extension [Drop] {
                 return .members([
                     "location": inventory.location(agent: key.agent, ifIndex: key.ifIndex).json,
                     "packetsPerSecond": .number(weights[index]),
-                    "inputDiscardsPerSecond": .known(rates[key]?.input), "outputDiscardsPerSecond": .known(rates[key]?.output),
+                    "inputDiscardsPerSecond": .known(rates[key]?.input),
+                    "outputDiscardsPerSecond": .known(rates[key]?.output),
                     "reasons": (drops[key] ?? []).reasonsJSON,
                 ])
             })

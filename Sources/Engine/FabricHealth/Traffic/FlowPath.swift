@@ -1,7 +1,7 @@
 // The path of some traffic through the fabric, from the input and output ports of its samples.
 //
-// Hops are ordered by TTL, and by the links where no router is between them. So a path needs no topology, and a switch that sends no
-// sFlow leaves a gap in the hop numbers.
+// Hops are ordered by TTL, and by the links where no router is between them. So a path needs no topology, and a switch
+// that sends no sFlow leaves a gap in the hop numbers.
 
 internal import Bytes
 package import JSON
@@ -31,18 +31,24 @@ package struct FlowPath: Sendable {
 
     package init(_ samples: [PathSamples], drops: [Drop], _ survey: FabricSurvey) {
         (self.survey, self.drops) = (survey, drops)
-        let groups = Dictionary(grouping: PathSamples.joiningHalves(samples)) { Ports(agent: $0.agent, input: $0.input, output: $0.output) }
+        let groups = Dictionary(grouping: PathSamples.joiningHalves(samples)) {
+            Ports(agent: $0.agent, input: $0.input, output: $0.output)
+        }
         branches = groups.ordered { $0.key < $1.key }.map { ports, all in
             // An agent that samples both directions sees each packet twice.
             let counted = all.contains(where: \.isIngress) ? all.filter(\.isIngress) : all
             return Branch(
-                ports: ports, bitsPerSecond: counted.reduce(0) { $0 + $1.bitsPerSecond }, samples: counted.reduce(0) { $0 + $1.samples },
+                ports: ports, bitsPerSecond: counted.reduce(0) { $0 + $1.bitsPerSecond },
+                samples: counted.reduce(0) { $0 + $1.samples },
                 hop: counted.max { $0.samples < $1.samples }?.routers)
         }
         // Drops can be reported where no packet was sampled.
         var entered = Set(branches.map { Ports(agent: $0.ports.agent, input: $0.ports.input, output: 0) })
         for drop in drops where entered.insert(Ports(agent: drop.agent, input: drop.input, output: 0)).inserted {
-            branches.append(Branch(ports: Ports(agent: drop.agent, input: drop.input, output: drop.output), bitsPerSecond: 0, samples: 0))
+            branches.append(
+                Branch(
+                    ports: Ports(agent: drop.agent, input: drop.input, output: drop.output), bitsPerSecond: 0,
+                    samples: 0))
         }
         numberHops()
     }
@@ -52,7 +58,9 @@ package struct FlowPath: Sendable {
         var hops = branches.map { 1 + ($0.hop ?? first) - first }
         // Each branch comes after the earliest one that leaves through the other end of its input's link.
         let inputs = branches.map { link($0.ports.agent, $0.ports.input)?.peer }
-        let outputs = branches.map { branch in link(branch.ports.agent, branch.ports.output)?.peer.flatMap { survey.peers[$0] } }
+        let outputs = branches.map { branch in
+            link(branch.ports.agent, branch.ports.output)?.peer.flatMap { survey.peers[$0] }
+        }
         let routers = branches.map(\.hop)
         for _ in 0..<FlowPath.hopsMax {
             let leaving = Dictionary(zip(outputs, hops).filter { $0.0 != nil }, uniquingKeysWith: min)
@@ -82,21 +90,25 @@ package struct FlowPath: Sendable {
     /// - Parameter problems: the current ones; each hop lists those at its ports.
     package func json(problems: [FabricProblem]) -> JSONValue {
         struct Hop: Hashable { let number: Int, agent: IPAddress }
-        let drops = Dictionary(grouping: drops, by: \.agent), problems = Dictionary(grouping: problems, by: \.location.agent)
+        let drops = Dictionary(grouping: drops, by: \.agent)
+        let problems = Dictionary(grouping: problems, by: \.location.agent)
         let hops = Dictionary(grouping: branches) { Hop(number: $0.hop ?? 1, agent: $0.ports.agent) }
         return .array(
             hops.ordered { ($0.key.number, $0.key.agent) < ($1.key.number, $1.key.agent) }.map { hop, branches in
-                let inputs = Set(branches.map(\.ports.input)), ports = inputs.union(branches.map(\.ports.output))
+                let inputs = Set(branches.map(\.ports.input))
+                let ports = inputs.union(branches.map(\.ports.output))
                 // Halves that could not be joined have the same packets.
                 let hasHalves = branches.contains { $0.ports.input != 0 && $0.ports.output == 0 && $0.samples > 0 }
                 let rate = branches.reduce(0) { $0 + (hasHalves && $1.ports.input == 0 ? 0 : $1.bitsPerSecond) }
                 return .members([
-                    "hop": .count(hop.number), "node": .string(survey.inventory.location(agent: hop.agent, ifIndex: nil).node),
+                    "hop": .count(hop.number),
+                    "node": .string(survey.inventory.location(agent: hop.agent, ifIndex: nil).node),
                     "agent": .string(hop.agent.description), "bitsPerSecond": .number(rate),
                     "branches": .array(branches.map(json(of:))),
                     "drops": drops[hop.agent, default: []].filter { inputs.contains($0.input) }.reasonsJSON,
                     "problems": .array(
-                        problems[hop.agent, default: []].filter { $0.location.ifIndex.map(ports.contains) ?? true }.map { .string($0.id) }),
+                        problems[hop.agent, default: []].filter { $0.location.ifIndex.map(ports.contains) ?? true }.map
+                        { .string($0.id) }),
                 ])
             })
     }
@@ -106,13 +118,15 @@ package struct FlowPath: Sendable {
             guard ifIndex != 0 else { return nil }
             let link = link(branch.ports.agent, ifIndex)
             return .members([
-                "port": survey.inventory.location(agent: branch.ports.agent, ifIndex: ifIndex).port.map(JSONValue.string),
+                "port": survey.inventory.location(agent: branch.ports.agent, ifIndex: ifIndex).port.map(
+                    JSONValue.string),
                 "ifindex": .string(String(ifIndex)), "link": link.map { .string($0.name) },
                 "peer": link?.peer.map { survey.inventory.location($0).json },
             ])
         }
         return .members([
-            "input": port(branch.ports.input), "output": port(branch.ports.output), "bitsPerSecond": .number(branch.bitsPerSecond),
+            "input": port(branch.ports.input), "output": port(branch.ports.output),
+            "bitsPerSecond": .number(branch.bitsPerSecond),
             "samples": .count(branch.samples),
         ])
     }

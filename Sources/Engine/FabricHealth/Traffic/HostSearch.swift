@@ -1,4 +1,5 @@
-// Picks a host's switch port among all ports that have received its packets. Links are only one clue, so no topology is needed.
+// Picks a host's switch port among all ports that have received its packets. Links are only one clue, so no topology is
+// needed.
 
 package import Bytes
 package import JSON
@@ -40,7 +41,8 @@ package struct HostSearch {
     private let byMAC: Bool
     private var inventory: Inventory { survey.inventory }
 
-    /// If the former port had received the same packets, it would have sampled none of them with a probability of 0.4 %.
+    /// If the former port had received the same packets, it would have sampled none of them with a probability of
+    /// 0.4 %.
     private static let samplesAfterMove = 8.0
 
     package init(_ survey: FabricSurvey, byMAC: Bool) {
@@ -63,7 +65,9 @@ package struct HostSearch {
     }
 
     /// Those at ports where the host may be attached.
-    package func attachments(among observations: [HostObservation]) -> [HostObservation] { observations.filter { distance($0) == 0 } }
+    package func attachments(among observations: [HostObservation]) -> [HostObservation] {
+        observations.filter { distance($0) == 0 }
+    }
 
     /// Those that are closest to the host.
     package func nearest(_ observations: [HostObservation]) -> [HostObservation] {
@@ -73,7 +77,8 @@ package struct HostSearch {
 
     /// The ports at which the host was attached most recently.
     func accessPorts(_ observations: [HostObservation]) -> [Endpoint] {
-        let attached = attachments(among: observations), last = attached.map(\.seen).max() ?? 0
+        let attached = attachments(among: observations)
+        let last = attached.map(\.seen).max() ?? 0
         return Set(attached.filter { last - $0.seen < 60 * second }.compactMap(port)).ordered()
     }
 
@@ -82,11 +87,14 @@ package struct HostSearch {
     /// For each port with many more source MAC addresses than another of the host's ports, some of those addresses.
     /// - Parameter sourceMACs: the source MAC addresses at these ports.
     package func crowdedPorts(_ observations: [HostObservation], sourceMACs: [HostObservation]) -> [HostObservation] {
-        let sourceMACs = Dictionary(grouping: sourceMACs, by: port), own = Dictionary(grouping: observations, by: port)
+        let sourceMACs = Dictionary(grouping: sourceMACs, by: port)
+        let own = Dictionary(grouping: observations, by: port)
         var counts: [Endpoint?: Int] = [:]
         for (port, here) in own {
-            let macs = Set(here.map(\.mac)), seen = here.map(\.seen).max() ?? 0
-            let others = sourceMACs[port, default: []].filter { !macs.contains($0.mac) }, count = Set(others.map(\.mac)).count
+            let macs = Set(here.map(\.mac))
+            let seen = here.map(\.seen).max() ?? 0
+            let others = sourceMACs[port, default: []].filter { !macs.contains($0.mac) }
+            let count = Set(others.map(\.mac)).count
             // A single host that has long been quiet was plugged in before this one.
             counts[port] = count == 1 && others.allSatisfy { $0.seen < seen - 60 * second } ? 1 : 1 + count
         }
@@ -94,20 +102,25 @@ package struct HostSearch {
         let fewest = counts.values.min() ?? 1
         let hostMACs = Set(observations.map(\.mac))
         return counts.filter { $0.value >= 2 * fewest }.flatMap { port, _ in
-            sourceMACs[port, default: []].filter { !hostMACs.contains($0.mac) }.ordered { $0.mac.bits < $1.mac.bits }.prefix(8)
+            sourceMACs[port, default: []].filter { !hostMACs.contains($0.mac) }.ordered { $0.mac.bits < $1.mac.bits }
+                .prefix(8)
         }
     }
 
-    /// A trunk receives the frames of other ports. Most addresses of a hypervisor with local traffic are at no other port.
+    /// A trunk receives the frames of other ports. Most addresses of a hypervisor with local traffic are at no other
+    /// port.
     /// - Parameters:
     ///   - crowded: see ``crowdedPorts(_:sourceMACs:)``.
     ///   - receivers: their MAC addresses at all ports.
-    package func withoutTrunks(_ observations: [HostObservation], crowded: [HostObservation], receivers: [HostObservation])
+    package func withoutTrunks(
+        _ observations: [HostObservation], crowded: [HostObservation], receivers: [HostObservation]
+    )
         -> [HostObservation]
     {
         let receivers = Dictionary(grouping: receivers, by: \.mac)
         let trunks = Dictionary(grouping: crowded, by: port).filter { here, sourceMACs in
-            2 * sourceMACs.count { receivers[$0.mac, default: []].contains { distance($0) != nil && port($0) != here } } >= sourceMACs.count
+            2 * sourceMACs.count { receivers[$0.mac, default: []].contains { distance($0) != nil && port($0) != here } }
+                >= sourceMACs.count
         }
         return observations.filter { trunks[port($0)] == nil }
     }
@@ -122,27 +135,34 @@ package struct HostSearch {
     /// The latest first. There are several for a multihomed host, or for one that has moved.
     package func json(_ observations: [HostObservation]) -> JSONValue {
         // Of ports that receive the host at about the same time, one with tagged frames is more likely a trunk.
-        func recency(_ observation: HostObservation) -> Int64 { observation.seen - (observation.isTagged ? 20 * second : 0) }
+        func recency(_ observation: HostObservation) -> Int64 {
+            observation.seen - (observation.isTagged ? 20 * second : 0)
+        }
         var listed: Set<[String]> = []
-        let found = observations.compactMap { observation in port(observation).map { (observation: observation, port: $0) } }
-            .ordered { (recency($1.observation), $0.port) < (recency($0.observation), $1.port) }
-            .filter { listed.insert(["\($1.device)", "\($1.ifIndex)", $0.mac.description, "\($0.vlan ?? 0)"]).inserted }
+        let found = observations.compactMap { observation in
+            port(observation).map { (observation: observation, port: $0) }
+        }
+        .ordered { (recency($1.observation), $0.port) < (recency($0.observation), $1.port) }
+        .filter { listed.insert(["\($1.device)", "\($1.ifIndex)", $0.mac.description, "\($0.vlan ?? 0)"]).inserted }
         return .array(found.prefix(100).map { json($0.observation, at: $0.port) })
     }
 
     private func json(_ observation: HostObservation, at end: Endpoint) -> JSONValue {
-        let isOwnMAC = byMAC || !observation.isRouted, address = byMAC && observation.isRouted ? nil : observation.address
+        let isOwnMAC = byMAC || !observation.isRouted
+        let address = byMAC && observation.isRouted ? nil : observation.address
         let owner = inventory.devices.first { device in
             device.agent == address || isOwnMAC && device.adapters.contains { $0.mac == observation.mac }
         }
-        let isAttached = distance(observation) == 0, frames = inventory[end]?.frames
+        let isAttached = distance(observation) == 0
+        let frames = inventory[end]?.frames
         let isShared = frames.map { $0.previous.remote.bits != 0 && $0.previous.remote != $0.pair.remote } ?? false
         return .members([
             "location": inventory.location(end).json, "attached": .bool(isAttached),
             (isOwnMAC ? "mac" : "routerMac"): .string(observation.mac.description),
             "vlan": observation.vlan.map { .count(Int($0)) },
             "address": address.map { .string($0.description) },
-            "name": (owner?.hostName ?? (isAttached && !isShared ? inventory[end]?.lldp?.systemName : nil)).map(JSONValue.string),
+            "name": (owner?.hostName ?? (isAttached && !isShared ? inventory[end]?.lldp?.systemName : nil)).map(
+                JSONValue.string),
             "lastSeen": .time(observation.seen),
         ])
     }

@@ -1,5 +1,5 @@
-// The samples from which a path is built. An agent that captures packets at each interface reports only the input port of a received
-// packet and only the output port of a sent one; these halves are joined here.
+// The samples from which a path is built. An agent that captures packets at each interface reports only the input port
+// of a received packet and only the output port of a sent one; these halves are joined here.
 
 package import Bytes
 
@@ -13,7 +13,9 @@ package struct PathSamples: Sendable {
     private(set) var bitsPerSecond: Double
     let samples: Int
 
-    package init(agent: IPAddress, input: UInt32, output: UInt32, isIngress: Bool, ttl: Int?, bitsPerSecond: Double, samples: Int) {
+    package init(
+        agent: IPAddress, input: UInt32, output: UInt32, isIngress: Bool, ttl: Int?, bitsPerSecond: Double, samples: Int
+    ) {
         self.agent = agent
         self.input = input
         self.output = output
@@ -26,11 +28,13 @@ package struct PathSamples: Sendable {
     /// Number of routers that the packets have passed, assuming one of the usual initial TTLs.
     var routers: Int? { ttl.flatMap { ttl in [32, 64, 128, 255].first { $0 >= ttl }.map { $0 - ttl } } }
 
-    /// Gives sent packets the TTL with which they arrived, and joins the halves if there is only one input or one output port.
+    /// Gives sent packets the TTL with which they arrived, and joins the halves if there is only one input or one
+    /// output port.
     static func joiningHalves(_ all: [PathSamples]) -> [PathSamples] {
         struct Arrival: Hashable { let agent: IPAddress, ttl: Int? }
         let received = Dictionary(grouping: all.filter(\.isReceivedHalf)) { Arrival(agent: $0.agent, ttl: $0.ttl) }
-        var joined: [PathSamples] = [], sent: [Arrival: [PathSamples]] = [:]
+        var joined: [PathSamples] = []
+        var sent: [Arrival: [PathSamples]] = [:]
         for var one in all where !one.isReceivedHalf {
             // After a router, or after a bridge.
             let arrivals = [one.ttl.map { $0 + 1 }, one.ttl].map { Arrival(agent: one.agent, ttl: $0) }
@@ -41,7 +45,9 @@ package struct PathSamples: Sendable {
             one.ttl = arrival.ttl
             sent[arrival, default: []].append(one)
         }
-        for (arrival, inputs) in received.ordered(by: { ($0.key.agent, $0.key.ttl ?? 0) < ($1.key.agent, $1.key.ttl ?? 0) }) {
+        for (arrival, inputs) in received.ordered(by: {
+            ($0.key.agent, $0.key.ttl ?? 0) < ($1.key.agent, $1.key.ttl ?? 0)
+        }) {
             joined += join(inputs, sent[arrival] ?? [])
         }
         return joined

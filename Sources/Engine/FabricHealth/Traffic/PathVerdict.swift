@@ -1,5 +1,5 @@
-// Whether the network harms the traffic on a path: its own drops, the counters of its ports, and the faults that are known there.
-// Whatever could not be checked is listed, because a path without findings is not always a healthy one.
+// Whether the network harms the traffic on a path: its own drops, the counters of its ports, and the faults that are
+// known there. Whatever could not be checked is listed, because a path without findings is not always a healthy one.
 
 package import Bytes
 package import JSON
@@ -32,14 +32,18 @@ package struct PathVerdict: Sendable {
 
         /// Takes the reason for a port's discards from the drops of all flows at its switch.
         package mutating func explain(by drops: [Drop]) {
-            guard let main = drops.filter({ $0.isEgress && $0.port == location.ifIndex }).groups(by: \.reason).first?.first else { return }
+            guard
+                let main = drops.filter({ $0.isEgress && $0.port == location.ifIndex }).groups(by: \.reason).first?
+                    .first
+            else { return }
             reason = main.reason
             summary += ": \(PathVerdict.cause(main.reason))"
         }
 
         var json: JSONValue {
             .members([
-                "kind": .string(kind), "severity": .string(severity.rawValue), "summary": .string(summary), "location": location.json,
+                "kind": .string(kind), "severity": .string(severity.rawValue), "summary": .string(summary),
+                "location": location.json,
                 "reason": reason.map(JSONValue.string), "packetsPerSecond": .known(packetsPerSecond),
                 "incident": incident.map(JSONValue.string), "flows": flows,
             ])
@@ -66,15 +70,23 @@ package struct PathVerdict: Sendable {
     /// With so many samples at one hop, a lack of them at the next is no coincidence.
     private static let samplesMin = 20
     private static let congestionReasons = ["no_buffer_space": "queue full", "red": "early drop (WRED)"]
-    private static let otherReasons = ["acl": "denied by an ACL", "ttl_exceeded": "TTL exceeded", "pkt_too_big": "larger than the MTU"]
+    private static let otherReasons = [
+        "acl": "denied by an ACL", "ttl_exceeded": "TTL exceeded", "pkt_too_big": "larger than the MTU",
+    ]
 
-    /// - Parameters source, destination: where other packets of the hosts were received. Their ports are checked even if no packet of
-    ///   this traffic was sampled there, as with a small flow or an unplugged cable.
+    /// - Parameters source, destination: where other packets of the hosts were received. Their ports are checked even
+    ///   if no packet of this traffic was sampled there, as with a small flow or an unplugged cable.
     package init(_ path: FlowPath, source: [HostObservation], destination: [HostObservation]) {
         survey = path.survey
-        let steps = path.steps, hops = Set(steps.map(\.hop)), agents = Set(steps.map(\.agent)), inventory = survey.inventory
-        switchesOfHops = Dictionary(grouping: steps.filter { !path.survey.isServer($0.agent) }, by: \.hop).values.map { $0.map(\.agent) }
-        var unsampled: [String] = [], uncompared: [String] = []
+        let steps = path.steps
+        let hops = Set(steps.map(\.hop))
+        let agents = Set(steps.map(\.agent))
+        let inventory = survey.inventory
+        switchesOfHops = Dictionary(grouping: steps.filter { !path.survey.isServer($0.agent) }, by: \.hop).values.map {
+            $0.map(\.agent)
+        }
+        var unsampled: [String] = []
+        var uncompared: [String] = []
         for step in steps {
             let isServer = survey.isServer(step.agent)
             for (ifIndex, isOutput) in [(step.input, false), (step.output, true)] {
@@ -96,7 +108,9 @@ package struct PathVerdict: Sendable {
                         if isOutput, step.samples >= PathVerdict.samplesMin { deadEnd = inventory.names[peer.device] }
                     }
                 }
-                if !isOutput, !isServer, step.hop > 1, peer.flatMap({ survey.peers[$0] }).flatMap({ survey.lossWindows[$0] }) == nil {
+                if !isOutput, !isServer, step.hop > 1,
+                    peer.flatMap({ survey.peers[$0] }).flatMap({ survey.lossWindows[$0] }) == nil
+                {
                     uncompared.append(inventory.location(end).description)
                 }
             }
@@ -108,7 +122,8 @@ package struct PathVerdict: Sendable {
             }
             guard
                 !ends.contains(where: {
-                    portSet.contains(Port(agent: inventory.devices[$0.device].agent, ifIndex: $0.ifIndex, isOutput: isOutput))
+                    portSet.contains(
+                        Port(agent: inventory.devices[$0.device].agent, ifIndex: $0.ifIndex, isOutput: isOutput))
                 })
             else { continue }
             for end in ends {
@@ -134,7 +149,8 @@ package struct PathVerdict: Sendable {
         // Samples and notifications are about the same drops, and may not both name the port.
         let located = Set(path.drops.filter { $0.port != nil }.map { "\($0.agent) \($0.reason)" })
         let distinct = path.drops.filter { $0.port != nil || !located.contains("\($0.agent) \($0.reason)") }
-        for drops in distinct.groups(by: { "\($0.agent) \($0.port ?? 0) \($0.reason)" }).prefix(PathVerdict.findingsMax) { add(drops) }
+        for drops in distinct.groups(by: { "\($0.agent) \($0.port ?? 0) \($0.reason)" }).prefix(PathVerdict.findingsMax)
+        { add(drops) }
     }
 
     private mutating func add(_ port: Port) { if portSet.insert(port).inserted { ports.append(port) } }
@@ -146,14 +162,18 @@ package struct PathVerdict: Sendable {
     }
 
     private mutating func note(_ text: String, _ names: [String]) {
-        let names = Set(names).ordered(), listed = names.prefix(5)
+        let names = Set(names).ordered()
+        let listed = names.prefix(5)
         guard !names.isEmpty else { return }
         unchecked.append(
-            "\(text) \(listed.joined(separator: ", "))\(names.count > listed.count ? " and \(names.count - listed.count) more" : "")")
+            "\(text) \(listed.joined(separator: ", "))\(names.count > listed.count ? " and \(names.count - listed.count) more" : "")"
+        )
     }
 
     private func congestion(at port: Port) -> (port: Port, ifIndexes: [UInt32]) {
-        let lag = survey.inventory.endpoint(port.agent, port.ifIndex).flatMap { survey.inventory[$0]?.aggregation?.ifIndex }
+        let lag = survey.inventory.endpoint(port.agent, port.ifIndex).flatMap {
+            survey.inventory[$0]?.aggregation?.ifIndex
+        }
         return (port, [port.ifIndex] + (lag.map { [$0] } ?? []))
     }
 
@@ -162,7 +182,8 @@ package struct PathVerdict: Sendable {
     }
 
     private mutating func add(_ drops: [Drop]) {
-        let drop = drops[0], location = survey.inventory.location(agent: drop.agent, ifIndex: drop.port)
+        let drop = drops[0]
+        let location = survey.inventory.location(agent: drop.agent, ifIndex: drop.port)
         let cause = PathVerdict.cause(drop.reason)
         guard drop.reason != "ttl_exceeded" || drops.estimate >= 1 else {
             return unchecked.append("A few packets exceeded their TTL at \(location), as those of a traceroute do")
@@ -178,20 +199,27 @@ package struct PathVerdict: Sendable {
         findings.append(finding)
     }
 
-    /// Applies the thresholds of fabric problems to the recorded counters, so that the result does not depend on an incident.
+    /// Applies the thresholds of fabric problems to the recorded counters, so that the result does not depend on an
+    /// incident.
     package mutating func checkCounters(_ peaks: (Port) -> Peaks) {
         var missing: [String] = []
         for port in ports {
-            let peak = peaks(port), location = survey.inventory.location(agent: port.agent, ifIndex: port.ifIndex)
+            let peak = peaks(port)
+            let location = survey.inventory.location(agent: port.agent, ifIndex: port.ifIndex)
             let direction = port.isOutput ? "output" : "input"
             if peak.discards != nil { checked.insert(port.agent) }
-            if peak.discards == nil || peak.errors == nil || peak.utilization ?? .infinity > 125 { missing.append(location.description) }
-            for (kind, rate, rateMin, shareMin) in [("discards", peak.discards, 1.0, 1e-4), ("errors", peak.errors, 0.1, 1e-6)] {
+            if peak.discards == nil || peak.errors == nil || peak.utilization ?? .infinity > 125 {
+                missing.append(location.description)
+            }
+            for (kind, rate, rateMin, shareMin) in [
+                ("discards", peak.discards, 1.0, 1e-4), ("errors", peak.errors, 0.1, 1e-6),
+            ] {
                 guard let rate, rate >= max(rateMin, shareMin * (peak.packets ?? 0)) else { continue }
                 findings.append(
                     Finding(
                         kind: kind, severity: .warning, location: location,
-                        summary: "Up to \(rate.brief) \(direction) \(kind) per second at \(location)", packetsPerSecond: rate,
+                        summary: "Up to \(rate.brief) \(direction) \(kind) per second at \(location)",
+                        packetsPerSecond: rate,
                         congested: kind == "discards" && port.isOutput ? congestion(at: port) : nil))
             }
             // Far more than the port's speed means that the speed is wrong.
@@ -208,58 +236,74 @@ package struct PathVerdict: Sendable {
     /// Adds a problem or the symptom of an incident, if it is on the path.
     /// - Parameter ends: its location, and the other end of its link.
     package mutating func add(
-        _ kind: FabricProblem.Kind, _ severity: FabricProblem.Severity, at ends: [(agent: IPAddress, ifIndex: UInt32?)], summary: String,
+        _ kind: FabricProblem.Kind, _ severity: FabricProblem.Severity, at ends: [(agent: IPAddress, ifIndex: UInt32?)],
+        summary: String,
         incident: String?
     ) {
         guard let first = ends.first, severity > .info else { return }
         let location = survey.inventory.location(agent: first.agent, ifIndex: first.ifIndex)
         if let index = findings.firstIndex(where: { $0.kind == kind.rawValue && $0.location == location }) {
-            return findings[index].incident = findings[index].incident ?? incident
+            findings[index].incident = findings[index].incident ?? incident
+            return
         }
         let isOnPath =
             switch kind {
             case .silentLoss: passes(first, asOutput: [false])
             case .hashCollision: passes(first, asOutput: [true])
-            case .linkDown, .linkFlapping, .opticalPower, .pfcPause: ends.contains { passes($0, asOutput: [false, true]) }
+            case .linkDown, .linkFlapping, .opticalPower, .pfcPause:
+                ends.contains { passes($0, asOutput: [false, true]) }
             case .switchSilent: ports.contains { $0.agent == first.agent }
             default: false
             }
         if isOnPath, kind == .switchSilent {
             silence = "\(summary), so the path cannot be checked"
         } else if isOnPath {
-            findings.append(Finding(kind: kind.rawValue, severity: severity, location: location, summary: summary, incident: incident))
+            findings.append(
+                Finding(
+                    kind: kind.rawValue, severity: severity, location: location, summary: summary, incident: incident))
         }
     }
 
     private func passes(_ end: (agent: IPAddress, ifIndex: UInt32?), asOutput directions: [Bool]) -> Bool {
         guard let ifIndex = end.ifIndex else { return false }
-        let members = survey.inventory.endpoint(end.agent, ifIndex).map { survey.inventory.physicalPorts($0).map(\.ifIndex) } ?? [ifIndex]
-        return members.contains { member in directions.contains { portSet.contains(Port(agent: end.agent, ifIndex: member, isOutput: $0)) }
+        let members =
+            survey.inventory.endpoint(end.agent, ifIndex).map { survey.inventory.physicalPorts($0).map(\.ifIndex) } ?? [
+                ifIndex
+            ]
+        return members.contains { member in
+            directions.contains { portSet.contains(Port(agent: end.agent, ifIndex: member, isOutput: $0)) }
         }
     }
 
     /// Call it after the last check. A stray drop is less likely to be the cause than a faulty port.
     package mutating func rank() {
         let ranks = findings.map { $0.severity == .critical ? 0 : $0.kind == "drops" && $0.congested == nil ? 2 : 1 }
-        findings = findings.indices.ordered { (ranks[$0], $0) < (ranks[$1], $1) }.prefix(PathVerdict.findingsMax).map { findings[$0] }
+        findings = findings.indices.ordered { (ranks[$0], $0) < (ranks[$1], $1) }.prefix(PathVerdict.findingsMax).map {
+            findings[$0]
+        }
     }
 
     private var checkedHopCount: Int { switchesOfHops.count { $0.allSatisfy(checked.contains) } }
 
     package var status: Status {
-        !findings.isEmpty ? .problem : checkedHopCount > 0 && deadEnd == nil && silence == nil && survey.isComplete ? .ok : .unknown
+        !findings.isEmpty
+            ? .problem : checkedHopCount > 0 && deadEnd == nil && silence == nil && survey.isComplete ? .ok : .unknown
     }
 
     package var summary: String {
-        let count = switchesOfHops.count, hops = "\(count) hop\(count == 1 ? "" : "s")"
+        let count = switchesOfHops.count
+        let hops = "\(count) hop\(count == 1 ? "" : "s")"
         if let first = findings.first { return first.summary }
         if !survey.isComplete { return "Some shards do not respond, so the path cannot be checked" }
         if let silence { return silence }
         if count == 0 { return "No packets of this traffic were sampled at a switch, so its path is unknown" }
-        if let deadEnd { return "The traffic is not seen at \(deadEnd): it is lost on the way, or that switch does not sample it" }
+        if let deadEnd {
+            return "The traffic is not seen at \(deadEnd): it is lost on the way, or that switch does not sample it"
+        }
         if checkedHopCount == 0 { return "No drops were reported on \(hops), but there are no port counters to check" }
         let share = checkedHopCount < count ? "\(checkedHopCount) of " : ""
-        return "No loss or congestion found on \(share)\(hops)\(isPartial ? ", but part of the path was not sampled" : "")"
+        return
+            "No loss or congestion found on \(share)\(hops)\(isPartial ? ", but part of the path was not sampled" : "")"
     }
 
     /// Whether any switch has sampled the traffic.

@@ -52,7 +52,9 @@ extension BatchEvaluator {
     func values(of column: Int) -> PerRow<Value> { PerRow(values, from: column &* SampleRows.capacity) }
 
     @inline(__always)
-    private func cache(of column: Int) -> SlabWindow<32, CachedResult> { SlabWindow(caches, from: column &* CachedResult.slots) }
+    private func cache(of column: Int) -> SlabWindow<32, CachedResult> {
+        SlabWindow(caches, from: column &* CachedResult.slots)
+    }
 
     /// Makes sure that a column has been computed for the rows.
     @inline(__always)
@@ -84,23 +86,36 @@ extension BatchEvaluator {
     // MARK: Keys
 
     private func read(_ key: CommonKey, _ column: Int, _ rows: RowSet) -> Selection {
-        let found = rows & samples.rows(with: key.presence), sample = PerRow(samples.rows), cache = cache(of: column)
+        let found = rows & samples.rows(with: key.presence)
+        let sample = PerRow(samples.rows)
+        let cache = cache(of: column)
         var outcome: Selection
         switch key.reading {
-        case .field(let kind, let bit, let width): outcome = readField(kind, bit: Int(bit), width: width, key.presence, column, found)
-        case .etherType: outcome = set(column, found) { .number(samples.bytes.bigEndianWord(at: Int(sample[$0].headers[1]) &- 2) >> 48) }
+        case .field(let kind, let bit, let width):
+            outcome = readField(kind, bit: Int(bit), width: width, key.presence, column, found)
+        case .etherType:
+            outcome = set(column, found) {
+                .number(samples.bytes.bigEndianWord(at: Int(sample[$0].headers[1]) &- 2) >> 48)
+            }
         case .agent: outcome = set(column, found) { .address(sample[$0].agent) }
         case .input: outcome = set(column, found) { .number(sample[$0].input) }
         case .output: outcome = set(column, found) { .number(sample[$0].output) }
         case .bytes: outcome = set(column, found) { .number(sample[$0].frameBytes) }
         case .frames: outcome = set(column, found) { _ in .number(1 as UInt8) }
         case .samplingRate: outcome = set(column, found) { .number(sample[$0].scale) }
-        case .byShape: outcome = set(column, found) { row in cache.result(for: .number(sample[row].shape)) { interpret(column, row) } }
+        case .byShape:
+            outcome = set(column, found) { row in
+                cache.result(for: .number(sample[row].shape)) { interpret(column, row) }
+            }
         case .byDirection:
-            outcome = set(column, found) { row in cache.result(for: .number(sample[row].direction.rawValue)) { interpret(column, row) } }
+            outcome = set(column, found) { row in
+                cache.result(for: .number(sample[row].direction.rawValue)) { interpret(column, row) }
+            }
         case .interpreted: outcome = set(column, found) { interpret(column, $0) }
         }
-        let others = rows & ~samples.common | samples.rows(outcome.absent(among: rows & samples.common), withRecords: key.records)
+        let others =
+            rows & ~samples.common
+            | samples.rows(outcome.absent(among: rows & samples.common), withRecords: key.records)
         outcome.formUnion(set(column, others) { interpret(column, $0) })
         return outcome
     }
@@ -110,7 +125,10 @@ extension BatchEvaluator {
         _ kind: Value.Kind, bit: Int, width: UInt8, _ presence: CommonKey.Presence, _ column: Int, _ rows: RowSet
     ) -> Selection {
         let header = presence == .ipv4 || presence == .ipv6 ? 1 : presence == .tcp || presence == .udp ? 2 : 0
-        let skipped = UInt64(bit & 7), unused = 64 &- UInt64(width), digits = kind == .bits ? width : 0, sample = PerRow(samples.rows)
+        let skipped = UInt64(bit & 7)
+        let unused = 64 &- UInt64(width)
+        let digits = kind == .bits ? width : 0
+        let sample = PerRow(samples.rows)
         func word(_ row: Int, _ offset: Int = 0) -> UInt64 {
             samples.bytes.bigEndianWord(at: Int(sample[row].headers[header]) &+ bit >> 3 &+ offset)
         }
@@ -146,7 +164,9 @@ extension BatchEvaluator {
                 return adopt(flow.apply(op, to: input, agent: samples.rows[row].agent, &scratch))
             }
             let cache = cache(of: column)
-            return transform(column, rows) { input, row in isCached ? cache.result(for: input) { result(input, row) } : result(input, row) }
+            return transform(column, rows) { input, row in
+                isCached ? cache.result(for: input) { result(input, row) } : result(input, row)
+            }
         }
     }
 
@@ -160,15 +180,20 @@ extension BatchEvaluator {
     /// Addresses are too many to cache, but their labels are few.
     private func group(_ column: Int, _ rows: RowSet) -> Selection {
         plan.columns[column].flow.with { flow in
-            let op = flow.program.ops[Int(plan.columns[column].expression)], operand = plan.lists[plan.columns[column].operands.start]
-            let addresses = values(of: operand), cache = cache(of: column)
-            var outcome = evaluate(operand, rows), unlabelled = outcome.present
+            let op = flow.program.ops[Int(plan.columns[column].expression)]
+            let operand = plan.lists[plan.columns[column].operands.start]
+            let addresses = values(of: operand)
+            let cache = cache(of: column)
+            var outcome = evaluate(operand, rows)
+            var unlabelled = outcome.present
             outcome.present = 0
             for index in Int(op.table)..<Int(op.table + op.tableCount) {
                 guard let group = flow.groups[index] else { continue }
                 let labelled = set(column, unlabelled) { row in
                     var choice = LabelChoice()
-                    guard let address = addresses[row].address, let label = group.place(of: address, &choice) else { return .null }
+                    guard let address = addresses[row].address, let label = group.place(of: address, &choice) else {
+                        return .null
+                    }
                     guard !choice.hasMore else { return nil }
                     return cache.result(for: .number(UInt64(index << 32 | label))) { adopt(label: group.labels[label]) }
                 }
@@ -185,7 +210,8 @@ extension BatchEvaluator {
             let op = flow.program.ops[Int(plan.columns[column].expression)]
             return transform(column, rows) { address, row in
                 scratch.text.removeAll()
-                return adopt(flow.workload(op, of: address, at: samples.rows[row].arrival, in: samples.workloads, &scratch.text))
+                return adopt(
+                    flow.workload(op, of: address, at: samples.rows[row].arrival, in: samples.workloads, &scratch.text))
             }
         }
     }
@@ -210,7 +236,8 @@ extension BatchEvaluator {
     }
 
     private func conditional(_ column: Int, _ rows: RowSet) -> Selection {
-        let operands = plan.columns[column].operands.start, condition = evaluate(plan.lists[operands], rows)
+        let operands = plan.columns[column].operands.start
+        let condition = evaluate(plan.lists[operands], rows)
         var outcome = Selection(undecided: condition.undecided)
         outcome.formUnion(copy(plan.lists[operands + 1], to: column, condition.present))
         outcome.formUnion(copy(plan.lists[operands + 2], to: column, condition.absent(among: rows)))
@@ -221,10 +248,13 @@ extension BatchEvaluator {
 
     @inline(never)
     private func compare(_ test: Test, _ column: Int, _ rows: RowSet) -> Selection {
-        let operand = plan.lists[plan.columns[column].operands.start], subject = evaluate(operand, rows)
-        var isTrue = test.code == .isNull || test.code == .isOneOf && test.includesNull ? subject.absent(among: rows) : 0
+        let operand = plan.lists[plan.columns[column].operands.start]
+        let subject = evaluate(operand, rows)
+        var isTrue =
+            test.code == .isNull || test.code == .isOneOf && test.includesNull ? subject.absent(among: rows) : 0
         guard test.code != .isNull else { return Selection(present: isTrue, undecided: subject.undecided) }
-        let inputs = values(of: operand), cache = cache(of: column)
+        let inputs = values(of: operand)
+        let cache = cache(of: column)
         subject.present.forEachRow { row in
             let input = inputs[row]
             let isMatch =
@@ -249,9 +279,13 @@ extension BatchEvaluator {
     @inline(__always)
     private func set(_ column: Int, _ rows: RowSet, _ value: (_ row: Int) -> Value?) -> Selection {
         let results = values(of: column)
-        var undecided: RowSet = 0, null: RowSet = 0
+        var undecided: RowSet = 0
+        var null: RowSet = 0
         rows.forEachRow { row in
-            guard let value = value(row) else { return undecided |= RowSet(row: row) }
+            guard let value = value(row) else {
+                undecided |= RowSet(row: row)
+                return
+            }
             if value.isNull { null |= RowSet(row: row) } else { results[row] = value }
         }
         return Selection(present: rows & ~(undecided | null), undecided: undecided)
@@ -260,19 +294,23 @@ extension BatchEvaluator {
     /// Sets a column's values from those of its first operand; null stays null.
     @inline(__always)
     private func transform(_ column: Int, _ rows: RowSet, _ result: (Value, _ row: Int) -> Value?) -> Selection {
-        let operand = plan.lists[plan.columns[column].operands.start], inputs = values(of: operand)
+        let operand = plan.lists[plan.columns[column].operands.start]
+        let inputs = values(of: operand)
         var outcome = evaluate(operand, rows)
         outcome.narrow(to: set(column, outcome.present) { result(inputs[$0], $0) })
         return outcome
     }
 
     private func copy(_ source: Int, to column: Int, _ rows: RowSet) -> Selection {
-        let outcome = evaluate(source, rows), inputs = values(of: source), results = values(of: column)
+        let outcome = evaluate(source, rows)
+        let inputs = values(of: source)
+        let results = values(of: column)
         outcome.present.forEachRow { results[$0] = inputs[$0] }
         return outcome
     }
 
-    /// Takes a result from the interpreter's working memory. nil if its text does not fit, or if it is one of several labels.
+    /// Takes a result from the interpreter's working memory. nil if its text does not fit, or if it is one of several
+    /// labels.
     @inline(__always)
     private func adopt(_ value: Value) -> Value? {
         guard !scratch.choice.hasMore else {

@@ -1,9 +1,9 @@
 // Evaluates flow definitions over a batch of samples, expression by expression instead of sample by sample.
 //
-// Each distinct expression is a column (`BatchPlan`), computed on demand, only for the rows that need it, and once for all definitions.
-// A filter narrows a set of rows. Functions and comparisons are the interpreter's own. Whenever a column cannot hold a row's value, the
-// row is *undecided*, and the interpreter evaluates the whole definition for it. So the results equal those of `CompiledFlow.evaluate`,
-// however samples are divided into batches.
+// Each distinct expression is a column (`BatchPlan`), computed on demand, only for the rows that need it, and once for
+// all definitions. A filter narrows a set of rows. Functions and comparisons are the interpreter's own. Whenever a
+// column cannot hold a row's value, the row is *undecided*, and the interpreter evaluates the whole definition for it.
+// So the results equal those of `CompiledFlow.evaluate`, however samples are divided into batches.
 
 internal import Bytes
 
@@ -30,7 +30,8 @@ package final class BatchEvaluator {
     /// - Parameter flows: must share their groups, maps and databases.
     package init(_ flows: [CompiledFlow], samples: SampleRows) {
         self.samples = samples
-        let plan = BatchPlan(flows), count = plan.columns.count
+        let plan = BatchPlan(flows)
+        let count = plan.columns.count
         states = Slab(repeating: ColumnState(), count: count)
         values = Slab(repeating: .null, count: max(1, count) * SampleRows.capacity)
         keys = Slab(repeating: PerRow(values), count: FlowLimits.keys)
@@ -48,10 +49,11 @@ package final class BatchEvaluator {
     }
 
     /// Appends the hits of a definition, in the order of their rows. Requires `hits.hasRoom`.
-    /// - Parameter withNames: for a definition that uses names, returns the copy that is bound to those of a row's agent; nil to use
-    ///   the definition as it is.
+    /// - Parameter withNames: for a definition that uses names, returns the copy that is bound to those of a row's
+    ///   agent; nil to use the definition as it is.
     package func match(_ flow: Int, into hits: FlowHits, withNames: (_ row: Int) -> CompiledFlow? = { _ in nil }) {
-        let definition = plan.definitions[flow], first = hits.count
+        let definition = plan.definitions[flow]
+        let first = hits.count
         let candidates = definition.isForNotifications ? samples.notifications : samples.all & ~samples.notifications
         let rows = definition.hasColumns ? select(candidates, definition) : Selection(undecided: candidates)
         guard rows.present | rows.undecided != 0 else { return }
@@ -61,7 +63,8 @@ package final class BatchEvaluator {
             var left = rows.present | rows.undecided
             while left != 0 {
                 // All rows before the next undecided one.
-                let undecided = left & rows.undecided, decided = left & ~undecided & (undecided &- 1)
+                let undecided = left & rows.undecided
+                let decided = left & ~undecided & (undecided &- 1)
                 if decided != 0 { left ^= decided ^ appendHits(decided, definition.values, flow, to: hits) }
                 guard left != 0 else { break }
                 let row = left.trailingZeroBitCount
@@ -74,7 +77,9 @@ package final class BatchEvaluator {
 
     @inline(never)
     private func interpret(_ row: Int, _ flow: CompiledFlow, into hits: FlowHits) {
-        if samples.interpret(row, { flow.evaluate($0, in: $1, into: interpreted) }) { hits.append(interpreted, row: row) }
+        if samples.interpret(row, { flow.evaluate($0, in: $1, into: interpreted) }) {
+            hits.append(interpreted, row: row)
+        }
     }
 
     /// The rows that pass the filter and have all keys and the value.
@@ -100,7 +105,9 @@ package final class BatchEvaluator {
         }
         send(candidates, to: definition.filterEntry)
         for index in definition.steps.indices.reversed() where reaching[index] != 0 {
-            let step = plan.steps[index], rows = reaching[index], outcome = evaluate(step.column, rows)
+            let step = plan.steps[index]
+            let rows = reaching[index]
+            let outcome = evaluate(step.column, rows)
             reaching[index] = 0
             result.undecided |= outcome.undecided
             send(outcome.present, to: step.onTrue)
@@ -113,11 +120,17 @@ package final class BatchEvaluator {
     /// - Returns: that row and the later ones.
     @inline(never)
     private func appendHits(_ rows: RowSet, _ list: BatchPlan.List, _ flow: CompiledFlow, to hits: FlowHits) -> RowSet {
-        let program = flow.value, operands = values(of: plan.lists[list.start]), sample = PerRow(samples.rows)
-        let items = PerHit(hits.items), first = hits.count, hasOneNumber = flow.hasOneNumber
-        var left = rows, end = first
+        let program = flow.value
+        let operands = values(of: plan.lists[list.start])
+        let sample = PerRow(samples.rows)
+        let items = PerHit(hits.items)
+        let first = hits.count
+        let hasOneNumber = flow.hasOneNumber
+        var left = rows
+        var end = first
         while left != 0 {
-            let row = left.trailingZeroBitCount, operand = program.operand(operands[row], text: texts.bytes, probe: &scratch.probe)
+            let row = left.trailingZeroBitCount
+            let operand = program.operand(operands[row], text: texts.bytes, probe: &scratch.probe)
             guard operand.isPresent else { break }
             if !hasOneNumber { setOperands(row, list, flow, of: end, in: hits) }
             items[end].row = Int32(truncatingIfNeeded: row)
@@ -129,18 +142,27 @@ package final class BatchEvaluator {
         return hits.count == end ? left : rows & ~(RowSet(row: Int(items[hits.count].row)) &- 1)
     }
 
-    /// - Returns: the first hit whose key is too long, because the interpreter truncates texts near the limit; else the end of the range.
+    /// - Returns: the first hit whose key is too long, because the interpreter truncates texts near the limit; else the
+    ///   end of the range.
     @inline(never)
     private func packKeys(of range: Range<Int>, _ hits: FlowHits) -> Int {
-        let items = PerHit(hits.items), columns = SlabWindow<32, PerRow<Value>>(keys), keyCount = keyCount
+        let items = PerHit(hits.items)
+        let columns = SlabWindow<32, PerRow<Value>>(keys)
+        let keyCount = keyCount
         let byteCountMax = FlowLimits.packedKeyBytes &- KeyTag.fixedBytesMax &* keyCount
         var hit = range.lowerBound
         hits.keys.write { packed in
             while hit < range.upperBound {
-                let row = Int(items[hit].row), before = packed
+                let row = Int(items[hit].row)
+                let before = packed
                 for key in 0..<keyCount { packed.pack(columns[key][row], text: texts.bytes) }
-                guard packed.count &- before.count <= byteCountMax else { return packed = before }
-                (items[hit].keyOffset, items[hit].key.byteCount) = (Int32(truncatingIfNeeded: before.count), packed.count &- before.count)
+                guard packed.count &- before.count <= byteCountMax else {
+                    packed = before
+                    return
+                }
+                (items[hit].keyOffset, items[hit].key.byteCount) = (
+                    Int32(truncatingIfNeeded: before.count), packed.count &- before.count
+                )
                 packed.appendPadding()
                 hit &+= 1
             }
@@ -151,8 +173,10 @@ package final class BatchEvaluator {
     @inline(never)
     private func setOperands(_ row: Int, _ list: BatchPlan.List, _ flow: CompiledFlow, of hit: Int, in hits: FlowHits) {
         for (index, entry) in list.indices.enumerated() {
-            let column = plan.lists[entry], value = states[column].rows.present & RowSet(row: row) != 0 ? values(of: column)[row] : .null
-            hits.setOperand(index, of: hit, flow.program.values[index].operand(value, text: texts.bytes, probe: &scratch.probe))
+            let column = plan.lists[entry]
+            let value = states[column].rows.present & RowSet(row: row) != 0 ? values(of: column)[row] : .null
+            hits.setOperand(
+                index, of: hit, flow.program.values[index].operand(value, text: texts.bytes, probe: &scratch.probe))
         }
     }
 }

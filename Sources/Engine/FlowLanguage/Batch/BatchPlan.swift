@@ -1,4 +1,5 @@
-// The columns that a list of definitions needs: one for each distinct key, function and comparison, however many definitions use it.
+// The columns that a list of definitions needs: one for each distinct key, function and comparison, however many
+// definitions use it.
 
 internal import Bytes
 
@@ -67,7 +68,8 @@ struct BatchPlan: ~Copyable {
 
     private mutating func add(_ flow: CompiledFlow) {
         let program = flow.program
-        var definition = Definition(flow: Uncounted(flow), isForNotifications: flow.definition.dropped, usesNames: flow.asksNames)
+        var definition = Definition(
+            flow: Uncounted(flow), isForNotifications: flow.definition.dropped, usesNames: flow.asksNames)
         // Names differ from agent to agent.
         if !definition.usesNames, columns.count + 2 * program.ops.count + program.tests.count <= BatchPlan.columnsMax {
             definition.hasColumns = true
@@ -84,15 +86,21 @@ struct BatchPlan: ~Copyable {
     }
 
     private mutating func column(_ expression: Int32, of flow: CompiledFlow) -> Int {
-        let program = flow.program, op = program.ops[Int(expression)], signature = program.signatures[Int(expression)]
+        let program = flow.program
+        let op = program.ops[Int(expression)]
+        let signature = program.signatures[Int(expression)]
         if let known = columnsBySignature[signature] { return known }
-        let kind = Column.Kind(op, of: program), operands = Array(program.operands[Int(op.firstOperand)...].prefix(Int(op.operandCount)))
+        let kind = Column.Kind(op, of: program)
+        let operands = Array(program.operands[Int(op.firstOperand)...].prefix(Int(op.operandCount)))
         var inputs: [Int] = []
         switch kind {
         case .key, .test: break
         case .conditional:
-            let test = Test(code: .isOneOf, expression: operands[0], table: op.table, onTrue: Test.accept, onFalse: Test.reject)
-            inputs = [column(test, signature + [UInt8(ascii: "?")], of: flow)] + operands.dropFirst().map { column($0, of: flow) }
+            let test = Test(
+                code: .isOneOf, expression: operands[0], table: op.table, onTrue: Test.accept, onFalse: Test.reject)
+            inputs =
+                [column(test, signature + [UInt8(ascii: "?")], of: flow)]
+                + operands.dropFirst().map { column($0, of: flow) }
         case .function, .range, .group, .or, .null, .workload: inputs = operands.map { column($0, of: flow) }
         }
         return add(Column(kind: kind, flow: Uncounted(flow), expression: expression, operands: list(inputs)), signature)
@@ -101,7 +109,8 @@ struct BatchPlan: ~Copyable {
     private mutating func column(_ test: Test, _ signature: [UInt8], of flow: CompiledFlow) -> Int {
         if let known = columnsBySignature[signature] { return known }
         let subject = list([column(test.expression, of: flow)])
-        return add(Column(kind: .test(test), flow: Uncounted(flow), expression: test.expression, operands: subject), signature)
+        return add(
+            Column(kind: .test(test), flow: Uncounted(flow), expression: test.expression, operands: subject), signature)
     }
 
     private mutating func add(_ column: Column, _ signature: [UInt8]) -> Int {

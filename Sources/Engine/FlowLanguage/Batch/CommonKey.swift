@@ -1,5 +1,5 @@
-// Where common samples have a flow key, so that it can be read without their facts. `BatchEvaluatorTests` compares every key with the
-// interpreter.
+// Where common samples have a flow key, so that it can be read without their facts. `BatchEvaluatorTests` compares
+// every key with the interpreter.
 
 internal import Bytes
 internal import SFlow
@@ -9,10 +9,12 @@ struct CommonKey: BitwiseCopyable {
     enum Presence: BitwiseCopyable { case always, tagged, ipv4, ipv6, tcp, udp, payloadLayer, never }
 
     enum Reading: BitwiseCopyable {
-        /// Bits of the packet, counted from the start of the header that `presence` names, or else of the Ethernet header.
+        /// Bits of the packet, counted from the start of the header that `presence` names, or else of the Ethernet
+        /// header.
         case field(Value.Kind, bit: Int16, width: UInt8)
         case etherType, agent, input, output, bytes, frames, samplingRate
-        /// The value depends only on the packet's layers, or only on the direction: the interpreter's results are cached.
+        /// The value depends only on the packet's layers, or only on the direction: the interpreter's results are
+        /// cached.
         case byShape, byDirection
         case interpreted
     }
@@ -35,8 +37,11 @@ struct CommonKey: BitwiseCopyable {
         self = CommonKey(op.origin, occurrence: op.occurrence)
         var next = op.next
         while next >= 0 {
-            let op = program.ops[Int(next)], alternative = CommonKey(op.origin, occurrence: op.occurrence)
-            if alternative.presence != .never, alternative.presence != .payloadLayer || presence != .payloadLayer { self = .interpreted }
+            let op = program.ops[Int(next)]
+            let alternative = CommonKey(op.origin, occurrence: op.occurrence)
+            if alternative.presence != .never, alternative.presence != .payloadLayer || presence != .payloadLayer {
+                self = .interpreted
+            }
             records.formUnion(alternative.records)
             next = op.next
         }

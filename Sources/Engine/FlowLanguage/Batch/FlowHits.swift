@@ -8,7 +8,8 @@ package struct FlowHit: BitwiseCopyable {
     package internal(set) var value = 0.0, scale: UInt32 = 1
     /// Index in the `SampleRows`.
     package internal(set) var row: Int32 = 0
-    /// Offset of the packed key in the bytes of `FlowHits.withKeys`. Sixteen zeros follow it, so it can be read in complete words.
+    /// Offset of the packed key in the bytes of `FlowHits.withKeys`. Sixteen zeros follow it, so it can be read in
+    /// complete words.
     package internal(set) var keyOffset: Int32 = 0
 }
 
@@ -32,7 +33,9 @@ package final class FlowHits {
     package init() {}
 
     /// Whether the hits of another definition fit.
-    package var hasRoom: Bool { count + SampleRows.capacity <= FlowHits.capacity && keys.free >= FlowHits.definitionBytes }
+    package var hasRoom: Bool {
+        count + SampleRows.capacity <= FlowHits.capacity && keys.free >= FlowHits.definitionBytes
+    }
 
     package func removeAll() {
         count = 0
@@ -44,13 +47,15 @@ package final class FlowHits {
 
     /// A hit's value, not scaled.
     package func operand(at index: Int, of flow: CompiledFlow) -> FlowOperand {
-        flow.hasOneNumber ? FlowOperand(number: items[index].value, hash: 0, isPresent: true) : operands[index * FlowHits.operandsMax]
+        flow.hasOneNumber
+            ? FlowOperand(number: items[index].value, hash: 0, isPresent: true) : operands[index * FlowHits.operandsMax]
     }
 
     /// Sets a match to what the interpreter would have found.
     /// - Parameter flow: the hit's definition.
     package func fill(_ match: FlowMatch, from index: Int, of flow: CompiledFlow) {
-        let hit = items[index], first = index * FlowHits.operandsMax
+        let hit = items[index]
+        let first = index * FlowHits.operandsMax
         match.key.removeAll()
         match.key.append(Int(hit.keyOffset)..<Int(hit.keyOffset) + hit.key.byteCount, of: keys)
         match.head = hit.key
@@ -61,12 +66,15 @@ package final class FlowHits {
     }
 
     /// Sets a value of a hit; 0 is the definition's own.
-    func setOperand(_ index: Int, of hit: Int, _ operand: FlowOperand) { operands[hit * FlowHits.operandsMax + index] = operand }
+    func setOperand(_ index: Int, of hit: Int, _ operand: FlowOperand) {
+        operands[hit * FlowHits.operandsMax + index] = operand
+    }
 
     /// Adds the interpreter's result. `hashKeys` completes it.
     func append(_ match: FlowMatch, row: Int) {
         items[count] = FlowHit(
-            key: match.head, value: match.value.number, scale: match.scale, row: Int32(row), keyOffset: Int32(keys.count))
+            key: match.head, value: match.value.number, scale: match.scale, row: Int32(row),
+            keyOffset: Int32(keys.count))
         keys.append(0..<match.key.count, of: match.key)
         keys.write { $0.appendPadding() }
         setOperand(0, of: count, match.value)
@@ -78,7 +86,8 @@ package final class FlowHits {
     func hashKeys(from first: Int, seed: UInt64) {
         let hits = PerHit(items)
         for index in first..<count {
-            hits[index].key = keys.paddedHead(at: Int(hits[index].keyOffset), byteCount: hits[index].key.byteCount, seed: seed)
+            hits[index].key = keys.paddedHead(
+                at: Int(hits[index].keyOffset), byteCount: hits[index].key.byteCount, seed: seed)
         }
     }
 }

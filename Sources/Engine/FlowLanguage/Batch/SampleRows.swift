@@ -1,7 +1,7 @@
 // A batch of samples, from any datagrams and agents, as input for `BatchEvaluator`.
 //
-// A common sample (`FastPathSample` with a `FastPathPacket`) is stored as one row with the offsets of its headers. Its facts are read
-// only if an expression needs the interpreter. All other samples are stored with their facts.
+// A common sample (`FastPathSample` with a `FastPathPacket`) is stored as one row with the offsets of its headers. Its
+// facts are read only if an expression needs the interpreter. All other samples are stored with their facts.
 
 package import BGP
 package import Bytes
@@ -57,7 +57,8 @@ package final class SampleRows {
     /// Copies of the datagrams.
     private(set) var bytes = FixedBytes(capacity: 64 << 10)
     /// The common samples, and those of them with a VLAN tag, IPv6, UDP, and DNS or RoCEv2.
-    private(set) var common: RowSet = 0, tagged: RowSet = 0, ipv6: RowSet = 0, udp: RowSet = 0, withPayloadLayer: RowSet = 0
+    private(set) var common: RowSet = 0, tagged: RowSet = 0, ipv6: RowSet = 0, udp: RowSet = 0,
+        withPayloadLayer: RowSet = 0
     /// The formats of all records of the common samples.
     private(set) var records = FlowLayoutSet()
     private(set) var notifications: RowSet = 0, named: RowSet = 0
@@ -118,22 +119,28 @@ package final class SampleRows {
 
     /// Reads a sample into the next row.
     /// - Parameter offset: where the sample begins in the datagram.
-    /// - Returns: the sample's contents; empty if its packet is not a common one, so that it must be added with its facts.
+    /// - Returns: the sample's contents; empty if its packet is not a common one, so that it must be added with its
+    ///   facts.
     package func prepare(_ sample: FastPathSample, at offset: Int32, in datagram: RawSpan) -> SampleContents {
         let range = sample.packetRange
-        guard range.upperBound <= datagram.byteCount, let packet = FastPathPacket(datagram.extracting(range), allowsPayloadLayer: true)
+        guard range.upperBound <= datagram.byteCount,
+            let packet = FastPathPacket(datagram.extracting(range), allowsPayloadLayer: true)
         else {
             return SampleContents()
         }
-        let shape = packet.shape, start = copy?.lowerBound ?? bytes.count, ethernet = start &+ range.lowerBound
+        let shape = packet.shape
+        let start = copy?.lowerBound ?? bytes.count
+        let ethernet = start &+ range.lowerBound
         rows[count] = Row(
-            datagramStart: Int32(truncatingIfNeeded: start), datagramEnd: Int32(truncatingIfNeeded: start &+ datagram.byteCount),
+            datagramStart: Int32(truncatingIfNeeded: start),
+            datagramEnd: Int32(truncatingIfNeeded: start &+ datagram.byteCount),
             headers: [
                 Int32(truncatingIfNeeded: ethernet), Int32(truncatingIfNeeded: ethernet &+ shape.networkOffset),
                 Int32(truncatingIfNeeded: ethernet &+ shape.transportOffset),
             ], sample: offset, input: sample.input,
             output: sample.output, scale: SampleFacts.weighted(max(sample.samplingRate, 1), by: weight), weight: weight,
-            frameBytes: packet.frameBytes(frameLength: sample.frameLength, capturedLength: range.count), records: sample.layouts,
+            frameBytes: packet.frameBytes(frameLength: sample.frameLength, capturedLength: range.count),
+            records: sample.layouts,
             arrival: arrival, agent: agent, shape: shape.number, direction: sample.direction)
         withFacts &= ~RowSet(row: count)
         return SampleContents(.flowSample, shape.kinds, sample.layouts)
@@ -144,11 +151,13 @@ package final class SampleRows {
 
     /// - Parameter header: that of the prepared sample.
     package func preparedFloodPacket(_ header: RawSpan) -> FloodPacket? {
-        try? FloodPacket(header, FastPathShape(number: rows[count].shape), bytes: UInt32(clamping: rows[count].frameBytes))
+        try? FloodPacket(
+            header, FastPathShape(number: rows[count].shape), bytes: UInt32(clamping: rows[count].frameBytes))
     }
 
     package func appendPrepared(in datagram: RawSpan) {
-        let row = RowSet(row: count), shape = FastPathShape(number: rows[count].shape)
+        let row = RowSet(row: count)
+        let shape = FastPathShape(number: rows[count].shape)
         common |= row
         tagged |= shape.isTagged ? row : 0
         ipv6 |= shape.isIPv6 ? row : 0
@@ -171,10 +180,12 @@ package final class SampleRows {
     /// Adds the sample whose facts are in `nextFacts`.
     /// - Parameter datagram: not used for a named flow, whose facts have all its fields.
     package func appendFacts(in datagram: RawSpan) {
-        let row = RowSet(row: count), (kind, scale) = facts[count].with { ($0.kind, $0.scale) }
+        let row = RowSet(row: count)
+        let (kind, scale) = facts[count].with { ($0.kind, $0.scale) }
         let range = kind == .named ? 0..<0 : keep(datagram)
         rows[count] = Row(
-            datagramStart: Int32(range.lowerBound), datagramEnd: Int32(range.upperBound), scale: scale, arrival: arrival, agent: agent)
+            datagramStart: Int32(range.lowerBound), datagramEnd: Int32(range.upperBound), scale: scale,
+            arrival: arrival, agent: agent)
         withFacts |= row
         if kind == .notification { notifications |= row }
         if kind == .named { named |= row }

@@ -1,5 +1,5 @@
-// The texts that columns refer to. They outlive a batch, and a text that occurs again usually gets the same `Value`, so the results of
-// functions and comparisons can be cached by value.
+// The texts that columns refer to. They outlive a batch, and a text that occurs again usually gets the same `Value`, so
+// the results of functions and comparisons can be cached by value.
 
 internal import Bytes
 
@@ -27,7 +27,8 @@ struct TextPool: ~Copyable {
 
     private mutating func adopt(_ range: Range<Int>, of text: borrowing FixedBytes) -> Value? {
         guard range.count <= TextPool.textBytesMax else { return nil }
-        let slot = Int(truncatingIfNeeded: text.hash(range, seed: 0)) & (recent.count - 1), known = recent[slot]
+        let slot = Int(truncatingIfNeeded: text.hash(range, seed: 0)) & (recent.count - 1)
+        let known = recent[slot]
         if known.kind == .text, bytes.equals(known.textRange, text, range) { return known }
         guard range.count <= bytes.free else { return nil }
         let start = bytes.count

@@ -1,8 +1,8 @@
 // Finds the labels of the longest prefix that contains an address.
 //
-// There may be a million prefixes, searched for every sample, so each family has a radix tree: a binary tree over address bits
-// without nodes that have a single child (Morrison, "PATRICIA", JACM 1968; as in BSD's routing table, Sklower, USENIX 1991).
-// Nodes are plain data in one array and refer to their children by index.
+// There may be a million prefixes, searched for every sample, so each family has a radix tree: a binary tree over
+// address bits without nodes that have a single child (Morrison, "PATRICIA", JACM 1968; as in BSD's routing table,
+// Sklower, USENIX 1991). Nodes are plain data in one array and refer to their children by index.
 
 internal import Bytes
 

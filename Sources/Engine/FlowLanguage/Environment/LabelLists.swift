@@ -27,7 +27,8 @@ struct LabelLists: Sendable {
             cells += [Cell(label: list.number, next: Int32(cells.count) + 1), Cell(label: label, next: -1)]
             list = List(number: -Int32(cells.count))
         } else {
-            let first = Int(-2 - list.number), second = Int(cells[first].next)
+            let first = Int(-2 - list.number)
+            let second = Int(cells[first].next)
             guard cells[first].label != label, cells[second].label != label else { return }
             cells.append(Cell(label: label, next: Int32(second)))
             cells[first].next = Int32(cells.count - 1)
@@ -38,7 +39,8 @@ struct LabelLists: Sendable {
     func label(of list: List, _ choice: inout LabelChoice) -> Int32? {
         guard list.number < -1 else { return list == .none ? nil : list.number }
         let first = cells[Int(-2 - list.number)]
-        var cell = first, left = choice.number
+        var cell = first
+        var left = choice.number
         while left > 0, cell.next >= 0 { (cell, left) = (cells[Int(cell.next)], left - 1) }
         if cell.next >= 0 { choice.hasMore = true }
         return left > 0 ? first.label : cell.label

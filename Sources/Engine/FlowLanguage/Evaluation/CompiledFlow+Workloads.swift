@@ -1,4 +1,5 @@
-// The key function `workload:`. Unlike the environment, workloads change many times per second, so they come with the samples.
+// The key function `workload:`. Unlike the environment, workloads change many times per second, so they come with the
+// samples.
 
 internal import Bytes
 internal import Workloads
@@ -12,7 +13,9 @@ extension CompiledFlow {
     /// Whether a key, a value or the filter uses `workload:`, and so depends on the time of the sample.
     package var usesWorkloads: Bool { program.ops.contains { $0.code == .workload } }
 
-    func workload(_ op: Op, of value: Value, at time: Int64, in workloads: BatchWorkloads?, _ text: inout FixedBytes) -> Value {
+    func workload(_ op: Op, of value: Value, at time: Int64, in workloads: BatchWorkloads?, _ text: inout FixedBytes)
+        -> Value
+    {
         guard let address = value.address, let owner = workloads?.table.owner(of: address, at: time),
             let result = op.tableCount == 0 ? owner.name : owner.label(program.names[Int(op.table)])
         else { return .null }

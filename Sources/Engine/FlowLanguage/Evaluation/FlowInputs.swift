@@ -1,12 +1,13 @@
-// The parts of a sample that a definition reads, apart from the header fields that all packets of a flow share. The history
-// evaluates a definition once for all samples that agree in them.
+// The parts of a sample that a definition reads, apart from the header fields that all packets of a flow share. The
+// history evaluates a definition once for all samples that agree in them.
 
 package import SFlow
 
 package struct FlowInputs: Sendable {
     /// The agent, data source, interfaces, sampling rate or discard reason.
     package private(set) var readsSource = false
-    /// A length, or the word with an RDMA packet sequence number. A value for which ``bytesFactor`` is set does not count.
+    /// A length, or the word with an RDMA packet sequence number. A value for which ``bytesFactor`` is set does not
+    /// count.
     package private(set) var readsLengths = false
     /// Payload, or a field that changes with every packet, such as the TCP sequence number.
     package private(set) var readsPayload = false
@@ -28,12 +29,14 @@ package struct FlowInputs: Sendable {
 
     private mutating func add(_ origin: KeyOrigin) {
         switch origin {
-        case .sample(.bytes), .sample(.stripped), .link(.floodKind), .ipv4(.totalLength), .ipv6(.payloadLength), .transport(.udpLength),
+        case .sample(.bytes), .sample(.stripped), .link(.floodKind), .ipv4(.totalLength), .ipv6(.payloadLength),
+            .transport(.udpLength),
             .overlay(.ibSequence), .overlay(.ibAckRequest), .fabric(.isTrimmed), .fabric(.uetSequence):
             readsLengths = true
         case .ipv4(.identification), .transport(.tcpWindow), .transport(.tcpSequence), .transport(.tcpAcknowledgment),
             .transport(.icmpSequence), .transport(.icmpUnreachableNet), .transport(.icmpUnreachableHost),
-            .transport(.icmpUnreachableProtocol), .transport(.icmpUnreachablePort), .overlay(.dnsName), .overlay(.dnsType),
+            .transport(.icmpUnreachableProtocol), .transport(.icmpUnreachablePort), .overlay(.dnsName),
+            .overlay(.dnsType),
             .overlay(.dnsTypeName), .overlay(.dnsClass):
             readsPayload = true
         case .sample(.frames), .link, .ipv4, .ipv6, .transport, .overlay, .fabric, .unknown: break

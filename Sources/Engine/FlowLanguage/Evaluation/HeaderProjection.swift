@@ -1,4 +1,5 @@
-// The bytes of a common packet's headers that a definition reads. Packets of one shape that agree in them have the same result.
+// The bytes of a common packet's headers that a definition reads. Packets of one shape that agree in them have the same
+// result.
 
 package import Packets
 
@@ -14,9 +15,11 @@ package struct HeaderProjection: Sendable {
                 let shape = FastPathShape(number: UInt8(number))
                 guard let start = key.presence.offset(in: shape) else { continue }
                 switch key.reading {
-                case .field(_, let bit, let width): bytes[number].formUnion(start + Int(bit) / 8...start + (Int(bit) + Int(width) - 1) / 8)
+                case .field(_, let bit, let width):
+                    bytes[number].formUnion(start + Int(bit) / 8...start + (Int(bit) + Int(width) - 1) / 8)
                 // The ports may suggest a further layer that was not sampled.
-                case .byShape where shape.isUDP: bytes[number].formUnion(shape.transportOffset..<shape.transportOffset + 4)
+                case .byShape where shape.isUDP:
+                    bytes[number].formUnion(shape.transportOffset..<shape.transportOffset + 4)
                 case .interpreted: return nil
                 default: break
                 }

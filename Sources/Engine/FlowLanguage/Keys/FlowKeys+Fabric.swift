@@ -2,7 +2,8 @@
 
 enum FabricAttribute: UInt8, BitwiseCopyable {
     case isTrimmed, ibAckType, ibNAK
-    case uetOffset, uetType, uetTypeName, uetSequence, uetSourceContext, uetDestinationContext, uetRetransmission, uetECNEcho
+    case uetOffset, uetType, uetTypeName, uetSequence, uetSourceContext, uetDestinationContext, uetRetransmission,
+        uetECNEcho
     case uetNACKCode, uetNACKName, uetOpcode, uetOperation, uetReturnCode, uetJobID, uetRequestLength
     case segments, segmentCount, segmentsLeft, nextSegment, finalSegment, segmentTag
 }
@@ -19,9 +20,15 @@ extension FlowKeys {
             FlowKey(name, form, .fabric(attribute), numbered: true, from: "SRH \(field) (RFC 8754, 2)")
         }
         return [
-            FlowKey("ibbtaethtype", .text, .fabric(.ibAckType), from: "AETH syndrome: ACK, RNR_NAK or NAK (InfiniBand 1, 9.3.5)"),
-            FlowKey("ibbtnakname", .text, .fabric(.ibNAK), from: "AETH syndrome, reason for a NAK or RNR NAK (InfiniBand 1, 9.3.5)"),
-            FlowKey("istrimmed", .boolean, .fabric(.isTrimmed), from: "UDP length exceeds the unfragmented IP packet (RFC 768)"),
+            FlowKey(
+                "ibbtaethtype", .text, .fabric(.ibAckType),
+                from: "AETH syndrome: ACK, RNR_NAK or NAK (InfiniBand 1, 9.3.5)"),
+            FlowKey(
+                "ibbtnakname", .text, .fabric(.ibNAK),
+                from: "AETH syndrome, reason for a NAK or RNR NAK (InfiniBand 1, 9.3.5)"),
+            FlowKey(
+                "istrimmed", .boolean, .fabric(.isTrimmed),
+                from: "UDP length exceeds the unfragmented IP packet (RFC 768)"),
             uet("uet_offset", .number, .uetOffset, "PDS, first byte"),
             uet("uettype", .number, .uetType, "PDS packet type"),
             uet("uettypename", .text, .uetTypeName, "PDS packet type, such as RUD_REQ or ACK_CC"),

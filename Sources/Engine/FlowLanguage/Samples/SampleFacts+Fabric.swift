@@ -5,7 +5,9 @@ internal import Packets
 
 extension SampleFacts {
     @inline(never)
-    func readFabric(_ attribute: FabricAttribute, _ occurrence: Int, _ header: RawSpan, _ text: inout FixedBytes) -> Value {
+    func readFabric(_ attribute: FabricAttribute, _ occurrence: Int, _ header: RawSpan, _ text: inout FixedBytes)
+        -> Value
+    {
         switch attribute {
         case .isTrimmed: .boolean(stack.isTrimmed(in: header))
         case .ibAckType: name(stack.ibAckSyndrome(in: header).map(InfiniBandNames.acknowledgement), &text)
@@ -36,7 +38,10 @@ extension SampleFacts {
         case .uetNACKName: name(stack.uetNACKCode(in: header).map(UltraEthernetNames.nack), &text)
         case .uetOpcode: .number(stack.uetOpcode(in: header))
         case .uetOperation:
-            name(stack.uetOpcode(in: header).map { UltraEthernetNames.operation($0, isRequest: prologue.isSemanticRequest) }, &text)
+            name(
+                stack.uetOpcode(in: header).map {
+                    UltraEthernetNames.operation($0, isRequest: prologue.isSemanticRequest)
+                }, &text)
         case .uetReturnCode: .number(stack.uetReturnCode(in: header))
         case .uetJobID: .number(stack.uetJobID(in: header))
         case .uetRequestLength: .number(stack.uetRequestLength(in: header))
@@ -44,7 +49,9 @@ extension SampleFacts {
         }
     }
 
-    private func readSegmentRouting(_ attribute: FabricAttribute, _ occurrence: Int, _ header: RawSpan, _ text: inout FixedBytes) -> Value {
+    private func readSegmentRouting(
+        _ attribute: FabricAttribute, _ occurrence: Int, _ header: RawSpan, _ text: inout FixedBytes
+    ) -> Value {
         guard let routing = stack.segmentRoutingHeader(in: header, occurrence: occurrence) else { return .null }
         switch attribute {
         case .segmentCount: return .number(routing.segmentCount)

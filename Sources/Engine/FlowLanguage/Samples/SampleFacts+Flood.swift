@@ -1,4 +1,5 @@
-// Classifies sampled packets for DDoS detection and for the flow key `floodkind`, by fields that FlowSpec rules can match.
+// Classifies sampled packets for DDoS detection and for the flow key `floodkind`, by fields that FlowSpec rules can
+// match.
 
 internal import Bytes
 package import Packets
@@ -15,12 +16,16 @@ extension SampleFacts {
     package func floodPacket(in datagram: RawSpan) -> FloodPacket? {
         if !isDissected { dissect(in: datagram) }
         guard headerRange.upperBound <= datagram.byteCount else { return nil }
-        let header = datagram.extracting(headerRange), isIPv6 = isOutermostIPv6
-        guard let source = isIPv6 ? stack.ipv6Source(in: header) : stack.ipv4Source(in: header).map(IPAddress.init(v4:)),
-            let destination = isIPv6 ? stack.ipv6Destination(in: header) : stack.ipv4Destination(in: header).map(IPAddress.init(v4:))
+        let header = datagram.extracting(headerRange)
+        let isIPv6 = isOutermostIPv6
+        guard
+            let source = isIPv6 ? stack.ipv6Source(in: header) : stack.ipv4Source(in: header).map(IPAddress.init(v4:)),
+            let destination = isIPv6
+                ? stack.ipv6Destination(in: header) : stack.ipv4Destination(in: header).map(IPAddress.init(v4:))
         else { return try? recordedPacket(in: datagram) }
         guard let kind = floodKind(header) else { return nil }
-        var packet = FloodPacket(source: source, destination: destination, kind: kind, bytes: UInt32(clamping: frameLength ?? 0))
+        var packet = FloodPacket(
+            source: source, destination: destination, kind: kind, bytes: UInt32(clamping: frameLength ?? 0))
         guard kind.hasPorts else { return packet }
         if kind.isTCP {
             packet.destinationPort = stack.tcpDestinationPort(in: header) ?? 0
@@ -34,17 +39,21 @@ extension SampleFacts {
 
     /// Both records have length, protocol, two addresses, two ports and the TCP flags (sFlow version 5, section 5).
     private func recordedPacket(in datagram: RawSpan) throws(OutOfBounds) -> FloodPacket? {
-        let ipv4 = body(of: FlowLayoutID.sampledIPv4.index, in: datagram), isIPv6 = ipv4 == nil
+        let ipv4 = body(of: FlowLayoutID.sampledIPv4.index, in: datagram)
+        let isIPv6 = ipv4 == nil
         guard let range = ipv4 ?? body(of: FlowLayoutID.sampledIPv6.index, in: datagram) else { return nil }
-        let record = datagram.extracting(range), ports = isIPv6 ? 40 : 16
-        let source: IPAddress, destination: IPAddress
+        let record = datagram.extracting(range)
+        let ports = isIPv6 ? 40 : 16
+        let source: IPAddress
+        let destination: IPAddress
         if isIPv6 {
             source = IPAddress(v6High: try record.uint64(at: 8), low: try record.uint64(at: 16))
             destination = IPAddress(v6High: try record.uint64(at: 24), low: try record.uint64(at: 32))
         } else {
             (source, destination) = (IPAddress(v4: try record.uint32(at: 8)), IPAddress(v4: try record.uint32(at: 12)))
         }
-        let length = try record.uint32(at: 0), number = UInt8(truncatingIfNeeded: try record.uint32(at: 4))
+        let length = try record.uint32(at: 0)
+        let number = UInt8(truncatingIfNeeded: try record.uint32(at: 4))
         let sourcePort = UInt16(truncatingIfNeeded: try record.uint32(at: ports))
         let flags = UInt16(truncatingIfNeeded: try record.uint32(at: ports + 8))
         let kind: FloodKind =
@@ -64,7 +73,9 @@ extension SampleFacts {
 
     private func floodKind(_ header: RawSpan) -> FloodKind? {
         let isIPv6 = isOutermostIPv6
-        guard let number = isIPv6 ? stack.ipv6NextHeader(in: header) : stack.ipv4Protocol(in: header) else { return nil }
+        guard let number = isIPv6 ? stack.ipv6NextHeader(in: header) : stack.ipv4Protocol(in: header) else {
+            return nil
+        }
         let fragmentOffset = isIPv6 ? stack.ipv6FragmentOffset(in: header) : stack.ipv4FragmentOffset(in: header)
         guard fragmentOffset ?? 0 == 0 else { return .fragment }
         switch number {

@@ -1,4 +1,5 @@
-// Routing keys of samples that do not say how their packets are routed: from the routes that the agent's routers advertise.
+// Routing keys of samples that do not say how their packets are routed: from the routes that the agent's routers
+// advertise.
 
 internal import BGP
 internal import Bytes
@@ -27,17 +28,24 @@ extension SampleFacts {
         guard let address = attribute.address(self, header) else { return .null }
         return routes?.read(for: agent) { source in
             if attribute == .bgpAS { return .number(source.system) }
-            guard let view = source.view(for: address), let match = source.match(address, in: view, over: attribute.router(self, header))
+            guard let view = source.view(for: address),
+                let match = source.match(address, in: view, over: attribute.router(self, header))
             else { return .null }
-            if attribute == .sourcePrefix || attribute == .destinationPrefix { return .prefix(of: address, length: UInt32(match.length)) }
+            if attribute == .sourcePrefix || attribute == .destinationPrefix {
+                return .prefix(of: address, length: UInt32(match.length))
+            }
             return text.append(attribute, of: view.reading(match), view, own: source.system)
         } ?? .null
     }
 }
 
 extension FixedBytes {
-    fileprivate mutating func append(_ attribute: RoutingAttribute, of route: RouteReading, _ view: RouteView, own: UInt32?) -> Value {
-        let first = route.path.first.map(view.word), last = route.path.last.map(view.word), start = count
+    fileprivate mutating func append(
+        _ attribute: RoutingAttribute, of route: RouteReading, _ view: RouteView, own: UInt32?
+    ) -> Value {
+        let first = route.path.first.map(view.word)
+        let last = route.path.last.map(view.word)
+        let start = count
         let hasOrigin = last != LearnedRoute.noOrigin
         switch attribute {
         // Without a path the address is in the router's own autonomous system.

@@ -1,5 +1,5 @@
-// The tables of the agent whose samples are evaluated, without reference counting: all threads use the same tables, and counting would make
-// them wait for each other at every sample.
+// The tables of the agent whose samples are evaluated, without reference counting: all threads use the same tables, and
+// counting would make them wait for each other at every sample.
 
 internal import BGP
 internal import Bytes

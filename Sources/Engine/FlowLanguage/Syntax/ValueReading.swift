@@ -41,17 +41,23 @@ enum ValueReading: Hashable, Sendable {
         switch self {
         case .text: return [text]
         case .word(let word): return text == word ? [text] : []
-        case .number(let names): return ValueReading.number(text).map { [$0] } ?? names.number(lower).map { ["\($0)"] } ?? []
-        case .interface: return ValueReading.noInterfaces.contains(lower) ? [lower] : ValueReading.number(text).map { [$0] } ?? []
+        case .number(let names):
+            return ValueReading.number(text).map { [$0] } ?? names.number(lower).map { ["\($0)"] } ?? []
+        case .interface:
+            return ValueReading.noInterfaces.contains(lower) ? [lower] : ValueReading.number(text).map { [$0] } ?? []
         case .address(let isIPv6):
-            guard let prefix = AddressTable.prefix(text), isIPv6 == nil || isIPv6 == prefix.address.isIPv6 else { return [] }
+            guard let prefix = AddressTable.prefix(text), isIPv6 == nil || isIPv6 == prefix.address.isIPv6 else {
+                return []
+            }
             return [text]
         case .network(let bits):
             guard let prefix = AddressTable.prefix(text) else { return [] }
             return [text.contains("/") ? text : "\(text)/\(min(bits, prefix.address.isIPv6 ? 128 : 32))"]
         case .mac: return ValueReading.hexadecimal(text, digits: 12)
         case .vendor: return ValueReading.hexadecimal(text, digits: 6)
-        case .boolean: return ["true", "yes", "1"].contains(lower) ? ["true"] : ["false", "no", "0"].contains(lower) ? ["false"] : []
+        case .boolean:
+            return ["true", "yes", "1"].contains(lower)
+                ? ["true"] : ["false", "no", "0"].contains(lower) ? ["false"] : []
         case .bits: return ValueReading.bits(text)
         case .direction: return ["ingress", "egress"].contains(lower) ? [lower] : []
         case .discardReason:
@@ -70,8 +76,12 @@ enum ValueReading: Hashable, Sendable {
         switch self {
         case .text, .word, .dscpName, .upperCase, .lowerCase, .hostName: "a string"
         case .number(let names):
-            "a number\(names.example.map { " or a name such as \($0)" } ?? ""); for a range use range:key:lowest:highest=true"
-        case .interface: "an ifIndex, \(ValueReading.noInterfaces.joined(separator: ", ")); to match a name use ifname:key"
+            """
+            a number\(names.example.map { " or a name such as \($0)" } ?? ""); for a range use \
+            range:key:lowest:highest=true
+            """
+        case .interface:
+            "an ifIndex, \(ValueReading.noInterfaces.joined(separator: ", ")); to match a name use ifname:key"
         case .address(let isIPv6): "an \(isIPv6 == nil ? "IP" : isIPv6 == true ? "IPv6" : "IPv4") address or prefix"
         case .network: "an IP address or prefix"
         case .mac: "a MAC address of 12 hexadecimal digits"
@@ -111,7 +121,8 @@ enum ValueReading: Hashable, Sendable {
     /// The digits without their separators, of which several are common.
     private static func hexadecimal(_ text: String, digits: Int) -> [String] {
         let bare = text.uppercased().filter { !":-.".contains($0) }
-        return bare.utf8.count == digits && bare.utf8.allSatisfy { $0.isDigit || (0x41...0x46).contains($0) } ? [bare] : []
+        return bare.utf8.count == digits && bare.utf8.allSatisfy { $0.isDigit || (0x41...0x46).contains($0) }
+            ? [bare] : []
     }
 }
 
@@ -119,11 +130,16 @@ extension FlowKey {
     /// Keys for whose values users write names, or whose values have only one case.
     private static let special: [String: ValueReading] = {
         let readings: [(ValueReading, [String])] = [
-            (.number(.protocols), ["protocol", "proxyprotocol", "icmpunreachableprotocol"] + sides("ipprotocol", "ip6nexthdr")),
-            (.number(.etherTypes), ["greprotocol"] + sides("ethernetprotocol")), (.number(.dscp), ["ipdscp", "ip6dscp"]),
+            (
+                .number(.protocols),
+                ["protocol", "proxyprotocol", "icmpunreachableprotocol"] + sides("ipprotocol", "ip6nexthdr")
+            ),
+            (.number(.etherTypes), ["greprotocol"] + sides("ethernetprotocol")),
+            (.number(.dscp), ["ipdscp", "ip6dscp"]),
             (.number(.dnsTypes), ["dnsqtype"]), (.dscpName, ["ipdscpname", "ip6dscpname"]),
             (.interface, ["inputifindex", "outputifindex"]), (.direction, ["direction"]), (.discardReason, ["reason"]),
-            (.upperCase, ["dnsqtypename", "httpmethod", "ibbtopname", "ibbtoptransport"]), (.lowerCase, ["dnsqname", "stack"]),
+            (.upperCase, ["dnsqtypename", "httpmethod", "ibbtopname", "ibbtoptransport"]),
+            (.lowerCase, ["dnsqname", "stack"]),
             (.upperCase, ["ibbtaethtype", "ibbtnakname", "uettypename", "uetnackname", "uetopname", "srv6segments"]),
         ]
         return Dictionary(
@@ -131,7 +147,9 @@ extension FlowKey {
     }()
 
     /// The names, and the same fields for both sides of a tunnel.
-    private static func sides(_ names: String...) -> [String] { names + names.map { "input" + $0 } + names.map { "output" + $0 } }
+    private static func sides(_ names: String...) -> [String] {
+        names + names.map { "input" + $0 } + names.map { "output" + $0 }
+    }
 
     var reading: ValueReading {
         if let special = FlowKey.special[name] { return special }

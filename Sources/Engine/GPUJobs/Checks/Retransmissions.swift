@@ -14,14 +14,18 @@ enum Retransmissions {
     /// - Parameter counts: the job's data samples in each bin.
     static func trailingBins(of counts: [Int]) -> Int {
         let total = counts.reduce(0, +)
-        var tail: [Int] = [], best = (bins: 0, shortfall: 0.0)
+        var tail: [Int] = []
+        var best = (bins: 0, shortfall: 0.0)
         for bin in counts.indices.reversed() where counts[bin] > 0 {
             guard bin >= binsMin, total - tail.count >= samplesMin else { break }
-            let length = counts.count - 1 - bin, rate = Double(total - tail.count) / Double(bin + 1)
+            let length = counts.count - 1 - bin
+            let rate = Double(total - tail.count) / Double(bin + 1)
             let shortfall = share * rate * Double(length) - Double(tail.count)
             if shortfall > best.shortfall { best = (length, shortfall) }
             tail += repeatElement(bin, count: min(counts[bin], exchangeSamples))
-            if tail.count >= exchangeSamples, tail[tail.count - exchangeSamples] - bin < exchangeBins(at: rate) { break }
+            if tail.count >= exchangeSamples, tail[tail.count - exchangeSamples] - bin < exchangeBins(at: rate) {
+                break
+            }
         }
         return best.bins
     }

@@ -1,4 +1,5 @@
-// Decides why a job has stopped exchanging data. A stall, a checkpoint, a normal end and a gap in the samples look alike in the traffic.
+// Decides why a job has stopped exchanging data. A stall, a checkpoint, a normal end and a gap in the samples look
+// alike in the traffic.
 
 internal import Bytes
 internal import FabricHealth
@@ -10,29 +11,37 @@ struct Silence {
     let end: Int64
     let isCurrent: Bool
 
-    /// How long a job may pause without visible storage traffic, for a checkpoint to a local disk or over another network.
+    /// How long a job may pause without visible storage traffic, for a checkpoint to a local disk or over another
+    /// network.
     private static let pauseMax = 240 * second
     /// How long the counters of a failed link take to arrive.
     private static let pollDelay = 40 * second
 
     func verdict(on job: GPUJob, _ suspects: Suspects) -> (status: GPUJob.Status, reason: String?) {
         let last = job.active.upperBound
-        if job.isWorkload, !job.nics.contains(where: { owner(of: $0) == job.id }) { return (.ended, "its workload has ended") }
-        let activity = end - last >= min(job.silenceLimit, 60 * second) ? environment.hosts.activity(of: job.hosts, in: last..<end) : nil
+        if job.isWorkload, !job.nics.contains(where: { owner(of: $0) == job.id }) {
+            return (.ended, "its workload has ended")
+        }
+        let activity =
+            end - last >= min(job.silenceLimit, 60 * second)
+            ? environment.hosts.activity(of: job.hosts, in: last..<end) : nil
         if activity == .released { return (.ended, "its processes have left the GPUs") }
         guard end - last >= job.silenceLimit else { return (.running, nil) }
         guard let observed = observedPeriod(of: job), end - observed.upperBound < 3 * Silence.pollDelay / 2 else {
             return (.unknown, "samples of its switches are missing")
         }
         let paused = observed.upperBound - max(observed.lowerBound, job.lastCheckpoint ?? .min)
-        if paused < job.silenceLimit, job.lastCheckpoint ?? .min > last { return (.running, "it is exchanging a checkpoint with storage") }
+        if paused < job.silenceLimit, job.lastCheckpoint ?? .min > last {
+            return (.running, "it is exchanging a checkpoint with storage")
+        }
         guard paused >= job.silenceLimit else { return (.unknown, "its switches have not confirmed the silence yet") }
         // A transfer of weights ends, and leaves the GPUs busy.
         let trains = !job.steps.measurements.isEmpty
         if activity == .busy, trains || job.isSustained { return (.stalled, "its GPUs are still busy") }
         if activity == .busy, !job.isWorkload { return (.ended, "it had no step, and was probably a transfer") }
         // A fault that has ended can explain the start of a stall, but must not prolong it.
-        let onset = last - Silence.pollDelay...last + Silence.pollDelay, mayBegin = job.stallReason == nil && activity != .idle
+        let onset = last - Silence.pollDelay...last + Silence.pollDelay
+        let mayBegin = job.stallReason == nil && activity != .idle
         let hasFault = isCurrent && trains && suspects.hasOutage(on: job, beginningIn: onset, includingEnded: mayBegin)
         if hasFault, activity != .pending { return (.stalled, "a network fault began at the same time") }
         if job.isWorkload, trains, paused >= Silence.pauseMax { return (.stalled, "its workload has not ended") }
@@ -42,14 +51,18 @@ struct Silence {
                 environment.hosts.activity(of: job.hosts, in: last..<max(last, $0)) == .idle
             }
         // The end of its cause, or a dip in the load of its GPUs, is no evidence that the job has recovered or ended.
-        if let reason = job.stallReason, job.isWorkload || !isIdle && paused < 3_600 * second { return (.stalled, reason) }
+        if let reason = job.stallReason, job.isWorkload || !isIdle && paused < 3_600 * second {
+            return (.stalled, reason)
+        }
         if activity == .pending { return (.unknown, "it is silent, and there are no GPU counters for this time") }
         if activity == .idle, paused < Silence.pauseMax, environment.hosts.haveProcesses(job.hosts, at: end) {
             return (.running, "it is pausing with idle GPUs, as for a checkpoint")
         }
         if job.isWorkload { return (.running, "it is silent, but its workload has not ended") }
         return (
-            .ended, activity == .idle ? "its GPUs are idle" : "it is silent; without GPU counters or a workload, a stall looks the same"
+            .ended,
+            activity == .idle
+                ? "its GPUs are idle" : "it is silent; without GPU counters or a workload, a stall looks the same"
         )
     }
 
@@ -63,14 +76,19 @@ struct Silence {
 
     /// The latest part of the silence in which at least half of the job's leaves were heard and recorded.
     private func observedPeriod(of job: GPUJob) -> Range<Int64>? {
-        guard let recorded = Intervals(job.active.upperBound..<end).subtracting(gaps).ranges.last, end - recorded.upperBound < second else {
+        guard let recorded = Intervals(job.active.upperBound..<end).subtracting(gaps).ranges.last,
+            end - recorded.upperBound < second
+        else {
             return nil
         }
-        let leaves = Set(job.nics.flatMap(\.ports).map(\.agent)), agents = leaves.isEmpty ? Set(job.ports.map(\.agent)) : leaves
-        let heard = agents.compactMap(environment.report.liveness.heard), half = (agents.count - 1) / 2
+        let leaves = Set(job.nics.flatMap(\.ports).map(\.agent))
+        let agents = leaves.isEmpty ? Set(job.ports.map(\.agent)) : leaves
+        let heard = agents.compactMap(environment.report.liveness.heard)
+        let half = (agents.count - 1) / 2
         guard isCurrent else { return recorded }
         guard heard.count > half else { return nil }
-        let start = heard.map(\.lowerBound).ordered()[half], latest = heard.map(\.upperBound).ordered(by: >)[half]
+        let start = heard.map(\.lowerBound).ordered()[half]
+        let latest = heard.map(\.upperBound).ordered(by: >)[half]
         return Intervals(from: start, to: latest).clamped(to: recorded).bounds
     }
 }

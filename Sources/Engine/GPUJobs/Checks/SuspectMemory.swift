@@ -1,5 +1,6 @@
-// The suspects that a slowed or silent job has had. The end of a suspect does not clear the network: a link has no errors while the job
-// leaves it idle, a shorter step takes time to show, and a job remains stalled after a link has flapped.
+// The suspects that a slowed or silent job has had. The end of a suspect does not clear the network: a link has no
+// errors while the job leaves it idle, a shorter step takes time to show, and a job remains stalled after a link has
+// flapped.
 
 internal import FabricHealth
 

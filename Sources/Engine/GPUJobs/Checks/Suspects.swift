@@ -17,7 +17,9 @@ struct Suspects {
     init(_ report: FabricReport, collisions: [FabricProblem] = []) {
         self.report = report
         problems =
-            report.problems.filter { $0.kind.affectsJobs && $0.kind != .hashCollision && ($0.severity > .info || $0.kind == .linkDown) }
+            report.problems.filter {
+                $0.kind.affectsJobs && $0.kind != .hashCollision && ($0.severity > .info || $0.kind == .linkDown)
+            }
             + collisions
         for (index, problem) in problems.enumerated() {
             guard let agent = problem.location.agent else { continue }
@@ -46,8 +48,12 @@ struct Suspects {
 
     /// Also while the job is merely silent: a stall may take minutes to confirm.
     func remember(in job: inout GPUJob) {
-        guard job.status != .ended else { return job.suspectMemory = SuspectMemory() }
-        let causes = problems(on: job).filter { !isLate($0, for: job) }, step = job.steps.measurements.last?.seconds ?? 0
+        guard job.status != .ended else {
+            job.suspectMemory = SuspectMemory()
+            return
+        }
+        let causes = problems(on: job).filter { !isLate($0, for: job) }
+        let step = job.steps.measurements.last?.seconds ?? 0
         // For a job that seems healthy, any later data clears a suspect.
         let isTroubled = job.slowedSince != nil || job.reason != nil
         job.suspectMemory.update(
@@ -62,27 +68,39 @@ struct Suspects {
 
     func problem(of job: GPUJob) -> FabricProblem? {
         guard job.status == .stalled || job.status == .slowed else { return nil }
-        let current = problems(on: job), ended = job.suspectMemory.problems(besides: current)
-        let suspects = (current.filter { !isLate($0, for: job) } + ended + current.filter { isLate($0, for: job) }).prefix(
-            Suspects.listedMax)
-        let isStalled = job.status == .stalled, start = isStalled ? job.active.upperBound : job.slowedSince ?? report.time
+        let current = problems(on: job)
+        let ended = job.suspectMemory.problems(besides: current)
+        let suspects = (current.filter { !isLate($0, for: job) } + ended + current.filter { isLate($0, for: job) })
+            .prefix(
+                Suspects.listedMax)
+        let isStalled = job.status == .stalled
+        let start = isStalled ? job.active.upperBound : job.slowedSince ?? report.time
         let isEarly = !isStalled && suspects.isEmpty && report.time - start < Suspects.detectionTime
-        let ports = job.pathPorts(in: report.survey), checked = ports.filter(report.survey.hasCounters)
-        // Without hosts, the fault may be on another rail. And a port's problem ends when a checkpoint leaves it idle for two polls.
+        let ports = job.pathPorts(in: report.survey)
+        let checked = ports.filter(report.survey.hasCounters)
+        // Without hosts, the fault may be on another rail. And a port's problem ends when a checkpoint leaves it idle
+        // for two polls.
         let hasAllRails = job.isWorkload || !job.hosts.isEmpty
-        let wasIdle = job.status == .slowed && checked.contains { job.recentPause > 2 * report.liveness.pollingInterval($0.agent) }
+        let wasIdle =
+            job.status == .slowed
+            && checked.contains { job.recentPause > 2 * report.liveness.pollingInterval($0.agent) }
         let details = FabricProblem.JobDetails(
             suspects: suspects.map(\.id), switches: Set(checked.map(\.agent)).count, ports: checked.count,
             uncheckedPorts: ports.count - checked.count,
-            isComplete: report.isComplete && hasAllRails && !wasIdle && !isEarly && checked.count == ports.count && !ports.isEmpty)
+            isComplete: report.isComplete && hasAllRails && !wasIdle && !isEarly && checked.count == ports.count
+                && !ports.isEmpty)
         var cause =
-            "No network problem was found at \(checked.count) ports on its paths\(details.isComplete ? "" : ", but the check is partial")"
+            """
+            No network problem was found at \(checked.count) ports on its \
+            paths\(details.isComplete ? "" : ", but the check is partial")
+            """
         if let first = suspects.first {
             let title = suspects.count > 1 ? "First of \(suspects.count) suspects" : "Suspect"
             cause = "\(title)\(first.id == ended.first?.id ? ", no longer observed" : ""): \(first.summary)"
         }
         // Until a recovery is confirmed, the problem describes the slow step.
-        let baseline = job.baselineSeconds ?? .nan, steps = job.steps.measurements.map(\.seconds) + [job.stepSeconds].compactMap(\.self)
+        let baseline = job.baselineSeconds ?? .nan
+        let steps = job.steps.measurements.map(\.seconds) + [job.stepSeconds].compactMap(\.self)
         let step = steps.last { isStalled || $0 > JobFindings.recoveredRatio * baseline }
         let text =
             isStalled

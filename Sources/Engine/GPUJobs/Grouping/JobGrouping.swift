@@ -1,4 +1,5 @@
-// Assigns flows to jobs. A workload that owns both ends is the job. Otherwise hosts that exchange data at the same time are one.
+// Assigns flows to jobs. A workload that owns both ends is the job. Otherwise hosts that exchange data at the same time
+// are one.
 
 internal import Bytes
 
@@ -19,28 +20,38 @@ struct JobGrouping {
         jobOfFlow = Array(repeating: -1, count: set.flows.count)
         isExternal = Array(repeating: false, count: set.flows.count)
         count = set.workloads.values.count
-        var numbering = Numbering<Int>(), connections: [Connection] = [], inferred: [(flow: Int, connection: Int)] = []
+        var numbering = Numbering<Int>()
+        var connections: [Connection] = []
+        var inferred: [(flow: Int, connection: Int)] = []
         // A workload that exchanges nothing with itself, such as a single pod, is only a part of a job.
-        let jobs = Set(set.flows.lazy.map(\.key).filter { $0.isData && $0.sourceOwner == $0.destinationOwner }.map(\.sourceOwner))
+        let jobs = Set(
+            set.flows.lazy.map(\.key).filter { $0.isData && $0.sourceOwner == $0.destinationOwner }.map(\.sourceOwner))
         func job(_ owner: Int32) -> Int { owner >= 0 && jobs.contains(owner) ? Int(owner) : -1 }
-        for (index, flow) in set.flows.enumerated() where flow.key.isData && job(flow.key.sourceOwner) == job(flow.key.destinationOwner) {
+        for (index, flow) in set.flows.enumerated()
+        where flow.key.isData && job(flow.key.sourceOwner) == job(flow.key.destinationOwner) {
             jobOfFlow[index] = job(flow.key.sourceOwner)
             guard jobOfFlow[index] < 0, !isStorage[flow.source], !isStorage[flow.destination] else { continue }
             let number = Int(numbering.number(flow.source << 40 | flow.destination << 16 | Int(flow.key.queuePair)))
-            if number == connections.count { connections.append(Connection(source: flow.source, destination: flow.destination)) }
+            if number == connections.count {
+                connections.append(Connection(source: flow.source, destination: flow.destination))
+            }
             connections[number].samples += flow.samples
             connections[number].first = min(connections[number].first, flow.first)
             connections[number].last = max(connections[number].last, flow.last)
             inferred.append((index, number))
         }
-        var components = JobGrouping.components(of: connections, in: set), roots = Numbering<Int>()
-        for (flow, connection) in inferred { jobOfFlow[flow] = count + Int(roots.number(components.root(of: connection))) }
+        var components = JobGrouping.components(of: connections, in: set)
+        var roots = Numbering<Int>()
+        for (flow, connection) in inferred {
+            jobOfFlow[flow] = count + Int(roots.number(components.root(of: connection)))
+        }
         count += roots.values.count
         assignOtherFlows(in: set)
     }
 
     private static func components(of connections: [Connection], in set: FlowSet) -> DisjointSets {
-        var hosts = Numbering<IPAddress>(), components = DisjointSets(count: connections.count)
+        var hosts = Numbering<IPAddress>()
+        var components = DisjointSets(count: connections.count)
         let host = zip(set.hostOfNIC, set.window.addresses.values).map { Int(hosts.number($0 ?? $1)) }
         var byHost = [[Int]](repeating: [], count: hosts.values.count)
         for number in connections.indices.sorted(by: { connections[$0].first < connections[$1].first }) {
@@ -48,9 +59,13 @@ struct JobGrouping {
             byHost[host[connections[number].destination]].append(number)
         }
         for numbers in byHost {
-            var samples = 0, count = 0, last = 0
+            var samples = 0
+            var count = 0
+            var last = 0
             for (previous, number) in zip(numbers, numbers.dropFirst()) {
-                (samples, count, last) = (samples + connections[previous].samples, count + 1, max(last, connections[previous].last))
+                (samples, count, last) = (
+                    samples + connections[previous].samples, count + 1, max(last, connections[previous].last)
+                )
                 // The next job has new queue pairs. That shows only if the former ones had enough samples to be missed.
                 if connections[number].first - last > 2 * binsPerSecond, samples >= max(16, 4 * count) {
                     (samples, count) = (0, 0)
@@ -72,7 +87,8 @@ struct JobGrouping {
             func job(_ nic: Int) -> Int? {
                 starts[nic].lazy.filter { $0.value <= flow.last }.max { ($0.value, $0.key) < ($1.value, $1.key) }?.key
             }
-            let source = job(flow.source), destination = job(flow.destination)
+            let source = job(flow.source)
+            let destination = job(flow.destination)
             jobOfFlow[index] = source ?? destination ?? -1
             isExternal[index] = flow.key.isData || source != destination
         }

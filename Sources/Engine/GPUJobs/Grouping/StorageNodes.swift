@@ -1,5 +1,6 @@
-// Recognizes shared storage, which would otherwise join all jobs that use it. The ranks of a job are alike: each has about as many
-// peers as the others, exchanges as much with them, and receives as much as it sends. A storage server differs in one of these.
+// Recognizes shared storage, which would otherwise join all jobs that use it. The ranks of a job are alike: each has
+// about as many peers as the others, exchanges as much with them, and receives as much as it sends. A storage server
+// differs in one of these.
 
 internal import Bytes
 
@@ -28,7 +29,8 @@ struct StorageNodes {
         let candidates = peers.indices.filter { !hasGPUs[$0] && !peers[$0].isEmpty }
         let largest = peers.map { $0.values.lazy.map(\.bytes).max() ?? 0 }
         for nic in candidates {
-            let samples = peers[nic].values.reduce(0) { $0 + $1.samples }, count = Double(peers[nic].count)
+            let samples = peers[nic].values.reduce(0) { $0 + $1.samples }
+            let count = Double(peers[nic].count)
             let usualCount = peers[nic].keys.map { Double(peers[$0].count) }.median ?? count
             // With few samples for each peer, the number of peers that were seen is random.
             let margin = Double(samples) < 4 * count ? 3 * usualCount.squareRoot() : 0
@@ -36,7 +38,8 @@ struct StorageNodes {
             let isMinor = 8 * largest[nic] < peers[nic].keys.map { largest[$0] }.median ?? 0
             // A rank of a ring whose host has no agent has only two such peers.
             let servesGPUs = Double(peers[nic].keys.count { hasGPUs[$0] }) >= max(3, 0.9 * count)
-            isStorage[nic] = servesGPUs || isHub || isMinor || count >= max(5, 1.1 * usualCount + margin) && hasTwin(nic)
+            isStorage[nic] =
+                servesGPUs || isHub || isMinor || count >= max(5, 1.1 * usualCount + margin) && hasTwin(nic)
         }
         // A rank is not one-way because of its checkpoints, so this comes after the other tests.
         for nic in candidates.filter(isOneWay) { isStorage[nic] = true }
@@ -52,7 +55,8 @@ struct StorageNodes {
 
     private func isOneWay(_ nic: Int) -> Bool {
         let others = peers[nic].filter { !isStorage[$0.key] }
-        let sent = others.values.reduce(0) { $0 + $1.sent }, received = others.values.reduce(0) { $0 + $1.received }
+        let sent = others.values.reduce(0) { $0 + $1.sent }
+        let received = others.values.reduce(0) { $0 + $1.received }
         // A pair without other peers is a bandwidth test.
         return others.values.reduce(0) { $0 + $1.samples } >= 12 && 10 * min(sent, received) < max(sent, received)
             && others.keys.contains { peers[$0].count > 1 }

@@ -84,7 +84,9 @@ struct FlowSet {
 
     /// Finds the changes of an address's owner by bisection. An assignment of a few seconds may be missed.
     private mutating func ownerships(_ owner: (Int64) -> String?) -> [Ownership] {
-        var current = owner(origin), low = 0, found = [Ownership(0, current.map { workloads.number($0) } ?? -1)]
+        var current = owner(origin)
+        var low = 0
+        var found = [Ownership(0, current.map { workloads.number($0) } ?? -1)]
         while low < binCount - 1 {
             var high = min(low + max(20 * binsPerSecond, binCount / 30), binCount - 1)
             if owner(time(of: high)) != current {
@@ -105,20 +107,25 @@ struct FlowSet {
         var numbers: [Key: Int32] = [:]
         // Saves most look-ups in the dictionary, whose hash function takes longer than all else.
         var recent = [Int32](repeating: 0, count: window.count > 200_000 ? 1 << 19 : 1 << 14)
-        let bins = 0..<binCount, hasOwners = !workloads.values.isEmpty
+        let bins = 0..<binCount
+        let hasOwners = !workloads.values.isEmpty
         flows = []
         flowOfSample = Array(repeating: -1, count: window.count)
         // Not a stride, which could select the same ports in every datagram.
         for (index, sample) in window.samples.enumerated() where (index &* FlowSet.mixer) >> 40 & (oneIn - 1) == 0 {
             let bin = sample.bin(after: origin)
             guard bins.contains(bin) else { continue }
-            func owner(_ nic: Int32) -> Int32 { hasOwners ? owners[Int(nic)].last { $0.start <= bin }?.workload ?? -1 : -1 }
+            func owner(_ nic: Int32) -> Int32 {
+                hasOwners ? owners[Int(nic)].last { $0.start <= bin }?.workload ?? -1 : -1
+            }
             let key = Key(
                 source: sample.source, destination: sample.destination, point: sample.point, output: sample.output,
-                sourceOwner: owner(sample.source), destinationOwner: owner(sample.destination), queuePair: sample.queuePair,
+                sourceOwner: owner(sample.source), destinationOwner: owner(sample.destination),
+                queuePair: sample.queuePair,
                 isData: sample.kind == .data)
             let slot =
-                ((Int(key.source) << 40 ^ Int(key.destination) << 20 ^ Int(key.point) ^ Int(key.queuePair) << 10) &* FlowSet.mixer) >> 32
+                ((Int(key.source) << 40 ^ Int(key.destination) << 20 ^ Int(key.point) ^ Int(key.queuePair) << 10)
+                    &* FlowSet.mixer) >> 32
                 & (recent.count - 1)
             var number = Int(recent[slot])
             if number >= flows.count || flows[number].key != key { number = numbers[key].map(Int.init) ?? flows.count }

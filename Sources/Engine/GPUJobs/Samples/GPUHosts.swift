@@ -1,4 +1,5 @@
-// The servers that run an agent, with their NICs and the last hour of their GPU counters, which the history does not store.
+// The servers that run an agent, with their NICs and the last hour of their GPU counters, which the history does not
+// store.
 
 package import Bytes
 package import FabricHealth
@@ -59,7 +60,8 @@ package struct GPUHosts: Sendable {
 
     /// That of most hosts; nil if none has GPU counters.
     func activity(of agents: [IPAddress], in silence: Range<Int64>) -> Activity? {
-        let all = agents.compactMap { byAgent[$0]?.activity(in: silence) }, known = all.filter { $0 != .pending }
+        let all = agents.compactMap { byAgent[$0]?.activity(in: silence) }
+        let known = all.filter { $0 != .pending }
         guard !all.isEmpty else { return nil }
         guard 2 * known.count >= all.count else { return .pending }
         // The others wait for a rank that has crashed.
@@ -77,11 +79,14 @@ extension GPUHosts.Host {
         guard !readings.isEmpty else { return nil }
         // Some agents cannot see the processes of containers.
         let countsProcesses = readings.contains { $0.processes ?? 0 > 0 }
-        if countsProcesses, readings.contains(where: { silence.contains($0.time) && $0.processes == 0 }) { return .released }
+        if countsProcesses, readings.contains(where: { silence.contains($0.time) && $0.processes == 0 }) {
+            return .released
+        }
         guard let last = reading(at: silence.upperBound) else { return .pending }
         let start = readings.last { $0.time < last.time }?.time ?? last.time - 30 * second
         // The part of the polling interval before the silence may have had any load.
-        let share = min(1, Double(last.time - silence.lowerBound) / Double(last.time - start)), load = last.utilization / 100
+        let share = min(1, Double(last.time - silence.lowerBound) / Double(last.time - start))
+        let load = last.utilization / 100
         guard share >= 0.5 else { return .pending }
         return load - (1 - share) >= share / 2 ? .busy : load < share / 2 ? .idle : .pending
     }

@@ -1,6 +1,8 @@
-// Decides at which switch a packet counts: at the first for rates, and at the last for ECN, where most marks are visible.
+// Decides at which switch a packet counts: at the first for rates, and at the last for ECN, where most marks are
+// visible.
 //
-// Both are chosen for a NIC and not for a connection. A connection with a single sample would otherwise count wherever it was seen.
+// Both are chosen for a NIC and not for a connection. A connection with a single sample would otherwise count wherever
+// it was seen.
 
 internal import Bytes
 internal import FabricHealth
@@ -18,13 +20,17 @@ struct HopRoles {
         isFirst = Array(repeating: false, count: set.flows.count)
         isLast = isFirst
         attachments = Array(repeating: [], count: set.nicCount)
-        let bySource = partition(set.flows.indices, inGroups: set.nicCount) { set.flows[$0].source }, points = set.window.points.values
+        let bySource = partition(set.flows.indices, inGroups: set.nicCount) { set.flows[$0].source }
+        let points = set.window.points.values
         // Bridges leave the TTL as it is, but their links are known, or carry more sources than a NIC's port.
         let ranks = points.map { point in
-            Int(point.distance) << 2 | (survey.link(at: SwitchPort(point.agent, point.input)) == nil ? 0 : 2) | (point.isIngress ? 0 : 1)
+            Int(point.distance) << 2 | (survey.link(at: SwitchPort(point.agent, point.input)) == nil ? 0 : 2)
+                | (point.isIngress ? 0 : 1)
         }
         var sourceCounts = [Int](repeating: 0, count: points.count)
-        for flows in bySource { for point in Set(flows.map { set.flows[$0].key.point }) { sourceCounts[Int(point)] += 1 } }
+        for flows in bySource {
+            for point in Set(flows.map { set.flows[$0].key.point }) { sourceCounts[Int(point)] += 1 }
+        }
         let firstRank = ranks.min() ?? 0
         for (nic, flows) in bySource.enumerated() {
             func point(_ flow: Int) -> Int { Int(set.flows[flow].key.point) }
@@ -52,7 +58,8 @@ struct HopRoles {
             let flows = indices.map { set.flows[$0] }
             // Sprayed connections have the queue pair 0 here. Others may have failed over to another port.
             let repeats = flows.count { flow in
-                flow.key.queuePair != 0 && counted[connection(flow)]?.clamped(to: flow.first...flow.last).count ?? 0 > 2 * binsPerSecond
+                flow.key.queuePair != 0
+                    && counted[connection(flow)]?.clamped(to: flow.first...flow.last).count ?? 0 > 2 * binsPerSecond
             }
             guard 2 * repeats <= flows.count(where: { $0.key.isData && $0.samples > 1 }) else { return [] }
             for flow in flows where flow.key.isData { counted[connection(flow)] = flow.first...flow.last }
@@ -68,7 +75,8 @@ struct HopRoles {
             func point(_ flow: Int) -> SampleWindow.Point { set.point(of: set.flows[flow]) }
             var last = flows.filter { flow in attachments[nic].contains { $0.agent == point(flow).agent } }
             if attachments[nic].isEmpty {
-                let farthest = Dictionary(flows.map { (set.flows[$0].source, point($0).distance) }, uniquingKeysWith: max)
+                let farthest = Dictionary(
+                    flows.map { (set.flows[$0].source, point($0).distance) }, uniquingKeysWith: max)
                 last = flows.filter { farthest[set.flows[$0].source] == point($0).distance }
             }
             let hasEgress = last.contains { !point($0).isIngress }

@@ -74,7 +74,9 @@ package struct SampleWindow: Sendable {
     func oneIn(since time: Int64) -> Int { downsampling.filter { $0.value > time }.keys.max() ?? 1 }
 
     /// An outage is recognized only some time after its start.
-    package mutating func note(outages: [Range<Int64>]) { for outage in outages { gaps.insert(outage.clamped(to: interval)) } }
+    package mutating func note(outages: [Range<Int64>]) {
+        for outage in outages { gaps.insert(outage.clamped(to: interval)) }
+    }
 
     /// - Parameter new: those from ``finalUntil`` to `end`.
     package mutating func append(_ new: RDMASamples, until end: Int64) {
@@ -85,25 +87,34 @@ package struct SampleWindow: Sendable {
         downsampling[new.oneIn] = end
         (interval, finalUntil) = (interval.lowerBound..<end, max(finalUntil, end - SampleWindow.queueDelayMax))
         for sample in new.samples {
-            guard macs.count < SampleWindow.addressesMax, points.values.count < SampleWindow.pointsMax else { return gaps.insert(read) }
+            guard macs.count < SampleWindow.addressesMax, points.values.count < SampleWindow.pointsMax else {
+                return gaps.insert(read)
+            }
             append(sample)
             if sample.arrival < finalUntil { finalCount = samples.count }
         }
     }
 
     private mutating func append(_ sample: RDMASample) {
-        let packet = sample.packet, source = addresses.number(packet.source), destination = addresses.number(packet.destination)
-        let point = Point(agent: sample.agent, input: sample.input, distance: packet.distance, isIngress: sample.isIngress)
+        let packet = sample.packet
+        let source = addresses.number(packet.source)
+        let destination = addresses.number(packet.destination)
+        let point = Point(
+            agent: sample.agent, input: sample.input, distance: packet.distance, isIngress: sample.isIngress)
         while macs.count < addresses.values.count { macs.append((MACAddress(0), .max)) }
         // The last hop to an address ranks after the first hop from it, and before all routed ones.
-        let (nic, distance) = sample.hasDestinationMAC ? (destination, 255 - packet.distance >> 8) : (source, packet.distance)
+        let (nic, distance) =
+            sample.hasDestinationMAC ? (destination, 255 - packet.distance >> 8) : (source, packet.distance)
         if distance <= macs[Int(nic)].distance { macs[Int(nic)] = (sample.mac, distance) }
         samples.append(
             Sample(
-                bin: UInt32(truncatingIfNeeded: min(sample.timestamp ?? .max, sample.arrival) / binLength), source: source,
-                destination: destination, point: points.number(point), output: sample.output, packets: Float(sample.scale),
+                bin: UInt32(truncatingIfNeeded: min(sample.timestamp ?? .max, sample.arrival) / binLength),
+                source: source,
+                destination: destination, point: points.number(point), output: sample.output,
+                packets: Float(sample.scale),
                 frameBytes: UInt16(clamping: sample.frameBytes),
-                queuePair: UInt16(truncatingIfNeeded: packet.queuePair &+ packet.queuePair >> 16 &* 40_503), kind: packet.kind,
+                queuePair: UInt16(truncatingIfNeeded: packet.queuePair &+ packet.queuePair >> 16 &* 40_503),
+                kind: packet.kind,
                 isMarked: packet.isMarked, hasTimestamp: sample.timestamp != nil))
     }
 
@@ -119,13 +130,16 @@ package struct SampleWindow: Sendable {
         finalCount -= count
         interval = start..<interval.upperBound
         gaps = gaps.clamped(to: interval)
-        if macs.count + points.values.count > min(2 * tableSizeInUse + 1_000, SampleWindow.addressesMax - 1) { renumber() }
+        if macs.count + points.values.count > min(2 * tableSizeInUse + 1_000, SampleWindow.addressesMax - 1) {
+            renumber()
+        }
     }
 
     /// Removes the addresses and points without samples.
     private mutating func renumber() {
         let (oldAddresses, oldPoints, oldMACs) = (addresses, points, macs)
-        var usedAddresses = Numbering<Int32>(), usedPoints = Numbering<Int32>()
+        var usedAddresses = Numbering<Int32>()
+        var usedPoints = Numbering<Int32>()
         for index in samples.indices {
             samples[index].source = usedAddresses.number(samples[index].source)
             samples[index].destination = usedAddresses.number(samples[index].destination)

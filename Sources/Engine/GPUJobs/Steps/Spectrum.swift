@@ -1,7 +1,8 @@
 // Finds short steps in times of arrival.
 //
-// An agent that flushes once per second adds lines at multiples of 1 Hz, and mirrors the line of the step around them. Agents flush at
-// different phases, and earlier when a datagram is full, so the true line is stronger than its mirror images.
+// An agent that flushes once per second adds lines at multiples of 1 Hz, and mirrors the line of the step around them.
+// Agents flush at different phases, and earlier when a datagram is full, so the true line is stronger than its mirror
+// images.
 
 struct Spectrum {
     private var power: [Double]
@@ -10,7 +11,8 @@ struct Spectrum {
 
     /// Uses the last 102 seconds.
     init(_ bins: ArraySlice<Double>) {
-        let used = bins.suffix(2_048), count = 1 << (Int.bitWidth - (used.count - 1).leadingZeroBitCount)
+        let used = bins.suffix(2_048)
+        let count = 1 << (Int.bitWidth - (used.count - 1).leadingZeroBitCount)
         total = used.reduce(0, +)
         hertzPerLine = Double(binsPerSecond) / Double(count)
         var values = [SIMD2<Double>](repeating: .zero, count: count)
@@ -34,8 +36,11 @@ struct Spectrum {
     /// The period of the lowest strong line that flushes cannot explain. Unit: seconds.
     func period(below limit: Double) -> Double? {
         let peaks = power.peaks.map { (hertz: $0.position * hertzPerLine, power: $0.height) }.filter { peak in
-            // A timer that starts with the first sample of a datagram runs slow. A step of a second has side lines from its jitter.
-            let multiple = peak.hertz.rounded(), offset = peak.hertz - multiple, margin = multiple == 1 ? 0.09 : 0.03
+            // A timer that starts with the first sample of a datagram runs slow. A step of a second has side lines from
+            // its jitter.
+            let multiple = peak.hertz.rounded()
+            let offset = peak.hertz - multiple
+            let margin = multiple == 1 ? 0.09 : 0.03
             return peak.hertz > 0.1 && peak.hertz < 4.9
                 && (multiple == 0 || offset > margin + hertzPerLine || offset < -0.06 - hertzPerLine)
         }
@@ -45,7 +50,8 @@ struct Spectrum {
         else { return nil }
         let fraction = line.hertz - line.hertz.rounded(.down)
         // With two bursts per step, the strongest line is a harmonic.
-        for hertz in [line.hertz / 3, line.hertz / 2] where abs(hertz + line.hertz - (hertz + line.hertz).rounded()) > 0.04 {
+        for hertz in [line.hertz / 3, line.hertz / 2]
+        where abs(hertz + line.hertz - (hertz + line.hertz).rounded()) > 0.04 {
             guard strongest(near: hertz) > max(6 * noise(around: hertz), 0.04 * line.power) else { continue }
             return hertz > 1 / limit && abs(hertz - hertz.rounded()) > 0.06 ? 1 / hertz : nil
         }
@@ -55,25 +61,32 @@ struct Spectrum {
         return rivals.allSatisfy { strongest(near: $0) < 0.5 * line.power } ? 1 / line.hertz : nil
     }
 
-    private static func product(_ a: SIMD2<Double>, _ b: SIMD2<Double>) -> SIMD2<Double> { b.x * a + b.y * SIMD2(-a.y, a.x) }
+    private static func product(_ a: SIMD2<Double>, _ b: SIMD2<Double>) -> SIMD2<Double> {
+        b.x * a + b.y * SIMD2(-a.y, a.x)
+    }
 
     /// The rotation by π divided by a power of two, by the half-angle formulas.
     private static func halfTurn(dividedBy divisor: Int) -> SIMD2<Double> {
         guard divisor > 2 else { return divisor == 1 ? SIMD2(-1, 0) : SIMD2(0, 1) }
-        let double = halfTurn(dividedBy: divisor / 2), cosine = ((1 + double.x) / 2).squareRoot()
+        let double = halfTurn(dividedBy: divisor / 2)
+        let cosine = ((1 + double.x) / 2).squareRoot()
         return SIMD2(cosine, double.y / (2 * cosine))
     }
 
     /// Stockham's fast Fourier transform of a power of two of complex numbers.
     private static func transform(_ input: [SIMD2<Double>]) -> [SIMD2<Double>] {
-        var values = input, next = input, length = input.count / 2, stride = 1
+        var values = input
+        var next = input
+        var length = input.count / 2
+        var stride = 1
         while length >= 1 {
             let step = Spectrum.halfTurn(dividedBy: length)
             var twiddle = SIMD2(1.0, 0)
             for index in 0..<length {
                 defer { twiddle = product(twiddle, step) }
                 for offset in 0..<stride {
-                    let a = values[offset + stride * index], b = values[offset + stride * (index + length)]
+                    let a = values[offset + stride * index]
+                    let b = values[offset + stride * (index + length)]
                     next[offset + stride * 2 * index] = a + b
                     next[offset + stride * (2 * index + 1)] = product(a - b, twiddle)
                 }

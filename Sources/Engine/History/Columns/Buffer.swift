@@ -1,5 +1,5 @@
-// Growable bytes for encoding and decoding frames. Values are stored in the byte order of the machine, which is little-endian on all
-// supported platforms. Every access is checked.
+// Growable bytes for encoding and decoding frames. Values are stored in the byte order of the machine, which is
+// little-endian on all supported platforms. Every access is checked.
 
 internal import CPrefetch
 
@@ -16,7 +16,9 @@ struct Buffer: ~Copyable {
     /// The type must have no padding and no invalid bit patterns.
     subscript<Value: BitwiseCopyable>(offset: Int, as type: Value.Type = Value.self) -> Value {
         @inline(__always) get { unsafe address(offset, MemoryLayout<Value>.size).loadUnaligned(as: Value.self) }
-        @inline(__always) set { unsafe address(offset, MemoryLayout<Value>.size).storeBytes(of: newValue, as: Value.self) }
+        @inline(__always) set {
+            unsafe address(offset, MemoryLayout<Value>.size).storeBytes(of: newValue, as: Value.self)
+        }
     }
 
     /// For a buffer that is a table of values.
@@ -37,16 +39,21 @@ struct Buffer: ~Copyable {
     @inline(__always)
     mutating func append(bytes: RawSpan) {
         let target = unsafe extend(by: bytes.byteCount)
-        unsafe bytes.withUnsafeBytes { if let source = $0.baseAddress { unsafe target.copyMemory(from: source, byteCount: $0.count) } }
+        unsafe bytes.withUnsafeBytes {
+            if let source = $0.baseAddress { unsafe target.copyMemory(from: source, byteCount: $0.count) }
+        }
     }
 
     @inline(__always)
     mutating func append(_ range: Range<Int>, of other: borrowing Buffer) {
-        unsafe extend(by: range.count).copyMemory(from: other.address(range.lowerBound, range.count), byteCount: range.count)
+        unsafe extend(by: range.count).copyMemory(
+            from: other.address(range.lowerBound, range.count), byteCount: range.count)
     }
 
     @inline(__always)
-    mutating func append(zeros added: Int) { unsafe extend(by: added).initializeMemory(as: UInt8.self, repeating: 0, count: added) }
+    mutating func append(zeros added: Int) {
+        unsafe extend(by: added).initializeMemory(as: UInt8.self, repeating: 0, count: added)
+    }
 
     /// Appends zeros up to a multiple of `alignment`, which is 4 or 8.
     @inline(__always)
@@ -79,7 +86,9 @@ struct Buffer: ~Copyable {
 
     /// All values of a buffer that is a table.
     @inline(always)
-    func view<Value>(of type: Value.Type = Value.self) -> BufferView<Value> { view(from: 0, count: count / MemoryLayout<Value>.size) }
+    func view<Value>(of type: Value.Type = Value.self) -> BufferView<Value> {
+        view(from: 0, count: count / MemoryLayout<Value>.size)
+    }
 
     @inline(always)
     func view<Value>(from offset: Int, count: Int) -> BufferView<Value> {
@@ -126,7 +135,8 @@ struct Buffer: ~Copyable {
     }
 }
 
-/// Values in a buffer, valid until that grows or ends. A loop has a view in registers, but would load a buffer again after each store.
+/// Values in a buffer, valid until that grows or ends. A loop has a view in registers, but would load a buffer again
+/// after each store.
 @safe
 struct BufferView<Value: BitwiseCopyable> {
     fileprivate let base: UnsafeMutableRawPointer
@@ -153,7 +163,9 @@ extension Array {
         unsafe withUnsafeBytes { bytes in
             guard let base = bytes.baseAddress else { return }
             unsafe prefetch_line(base + index &* MemoryLayout<Element>.stride)
-            if MemoryLayout<Element>.stride > 8 { unsafe prefetch_line(base + (index &+ 1) &* MemoryLayout<Element>.stride - 1) }
+            if MemoryLayout<Element>.stride > 8 {
+                unsafe prefetch_line(base + (index &+ 1) &* MemoryLayout<Element>.stride - 1)
+            }
         }
     }
 }

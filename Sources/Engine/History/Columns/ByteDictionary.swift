@@ -1,5 +1,6 @@
-// The distinct byte strings of a frame, numbered in the order of their first use. Strings of one kind and length have the same
-// structure, so they are stored as a table: first a table of all formats, then one for each format in the order of its first use.
+// The distinct byte strings of a frame, numbered in the order of their first use. Strings of one kind and length have
+// the same structure, so they are stored as a table: first a table of all formats, then one for each format in the
+// order of its first use.
 
 internal import Bytes
 
@@ -32,26 +33,36 @@ struct DictionaryLayout: ~Copyable {
         formats.removeAll()
         try reader.read(table: &formats, width: MemoryLayout<StringFormat>.size)
         arrange()
-        guard tables.allSatisfy({ $0.format.kind < StringFormat.kindCount && $0.format.length <= StringFormat.lengthMax }) else {
+        guard
+            tables.allSatisfy({ $0.format.kind < StringFormat.kindCount && $0.format.length <= StringFormat.lengthMax })
+        else {
             throw DamagedFrame()
         }
     }
 
     /// Derives the tables from the formats.
     mutating func arrange() {
-        let all = formats.view(of: StringFormat.self), tableOf = tableOfString.reset(to: count, of: UInt32.self)
+        let all = formats.view(of: StringFormat.self)
+        let tableOf = tableOfString.reset(to: count, of: UInt32.self)
         let unsorted = numbers.reset(to: count, of: UInt32.self)
         // `recent` saves nearly all lookups in `known`.
-        var distinct: [StringFormat] = [], known: [StringFormat: Int] = [:], recent = InlineArray<256, Int>(repeating: 0)
+        var distinct: [StringFormat] = []
+        var known: [StringFormat: Int] = [:]
+        var recent = InlineArray<256, Int>(repeating: 0)
         for number in all.indices {
-            let format = all[number], slot = Int((format.length &* 9 &+ format.kind) & 255)
+            let format = all[number]
+            let slot = Int((format.length &* 9 &+ format.kind) & 255)
             if distinct.isEmpty || distinct[recent[slot]] != format {
                 recent[slot] = known[format] ?? distinct.count
                 if known.updateValue(recent[slot], forKey: format) == nil { distinct.append(format) }
             }
-            (tableOf[number], unsorted[number]) = (UInt32(truncatingIfNeeded: recent[slot]), UInt32(truncatingIfNeeded: number))
+            (tableOf[number], unsorted[number]) = (
+                UInt32(truncatingIfNeeded: recent[slot]), UInt32(truncatingIfNeeded: number)
+            )
         }
-        let ends = numbers.sort(keyCount: distinct.count, scratch: &scratch) { (number: UInt32) in Int(tableOf[Int(number)]) }
+        let ends = numbers.sort(keyCount: distinct.count, scratch: &scratch) { (number: UInt32) in
+            Int(tableOf[Int(number)])
+        }
         tables = distinct.indices.map { (distinct[$0], ($0 == 0 ? 0 : ends[$0 - 1])..<ends[$0]) }
     }
 }
@@ -73,7 +84,8 @@ struct ByteDictionary: ~Copyable {
     mutating func read(from reader: ColumnReader) throws {
         try layout.read(from: reader)
         bytes.removeAll()
-        let starts = starts.reset(to: count, of: UInt32.self), numbers = layout.numbers.view(of: UInt32.self)
+        let starts = starts.reset(to: count, of: UInt32.self)
+        let numbers = layout.numbers.view(of: UInt32.self)
         for (format, rows) in layout.tables where format.length > 0 {
             let start = bytes.count
             guard try reader.read(table: &bytes, width: format.width) == rows.count else { throw DamagedFrame() }

@@ -55,7 +55,9 @@ final class ColumnReader {
 
     /// The same, but it only sets ``columns``.
     func readColumns(width: Int, isWanted: (_ offset: Int) -> Bool = { _ in true }) throws -> Int {
-        let count = Int(head[try take(4), as: UInt32.self]), width = count == 0 ? 0 : width, first = try take(2 * width)
+        let count = Int(head[try take(4), as: UInt32.self])
+        let width = count == 0 ? 0 : width
+        let first = try take(2 * width)
         try spend(count * width)
         columns.begin(count: count, firstRow: first..<first + width, of: head)
         for offset in 0..<width where head[first + width + offset, as: UInt8.self] != 0 {
@@ -63,7 +65,11 @@ final class ColumnReader {
             let range = try isShort ? take(count)..<headOffset : takeCompressed(Int(head[take(4), as: UInt32.self]))
             guard isWanted(offset) else { continue }
             try columns.addColumn(at: offset) { cells in
-                if isShort { cells.append(range, of: head) } else { try unsafe decompress(range, to: cells.extend(by: count), count) }
+                if isShort {
+                    cells.append(range, of: head)
+                } else {
+                    try unsafe decompress(range, to: cells.extend(by: count), count)
+                }
             }
         }
         return count
@@ -87,7 +93,10 @@ final class ColumnReader {
     }
 
     private func decompress(_ range: Range<Int>, to target: UnsafeMutableRawPointer, _ count: Int) throws {
-        guard unsafe ZSTD_decompressDCtx(context, target, count, frame.address(range.lowerBound, range.count), range.count) == count else {
+        guard
+            unsafe ZSTD_decompressDCtx(
+                context, target, count, frame.address(range.lowerBound, range.count), range.count) == count
+        else {
             throw DamagedFrame()
         }
     }

@@ -6,8 +6,10 @@ extension Buffer {
     /// - Returns: for each key, where its rows end.
     @inline(always) @discardableResult
     mutating func sort<Row: BitwiseCopyable>(keyCount: Int, scratch: inout Buffer, by key: (Row) -> Int) -> [Int] {
-        var ends = [Int](repeating: 0, count: keyCount), start = 0
-        let rows = view(of: Row.self), sorted = scratch.reset(to: rows.count, of: Row.self)
+        var ends = [Int](repeating: 0, count: keyCount)
+        var start = 0
+        let rows = view(of: Row.self)
+        let sorted = scratch.reset(to: rows.count, of: Row.self)
         for index in rows.indices { ends[key(rows[index])] &+= 1 }
         for key in ends.indices { (ends[key], start) = (start, start &+ ends[key]) }
         for index in rows.indices {

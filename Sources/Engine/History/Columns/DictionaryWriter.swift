@@ -1,5 +1,5 @@
-// Collects and writes the strings of a `ByteDictionary`. Its hash table exceeds the processor's caches, so callers take several strings
-// through each step together: `prepare`, `prefetch`, `insert`.
+// Collects and writes the strings of a `ByteDictionary`. Its hash table exceeds the processor's caches, so callers take
+// several strings through each step together: `prepare`, `prefetch`, `insert`.
 
 internal import Bytes
 
@@ -11,14 +11,18 @@ struct PendingString: BitwiseCopyable {
     /// Completes the string that begins at `start`.
     @inline(always)
     init(from start: Int, of buffer: inout Buffer, kind: UInt32 = 0) {
-        (self.start, format) = (start, StringFormat(kind: kind, length: UInt32(truncatingIfNeeded: buffer.count &- start)))
+        (self.start, format) = (
+            start, StringFormat(kind: kind, length: UInt32(truncatingIfNeeded: buffer.count &- start))
+        )
         buffer.pad(to: 8)
     }
 
     var isEmpty: Bool { format.length == 0 }
 
     @inline(always)
-    fileprivate func words(in buffer: borrowing Buffer) -> BufferView<UInt64> { buffer.view(from: start, count: format.width >> 3) }
+    fileprivate func words(in buffer: borrowing Buffer) -> BufferView<UInt64> {
+        buffer.view(from: start, count: format.width >> 3)
+    }
 }
 
 /// Each string has a value, which is next to it in memory and is not written.
@@ -44,8 +48,10 @@ struct DictionaryWriter<Value: BitwiseCopyable>: ~Copyable {
 
     @inline(always)
     func prepare(_ string: inout PendingString, in buffer: borrowing Buffer) {
-        let words = string.words(in: buffer), seed = seed
-        var hash = UInt64(string.format.length), key = seed
+        let words = string.words(in: buffer)
+        let seed = seed
+        var hash = UInt64(string.format.length)
+        var key = seed
         for index in words.indices {
             // The products do not depend on each other, so the processor computes several at once.
             let product = (words[index] ^ key).multipliedFullWidth(by: 0x9E37_79B9_7F4A_7C15)
@@ -67,8 +73,11 @@ struct DictionaryWriter<Value: BitwiseCopyable>: ~Copyable {
 
     /// A new string gets the next number. A known one retains its kind and value.
     @inline(always)
-    mutating func insert(_ string: PendingString, in buffer: borrowing Buffer, value: Value) -> (offset: Int, isNew: Bool) {
-        let mask = slots.count &- 1, words = string.words(in: buffer)
+    mutating func insert(_ string: PendingString, in buffer: borrowing Buffer, value: Value) -> (
+        offset: Int, isNew: Bool
+    ) {
+        let mask = slots.count &- 1
+        let words = string.words(in: buffer)
         var slot = Int(truncatingIfNeeded: string.hash) & mask
         while slots[slot] != 0 {
             let offset = Int(slots[slot] & 0xFFFF_FFFF)
@@ -106,11 +115,13 @@ struct DictionaryWriter<Value: BitwiseCopyable>: ~Copyable {
     mutating func move(to writer: ColumnWriter, scratch table: inout Buffer) {
         writer.write(table: layout.formats, width: MemoryLayout<StringFormat>.size)
         layout.arrange()
-        let numbers = layout.numbers.view(of: UInt32.self), starts = offsets.view(of: UInt32.self)
+        let numbers = layout.numbers.view(of: UInt32.self)
+        let starts = offsets.view(of: UInt32.self)
         for (format, rows) in layout.tables where format.length > 0 {
             table.removeAll()
             for row in rows {
-                let start = Int(starts[Int(numbers[row])]), ahead = Int(starts[Int(numbers[min(row &+ 16, numbers.count &- 1)])])
+                let start = Int(starts[Int(numbers[row])])
+                let ahead = Int(starts[Int(numbers[min(row &+ 16, numbers.count &- 1)])])
                 items.prefetch(ahead)
                 items.prefetch(ahead &+ format.width &- 1)
                 table.append(start..<start &+ format.width, of: items)

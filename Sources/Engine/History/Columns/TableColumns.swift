@@ -1,4 +1,5 @@
-// Some decompressed columns of a table. In the rows that are made from them, all other bytes have the value of the first row.
+// Some decompressed columns of a table. In the rows that are made from them, all other bytes have the value of the
+// first row.
 
 internal import Bytes
 
@@ -31,10 +32,12 @@ struct TableColumns: ~Copyable {
 
     func appendRows(to rows: inout Buffer) {
         guard count > 0 else { return }
-        let start = rows.count, width = firstRow.count
+        let start = rows.count
+        let width = firstRow.count
         rows.append(0..<width, of: firstRow)
         _ = unsafe rows.extend(by: (count - 1) * width)
-        let target = unsafe rows.address(start, count * width), columns = unsafe cells.address(0, offsets.count * count)
+        let target = unsafe rows.address(start, count * width)
+        let columns = unsafe cells.address(0, offsets.count * count)
         var filled = 1
         while filled < count {
             let copied = min(filled, count - filled, 128)
@@ -43,7 +46,8 @@ struct TableColumns: ~Copyable {
             filled += copied
         }
         forEachCell(of: offsets, rows: count, width: width) { inTable, inColumns in
-            unsafe target.storeBytes(of: columns.load(fromByteOffset: inColumns, as: UInt8.self), toByteOffset: inTable, as: UInt8.self)
+            unsafe target.storeBytes(
+                of: columns.load(fromByteOffset: inColumns, as: UInt8.self), toByteOffset: inTable, as: UInt8.self)
         }
     }
 
@@ -52,7 +56,8 @@ struct TableColumns: ~Copyable {
     func appendNumbers(from bytes: [Int], to numbers: inout Buffer) {
         guard count > 0 else { return }
         precondition(numbers.count % 4 == 0, "BUG: unaligned numbers")
-        let count = count, target = unsafe numbers.extend(by: 4 * count).bindMemory(to: UInt32.self, capacity: count)
+        let count = count
+        let target = unsafe numbers.extend(by: 4 * count).bindMemory(to: UInt32.self, capacity: count)
         var constant: UInt32 = 0
         for (index, offset) in bytes.enumerated() where !offsets.contains(offset) {
             constant |= UInt32(firstRow[offset, as: UInt8.self]) << (8 * index)
@@ -60,9 +65,12 @@ struct TableColumns: ~Copyable {
         unsafe target.initialize(repeating: constant, count: count)
         for (index, offset) in bytes.enumerated() {
             guard let column = offsets.firstIndex(of: offset) else { continue }
-            let source = unsafe cells.address(column * count, count), shift = UInt32(8 * index)
+            let source = unsafe cells.address(column * count, count)
+            let shift = UInt32(8 * index)
             // In bounds: both have `count` elements.
-            for row in 0..<count { unsafe target[row] |= UInt32(source.load(fromByteOffset: row, as: UInt8.self)) &<< shift }
+            for row in 0..<count {
+                unsafe target[row] |= UInt32(source.load(fromByteOffset: row, as: UInt8.self)) &<< shift
+            }
         }
     }
 }

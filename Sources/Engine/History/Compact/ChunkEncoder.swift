@@ -1,5 +1,5 @@
-// Encodes the entries of some blocks as frames. They are sorted by the hash of their agent, which puts similar samples next to each
-// other, and lets a query for one agent skip frames.
+// Encodes the entries of some blocks as frames. They are sorted by the hash of their agent, which puts similar samples
+// next to each other, and lets a query for one agent skip frames.
 
 internal import Bytes
 
@@ -26,16 +26,21 @@ package struct FrameSummary: Sendable {
     }
 
     /// - Parameter agentHashes: nil for all agents.
-    package func mayContain(_ agentHashes: [ClosedRange<UInt64>]?) -> Bool { agentHashes?.contains { $0.overlaps(hashes) } ?? true }
+    package func mayContain(_ agentHashes: [ClosedRange<UInt64>]?) -> Bool {
+        agentHashes?.contains { $0.overlaps(hashes) } ?? true
+    }
 
     /// An estimate of the share of the work of scanning these frames that some agents cause.
-    package static func share(of agentHashes: [ClosedRange<UInt64>]?, in frames: [FrameSummary], _ encoding: FrameEncoding) -> Double {
+    package static func share(
+        of agentHashes: [ClosedRange<UInt64>]?, in frames: [FrameSummary], _ encoding: FrameEncoding
+    ) -> Double {
         guard let agentHashes else { return 1 }
         // Decoding samples takes a small part of the time that evaluating them does.
         let decoding = encoding == .samples ? 1.0 / 12 : 1
         let bytes = frames.reduce(0.0) { sum, frame in
             let count = agentHashes.count { $0.overlaps(frame.hashes) }
-            return count == 0 ? sum : sum + Double(frame.bytes) * min(1, decoding + Double(count) / Double(max(1, frame.agentCount)))
+            return count == 0
+                ? sum : sum + Double(frame.bytes) * min(1, decoding + Double(count) / Double(max(1, frame.agentCount)))
         }
         return bytes / Double(max(1, frames.reduce(0) { $0 + $1.bytes }))
     }
@@ -74,7 +79,10 @@ package final class ChunkEncoder {
         let items = sortedItems(sliceCount: slices.count)
         let limit = encoding == .samples ? ChunkEncoder.frameBytesMax : encoding == .entries ? 64 << 10 : 256 << 10
         let frameBytes = extent.bytes / (extent.bytes / limit + 1)
-        var chunk = EncodedChunk(encoding: encoding, extent: extent), first = 0, bytes = 0, agentCount = 0
+        var chunk = EncodedChunk(encoding: encoding, extent: extent)
+        var first = 0
+        var bytes = 0
+        var agentCount = 0
         for (index, item) in items.enumerated() {
             let next = items[min(index + 2, items.count - 1)]
             blocks[Int(next.slice)].with { $0.withBytes { $0.extracting(next.range).prefetch() } }
@@ -82,32 +90,42 @@ package final class ChunkEncoder {
             bytes += item.range.count
             if index == first || item.hash != items[index - 1].hash { agentCount += 1 }
             guard bytes >= frameBytes || index == items.count - 1 else { continue }
-            let frame = finish(encoding), hashes = items[first].hash...item.hash
-            chunk.frames.append((FrameSummary(hashes: hashes, agentCount: agentCount, bytes: bytes, encodedBytes: frame.count), frame))
+            let frame = finish(encoding)
+            let hashes = items[first].hash...item.hash
+            chunk.frames.append(
+                (FrameSummary(hashes: hashes, agentCount: agentCount, bytes: bytes, encodedBytes: frame.count), frame))
             (first, bytes, agentCount) = (index + 1, 0, 0)
         }
         return chunk
     }
 
-    /// Sets `items`. Each entry's position follows from the one before, so the blocks take turns, and their cache misses overlap.
+    /// Sets `items`. Each entry's position follows from the one before, so the blocks take turns, and their cache
+    /// misses overlap.
     private func list(_ ranges: [Range<Int>], of blocks: [Uncounted<Block>]) -> Extent? {
-        var ranges = ranges, open = Array(ranges.indices), extent: Extent?
+        var ranges = ranges
+        var open = Array(ranges.indices)
+        var extent: Extent?
         items.removeAll()
         while !open.isEmpty {
             for slice in open {
-                let start = ranges[slice].lowerBound, limit = ranges[slice].upperBound
+                let start = ranges[slice].lowerBound
+                let limit = ranges[slice].upperBound
                 let entry = blocks[slice].with { block in
                     block.withBytes { bytes in
                         let entry = Entry.read(bytes.extracting(first: limit), at: start)
-                        bytes.extracting(droppingFirst: start + (entry?.byteCount ?? 0)).extracting(first: 65).prefetch()
+                        bytes.extracting(droppingFirst: start + (entry?.byteCount ?? 0)).extracting(first: 65)
+                            .prefetch()
                         return entry
                     }
                 }
                 ranges[slice] = ranges[slice].dropFirst(entry?.byteCount ?? limit)
                 guard let entry else { continue }
                 items.append(
-                    Item(hash: entry.agent.stableHash, slice: Int32(slice), start: Int32(start), end: Int32(start + entry.byteCount)))
-                let own = Extent(interval: entry.arrival..<entry.arrival + 1, bytes: entry.byteCount, rarity: entry.rarity)
+                    Item(
+                        hash: entry.agent.stableHash, slice: Int32(slice), start: Int32(start),
+                        end: Int32(start + entry.byteCount)))
+                let own = Extent(
+                    interval: entry.arrival..<entry.arrival + 1, bytes: entry.byteCount, rarity: entry.rarity)
                 extent = extent?.adding(own) ?? own
             }
             open.removeAll { ranges[$0].isEmpty }
@@ -130,7 +148,8 @@ package final class ChunkEncoder {
             let payload = bytes.extracting(Entry.headerBytes..<bytes.byteCount)
             switch encoding {
             case .samples: samples.add(entry, payload)
-            case .polls, .rollups: entries.append(entry, itemCount: ports.add(entry, payload, isRollup: encoding == .rollups))
+            case .polls, .rollups:
+                entries.append(entry, itemCount: ports.add(entry, payload, isRollup: encoding == .rollups))
             case .entries, .uncompressed: writer.write(bytes: bytes)
             }
         }

@@ -6,7 +6,8 @@ struct CompactSample: BitwiseCopyable {
     struct Flags: OptionSet, BitwiseCopyable {
         let rawValue: UInt16
 
-        /// The kinds other than flow samples. A description is what remains of a counter sample: names and LAG membership.
+        /// The kinds other than flow samples. A description is what remains of a counter sample: names and LAG
+        /// membership.
         static var notification: Flags { Flags(rawValue: 1) }
         static var named: Flags { Flags(rawValue: 2) }
         static var description: Flags { Flags(rawValue: 4) }
@@ -24,7 +25,8 @@ struct CompactSample: BitwiseCopyable {
 
     /// The fields that are stored as their XOR with those of the previous sample with the same header.
     struct Predicted: BitwiseCopyable {
-        var input: UInt32 = 0, output: UInt32 = 0, frameLength: UInt32 = 0, stripped: UInt32 = 0, packetSequence: UInt32 = 0
+        var input: UInt32 = 0, output: UInt32 = 0, frameLength: UInt32 = 0, stripped: UInt32 = 0,
+            packetSequence: UInt32 = 0
         /// The number of its other records in their dictionary.
         var records: UInt32 = 0
 
@@ -43,7 +45,8 @@ struct CompactSample: BitwiseCopyable {
     /// As in an expanded sample.
     var inputFormat: UInt8 = 0, outputFormat: UInt8 = 0
     var sourceClass: UInt32 = 0, sourceIndex: UInt32 = 0, samplingRate: UInt32 = 0, drops: UInt32 = 0
-    /// The reason of a notification. Of a flow sample, the sample pool if there are drops: DDoS detection corrects for them with it.
+    /// The reason of a notification. Of a flow sample, the sample pool if there are drops: DDoS detection corrects for
+    /// them with it.
     var poolOrReason: UInt32 = 0
     var predicted = Predicted()
 
@@ -53,7 +56,9 @@ struct CompactSample: BitwiseCopyable {
     var dataSource: DataSource { DataSource(classNumber: sourceClass, index: sourceIndex) }
 
     /// Whether the header and the frame length alone describe the packet.
-    var isCommon: Bool { flags.rawValue & (Flags.hasHeader.rawValue | Flags.hasWrongLength.rawValue) == Flags.hasHeader.rawValue }
+    var isCommon: Bool {
+        flags.rawValue & (Flags.hasHeader.rawValue | Flags.hasWrongLength.rawValue) == Flags.hasHeader.rawValue
+    }
 
     /// The number of packets that it represents.
     var scale: UInt32 { flags.contains(.isACLTriggered) ? 1 : max(1, samplingRate) }
@@ -61,9 +66,11 @@ struct CompactSample: BitwiseCopyable {
     var flowSample: FlowSample {
         @inline(__always) get {
             var sample = FlowSample(
-                sequenceNumber: 0, dataSource: dataSource, samplingRate: samplingRate, samplePool: poolOrReason, drops: drops,
+                sequenceNumber: 0, dataSource: dataSource, samplingRate: samplingRate, samplePool: poolOrReason,
+                drops: drops,
                 input: Interface(format: UInt32(inputFormat), expanded: predicted.input),
-                output: Interface(format: UInt32(outputFormat), expanded: predicted.output), isACLTriggered: flags.contains(.isACLTriggered)
+                output: Interface(format: UInt32(outputFormat), expanded: predicted.output),
+                isACLTriggered: flags.contains(.isACLTriggered)
             )
             sample.isInferredEgress = flags.contains(.isInferredEgress)
             return sample
@@ -73,7 +80,8 @@ struct CompactSample: BitwiseCopyable {
     /// Whether all that `FlowInputs.readsSource` stands for is equal, apart from the agent.
     @inline(__always)
     func hasSource(of other: CompactSample) -> Bool {
-        predicted.input == other.predicted.input && predicted.output == other.predicted.output && dataSource == other.dataSource
+        predicted.input == other.predicted.input && predicted.output == other.predicted.output
+            && dataSource == other.dataSource
             && (inputFormat, outputFormat, scale) == (other.inputFormat, other.outputFormat, other.scale)
             && flags.contains(.isInferredEgress) == other.flags.contains(.isInferredEgress)
             && (!flags.contains(.notification) || poolOrReason == other.poolOrReason)
@@ -81,7 +89,9 @@ struct CompactSample: BitwiseCopyable {
 }
 
 extension CompactSample {
-    init(_ kind: Flags, of source: DataSource) { self.init(flags: kind, sourceClass: source.classNumber, sourceIndex: source.index) }
+    init(_ kind: Flags, of source: DataSource) {
+        self.init(flags: kind, sourceClass: source.classNumber, sourceIndex: source.index)
+    }
 
     @inline(__always)
     init(_ sample: FlowSample) {

@@ -1,5 +1,5 @@
-// The entries of a compact frame, without their payloads: a table of agents, and a table of each agent's entries in turn. Times and
-// sequence numbers are stored as differences from the previous entry.
+// The entries of a compact frame, without their payloads: a table of agents, and a table of each agent's entries in
+// turn. Times and sequence numbers are stored as differences from the previous entry.
 
 internal import Bytes
 
@@ -47,14 +47,17 @@ struct EntryTable: ~Copyable {
             previous.entry.arrival = firstArrival
         }
         if rows.count == 0 || entry.agent != previous.entry.agent {
-            agents.append(AgentRow(high: entry.agent.high, low: entry.agent.low, isIPv6: entry.agent.isIPv6 ? 1 : 0, entryCount: 0))
+            agents.append(
+                AgentRow(
+                    high: entry.agent.high, low: entry.agent.low, isIPv6: entry.agent.isIPv6 ? 1 : 0, entryCount: 0))
         }
         agents[agents.count - MemoryLayout<AgentRow>.size, as: AgentRow.self].entryCount += 1
         rows.append(
             EntryRow(
                 microseconds: UInt64(bitPattern: entry.arrival / 1000 - previous.entry.arrival / 1000).zigzag,
                 nanoseconds: UInt32(entry.arrival % 1000), itemCount: UInt32(next.itemCount), subAgent: next.subAgent,
-                sequenceNumber: (next.sequenceNumber &- previous.sequenceNumber).zigzag, boot: (next.boot &- previous.boot).zigzag,
+                sequenceNumber: (next.sequenceNumber &- previous.sequenceNumber).zigzag,
+                boot: (next.boot &- previous.boot).zigzag,
                 weight: entry.weight, rarity: UInt8(entry.rarity), rank: UInt8(entry.rank), level: UInt8(entry.level)))
         previous = next
     }
@@ -76,19 +79,25 @@ struct EntryTable: ~Copyable {
     }
 
     /// - Returns: the selected entries, and the number of items of all.
-    mutating func read(from reader: ColumnReader, selecting filter: EntryFilter) throws -> (entries: [CompactEntry], itemCount: Int) {
+    mutating func read(from reader: ColumnReader, selecting filter: EntryFilter) throws -> (
+        entries: [CompactEntry], itemCount: Int
+    ) {
         agents.removeAll()
         rows.removeAll()
-        var next = CompactEntry.origin, entries: [CompactEntry] = [], first = 0
+        var next = CompactEntry.origin
+        var entries: [CompactEntry] = []
+        var first = 0
         next.entry.arrival = Int64(clamping: try reader.number())
         let agentCount = try reader.read(table: &agents, width: MemoryLayout<AgentRow>.size)
         let count = try reader.read(table: &rows, width: MemoryLayout<EntryRow>.size)
         if filter.agents == nil { entries.reserveCapacity(count) }
         for index in 0..<agentCount {
-            let agent: AgentRow = agents[row: index], end = first + Int(agent.entryCount)
+            let agent: AgentRow = agents[row: index]
+            let end = first + Int(agent.entryCount)
             guard end <= count else { throw DamagedFrame() }
             next.entry.agent =
-                agent.isIPv6 == 1 ? IPAddress(v6High: agent.high, low: agent.low) : IPAddress(v4: UInt32(truncatingIfNeeded: agent.low))
+                agent.isIPv6 == 1
+                ? IPAddress(v6High: agent.high, low: agent.low) : IPAddress(v4: UInt32(truncatingIfNeeded: agent.low))
             let isSelected = filter.includes(next.entry.agent)
             for row in first..<end {
                 try EntryTable.advance(&next, by: rows[row: row])
@@ -105,9 +114,12 @@ struct EntryTable: ~Copyable {
     private static func advance(_ next: inout CompactEntry, by row: EntryRow) throws {
         guard row.itemCount <= itemsPerEntryMax else { throw DamagedFrame() }
         let boot = next.boot &+ row.boot.unzigzag
-        let arrival = (next.entry.arrival / 1000 &+ Int64(bitPattern: row.microseconds.unzigzag)) &* 1000 &+ Int64(row.nanoseconds)
+        let arrival =
+            (next.entry.arrival / 1000 &+ Int64(bitPattern: row.microseconds.unzigzag)) &* 1000
+            &+ Int64(row.nanoseconds)
         next.entry = Entry(
-            arrival: arrival, agent: next.entry.agent, weight: max(1, row.weight), rarity: Int(row.rarity & 15), rank: Int(row.rank & 15),
+            arrival: arrival, agent: next.entry.agent, weight: max(1, row.weight), rarity: Int(row.rarity & 15),
+            rank: Int(row.rank & 15),
             level: Int(row.level & 15))
         (next.firstItem, next.itemCount) = (next.items.upperBound, Int(row.itemCount))
         next.subAgent = row.subAgent

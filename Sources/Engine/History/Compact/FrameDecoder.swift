@@ -14,14 +14,17 @@ struct EntryFilter {
     var hashRange: ClosedRange<UInt64>?
 
     @inline(__always)
-    func includes(_ agent: IPAddress) -> Bool { agents?.contains(agent) ?? true && hashRange?.contains(agent.stableHash) ?? true }
+    func includes(_ agent: IPAddress) -> Bool {
+        agents?.contains(agent) ?? true && hashRange?.contains(agent.stableHash) ?? true
+    }
 
     /// Calls `body` with the selected ones of consecutive entries, and their payloads.
     func forEach(in bytes: RawSpan, _ body: (Entry, RawSpan) -> Void) {
         Entry.forEach(in: bytes) { entry, start in
             guard interval.contains(entry.arrival), includes(entry.agent) else { return }
             if agents == nil {
-                bytes.extracting(droppingFirst: start + entry.byteCount).extracting(first: entry.byteCount + 256).prefetch()
+                bytes.extracting(droppingFirst: start + entry.byteCount).extracting(first: entry.byteCount + 256)
+                    .prefetch()
             }
             var entry = entry
             entry.arrival -= offset
@@ -37,7 +40,9 @@ final class FrameDecoder {
     let samples = SampleFrame()
 
     /// Calls `body` with each selected entry and its payload.
-    func read(_ frame: RawSpan, _ encoding: FrameEncoding, _ filter: EntryFilter, _ body: (Entry, RawSpan) -> Void) throws {
+    func read(_ frame: RawSpan, _ encoding: FrameEncoding, _ filter: EntryFilter, _ body: (Entry, RawSpan) -> Void)
+        throws
+    {
         switch encoding {
         case .uncompressed: filter.forEach(in: frame, body)
         case .entries:

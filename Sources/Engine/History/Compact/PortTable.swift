@@ -1,4 +1,5 @@
-// Port counters as a compact frame, without loss: the entries (`EntryTable`), and a table of their points in 32-bit words.
+// Port counters as a compact frame, without loss: the entries (`EntryTable`), and a table of their points in 32-bit
+// words.
 //
 //     ifIndex, duration       as differences from the previous point
 //     12 means
@@ -40,11 +41,16 @@ struct PortTable: ~Copyable {
     }
 
     /// Calls `body` with each of the entries and its payload.
-    mutating func read(_ entries: [CompactEntry], from reader: ColumnReader, isRollup: Bool, _ body: (Entry, RawSpan) -> Void) throws {
+    mutating func read(
+        _ entries: [CompactEntry], from reader: ColumnReader, isRollup: Bool, _ body: (Entry, RawSpan) -> Void
+    ) throws {
         reset()
         let width = PortTable.width(isRollup: isRollup)
-        guard try reader.read(table: &rows, width: width) >= entries.last?.items.upperBound ?? 0 else { throw DamagedFrame() }
-        var next = 0, payload = Buffer()
+        guard try reader.read(table: &rows, width: width) >= entries.last?.items.upperBound ?? 0 else {
+            throw DamagedFrame()
+        }
+        var next = 0
+        var payload = Buffer()
         for one in entries {
             payload.removeAll()
             // Each point depends on those before it, whether they are selected or not.
@@ -68,7 +74,8 @@ struct PortTable: ~Copyable {
     private mutating func point(at word: Int, arrival: Int64, isRollup: Bool) -> PortPoint {
         ifIndex &+= rows[row: word, as: UInt32.self].unzigzag
         duration &+= rows[row: word + 1, as: UInt32.self].unzigzag
-        let means = values(at: word + 2, from: .zero), rest = word + PortTable.wordsPerPart
+        let means = values(at: word + 2, from: .zero)
+        let rest = word + PortTable.wordsPerPart
         let end = isRollup ? arrival - Int64(rows[row: rest, as: UInt32.self]) * PortPoint.millisecond : arrival
         return PortPoint(
             ifIndex: ifIndex, interval: end - Int64(duration) * PortPoint.millisecond..<end, means: means,
@@ -87,7 +94,8 @@ struct PortTable: ~Copyable {
     private mutating func values(at word: Int, from base: PortPoint.Values) -> PortPoint.Values {
         var values = PortPoint.Values(repeating: .nan)
         for metric in 0..<PortPoint.metricCount {
-            values[metric] = Float(bitPattern: rows[row: word + metric, as: UInt32.self].unzigzag &+ prediction(metric, values, base))
+            values[metric] = Float(
+                bitPattern: rows[row: word + metric, as: UInt32.self].unzigzag &+ prediction(metric, values, base))
             learn(metric, values)
         }
         return values
@@ -103,6 +111,8 @@ struct PortTable: ~Copyable {
 
     @inline(__always)
     private mutating func learn(_ metric: Int, _ values: PortPoint.Values) {
-        if PortTable.utilizations.contains(metric), values[metric - 4] > 0 { utilizationPerOctet = values[metric] / values[metric - 4] }
+        if PortTable.utilizations.contains(metric), values[metric - 4] > 0 {
+            utilizationPerOctet = values[metric] / values[metric - 4]
+        }
     }
 }

@@ -1,5 +1,5 @@
-// A compact frame for a query that reads only the packets' headers and sizes. Unlike `SampleFrame`, it decompresses only the columns
-// that the query needs, and restores no rows.
+// A compact frame for a query that reads only the packets' headers and sizes. Unlike `SampleFrame`, it decompresses
+// only the columns that the query needs, and restores no rows.
 
 internal import Bytes
 internal import FlowLanguage
@@ -38,7 +38,9 @@ final class ProjectedFrame {
 
     init(_ projection: HeaderProjection) {
         let prefix = StableHeader.prefixBytes
-        wanted = FastPathShape.all.map { Set((projection.offsets(of: $0) + $0.structure).map { $0 + prefix }).union(0..<prefix) }
+        wanted = FastPathShape.all.map {
+            Set((projection.offsets(of: $0) + $0.structure).map { $0 + prefix }).union(0..<prefix)
+        }
     }
 
     var samples: BufferView<Sample> { resolved.view() }
@@ -51,7 +53,8 @@ final class ProjectedFrame {
         lengths.removeAll()
         guard try reader.readColumns(width: 8) == count else { throw DamagedFrame() }
         reader.columns.appendNumbers(from: [0, 1, 2, 3], to: &numbers)
-        let firstCount = try readSampleTable(from: reader), repeatCount = try readSampleTable(from: reader)
+        let firstCount = try readSampleTable(from: reader)
+        let repeatCount = try readSampleTable(from: reader)
         try layout.read(from: reader)
         guard firstCount + repeatCount == count, firstCount == headerCount else { throw DamagedFrame() }
         try resolve(count)
@@ -60,40 +63,55 @@ final class ProjectedFrame {
     /// Follows ``readSamples(from:count:)``.
     func readHeaders(from reader: ColumnReader, _ body: (HeaderTable) -> Void) throws {
         for (format, rows) in layout.tables where format.length > 0 {
-            let shape = StableHeader.shape(ofKind: format.kind), length = Int(format.length),
-                wanted = shape.map { self.wanted[Int($0.number)] }
+            let shape = StableHeader.shape(ofKind: format.kind)
+            let length = Int(format.length)
+            let wanted = shape.map { self.wanted[Int($0.number)] }
             guard shape?.allows(length: length - StableHeader.prefixBytes) != false,
                 try reader.readColumns(width: format.width, isWanted: { wanted?.contains($0) ?? true }) == rows.count
             else { throw DamagedFrame() }
-            body(HeaderTable(shape: shape, length: length, headers: layout.numbers.view(from: 4 * rows.lowerBound, count: rows.count)))
+            body(
+                HeaderTable(
+                    shape: shape, length: length,
+                    headers: layout.numbers.view(from: 4 * rows.lowerBound, count: rows.count)))
         }
     }
 
     private func readSampleTable(from reader: ColumnReader) throws -> Int {
-        let kind = CompactSample.kindBytes, rate = CompactSample.samplingRateBytes, length = CompactSample.frameLengthBytes
-        let count = try reader.readColumns(width: MemoryLayout<CompactSample>.size) { kind ~= $0 || rate ~= $0 || length ~= $0 }
+        let kind = CompactSample.kindBytes
+        let rate = CompactSample.samplingRateBytes
+        let length = CompactSample.frameLengthBytes
+        let count = try reader.readColumns(width: MemoryLayout<CompactSample>.size) {
+            kind ~= $0 || rate ~= $0 || length ~= $0
+        }
         reader.columns.appendNumbers(from: Array(kind), to: &flags)
         reader.columns.appendNumbers(from: Array(rate), to: &rates)
         reader.columns.appendNumbers(from: Array(length), to: &lengths)
         return count
     }
 
-    /// Puts the samples in order, and undoes the predictions. New and known headers alternate at random, so it has no branch for them.
+    /// Puts the samples in order, and undoes the predictions. New and known headers alternate at random, so it has no
+    /// branch for them.
     private func resolve(_ count: Int) throws {
-        let headerCount = headerCount, latest = latestLengths.reset(to: headerCount, of: UInt32.self)
-        let samples = resolved.reset(to: count, of: Sample.self), numbers: BufferView<UInt32> = numbers.view(from: 0, count: count)
-        let flags: BufferView<UInt32> = flags.view(from: 0, count: count), rates: BufferView<UInt32> = rates.view(from: 0, count: count)
+        let headerCount = headerCount
+        let latest = latestLengths.reset(to: headerCount, of: UInt32.self)
+        let samples = resolved.reset(to: count, of: Sample.self)
+        let numbers: BufferView<UInt32> = numbers.view(from: 0, count: count)
+        let flags: BufferView<UInt32> = flags.view(from: 0, count: count)
+        let rates: BufferView<UInt32> = rates.view(from: 0, count: count)
         let lengths: BufferView<UInt32> = lengths.view(from: 0, count: count)
         var firsts = 0
         for index in 0..<count {
-            let stored = Int(numbers[index]), isFirst = (stored &- 1) >> 63
-            let header = stored &- 1 &+ (firsts &+ 1) & isFirst, repeated = headerCount &+ index &- firsts
+            let stored = Int(numbers[index])
+            let isFirst = (stored &- 1) >> 63
+            let header = stored &- 1 &+ (firsts &+ 1) & isFirst
+            let repeated = headerCount &+ index &- firsts
             let row = repeated &+ (firsts &- repeated) & isFirst
             guard stored <= firsts, header < headerCount, row < count else { throw DamagedFrame() }
             let length = lengths[row] ^ latest[header]
             latest[header] = length
             samples[index] = Sample(
-                flags: flags[row], samplingRate: rates[row], frameLength: length, header: UInt32(truncatingIfNeeded: header))
+                flags: flags[row], samplingRate: rates[row], frameLength: length,
+                header: UInt32(truncatingIfNeeded: header))
             firsts &-= isFirst
         }
     }
@@ -103,7 +121,9 @@ extension FastPathShape {
     /// Those that frames store, which have no payload layer.
     static var all: [FastPathShape] { (0..<8).map(FastPathShape.init) }
 
-    fileprivate func allows(length: Int) -> Bool { isUDP ? length == transportOffset + 8 : length >= transportOffset + 20 }
+    fileprivate func allows(length: Int) -> Bool {
+        isUDP ? length == transportOffset + 8 : length >= transportOffset + 20
+    }
 
     /// The offsets of the types, versions, lengths and fragment offset.
     fileprivate var structure: [Int] {

@@ -5,7 +5,8 @@
 //     for each sample the number of its header plus one, or 0 for the next new header
 //     the samples with a new header, and then the others (`CompactSample`)
 //     the dictionary of headers (`StableHeader`); the empty one stands for none
-//     the dictionary of other records: their number (32 bits) and the records, as in a datagram; or the body of a custom flow
+//     the dictionary of other records: their number (32 bits) and the records, as in a datagram; or the body of a
+//     custom flow
 //
 // Counters, sequence numbers of samples, and samples and records that no key reads are left out.
 
@@ -81,7 +82,8 @@ struct SampleEncoder: DatagramVisitor, ~Copyable {
     @inline(always)
     private mutating func addCommon(_ common: FastPathSample, in datagram: RawSpan) -> Bool {
         guard !common.layouts.contains(FlowLayoutID.extended80211Payload.index),
-            !common.layouts.contains(FlowLayoutID.extended80211Aggregation.index), let parts = try? common.records(in: datagram)
+            !common.layouts.contains(FlowLayoutID.extended80211Aggregation.index),
+            let parts = try? common.records(in: datagram)
         else { return false }
         _ = begin(CompactSample(common))
         addHeader(datagram.extracting(parts.header))
@@ -125,7 +127,8 @@ struct SampleEncoder: DatagramVisitor, ~Copyable {
     private mutating func end() {
         sampleCount += 1
         if !sample.isCommon, !sample.flags.contains(.description) { layouts = .all }
-        waiting.append(Waiting(sample: sample, header: header.finish(), records: PendingString(from: recordsStart, of: &records)))
+        waiting.append(
+            Waiting(sample: sample, header: header.finish(), records: PendingString(from: recordsStart, of: &records)))
         if waiting.count == SampleEncoder.waitingMax { insertWaiting() }
     }
 
@@ -148,7 +151,8 @@ struct SampleEncoder: DatagramVisitor, ~Copyable {
     @inline(__always)
     private mutating func insert(_ next: Waiting) {
         let (offset, isFirst) = headers.insert(next.header, in: header.bytes, value: CompactSample.Predicted())
-        let number = headers[offset].number, prediction = headers[offset].value
+        let number = headers[offset].number
+        let prediction = headers[offset].value
         var row = next.sample
         row.predicted.records = prediction.records
         if !next.records.isEmpty {
@@ -198,7 +202,9 @@ struct SampleEncoder: DatagramVisitor, ~Copyable {
         end()
     }
 
-    mutating func beginCounterSample(_ sample: CounterSample) -> Bool { begin(CompactSample(.description, of: sample.dataSource)) }
+    mutating func beginCounterSample(_ sample: CounterSample) -> Bool {
+        begin(CompactSample(.description, of: sample.dataSource))
+    }
 
     /// A mitigation trial needs these to find an agent's ports in the topology.
     mutating func counterRecord(_ layout: CounterLayoutID, _ body: RawSpan) {

@@ -1,5 +1,6 @@
-// A sampled packet reduced to what the packets of its flow have in common: all headers, those in tunnels too, without the payload and
-// with zeros in the fields that change with every packet. `FlowInputs.readsPayload` lists the keys that are lost.
+// A sampled packet reduced to what the packets of its flow have in common: all headers, those in tunnels too, without
+// the payload and with zeros in the fields that change with every packet. `FlowInputs.readsPayload` lists the keys that
+// are lost.
 //
 //     0   header protocol
 //     1   half the offset of a RoCE or UET packet sequence number, which is stored with the sample; 0 for none
@@ -21,7 +22,9 @@ struct StableHeader: ~Copyable {
     private static let lengthsMax = 6
 
     /// A header's kind in the dictionary is the number of its shape plus one, or 0 if it has none.
-    static func shape(ofKind kind: UInt32) -> FastPathShape? { (1...8).contains(kind) ? FastPathShape(number: UInt8(kind - 1)) : nil }
+    static func shape(ofKind kind: UInt32) -> FastPathShape? {
+        (1...8).contains(kind) ? FastPathShape(number: UInt8(kind - 1)) : nil
+    }
 
     /// Begins an empty header.
     mutating func begin() { (origin, kind) = (bytes.count, 0) }
@@ -42,12 +45,21 @@ struct StableHeader: ~Copyable {
         if header.protocolNumber == 1, let common = FastPathPacket(packet),
             common.frameBytes(frameLength: header.frameLength, capturedLength: packet.byteCount) == header.frameLength
         {
-            let shape = common.shape, transport = shape.transportOffset
+            let shape = common.shape
+            let transport = shape.transportOffset
             kind = UInt32(shape.number) &+ 1
             let length = shape.isUDP ? 8 : 4 * Int(((try? packet.uint8(at: transport + 12)) ?? 0) >> 4)
             bytes.append(bytes: packet.extracting(0..<transport + length))
-            if shape.isIPv6 { mask(.ipv6, at: shape.networkOffset, 40, &sample) } else { mask(.ipv4, at: shape.networkOffset, 20, &sample) }
-            if shape.isUDP { mask(.udp, at: transport, 8, &sample) } else { mask(.tcp, at: transport, max(20, length), &sample) }
+            if shape.isIPv6 {
+                mask(.ipv6, at: shape.networkOffset, 40, &sample)
+            } else {
+                mask(.ipv4, at: shape.networkOffset, 20, &sample)
+            }
+            if shape.isUDP {
+                mask(.udp, at: transport, 8, &sample)
+            } else {
+                mask(.tcp, at: transport, max(20, length), &sample)
+            }
         } else {
             dissect(packet, header, &sample)
         }
@@ -60,8 +72,10 @@ struct StableHeader: ~Copyable {
         var end = 0
         for index in 0..<stack.count {
             // These layers include their whole message.
-            let layer = stack[index], isMessage = layer.kind == .dns || layer.kind == .icmp || layer.kind == .icmp6
-            let length = Int(isMessage ? min(layer.length, 4) : layer.length), next = max(end, Int(layer.offset) + length)
+            let layer = stack[index]
+            let isMessage = layer.kind == .dns || layer.kind == .icmp || layer.kind == .icmp6
+            let length = Int(isMessage ? min(layer.length, 4) : layer.length)
+            let next = max(end, Int(layer.offset) + length)
             bytes.append(bytes: packet.extracting(end..<next))
             end = next
             mask(layer.kind, at: Int(layer.offset), length, &sample)
@@ -69,7 +83,8 @@ struct StableHeader: ~Copyable {
         let outermostIP = stack.outermostIP(in: packet)
         func length(captured: Int) -> FrameLength {
             frameBytes(
-                headerProtocol: header.protocolNumber, frameLength: header.frameLength, stripped: header.stripped, capturedLength: captured,
+                headerProtocol: header.protocolNumber, frameLength: header.frameLength, stripped: header.stripped,
+                capturedLength: captured,
                 outermostIP: outermostIP)
         }
         let original = length(captured: packet.byteCount)
@@ -116,7 +131,8 @@ struct StableHeader: ~Copyable {
         case .geneve: zero(8, .max)  // options, or the payload of whatever else uses the port
         case .ospf: zero(12, .max)  // checksum, authentication
         case .gre where length > 4:
-            let flags: UInt8 = bytes[start], key = flags & 0xC0 != 0 ? 8 : 4
+            let flags: UInt8 = bytes[start]
+            let key = flags & 0xC0 != 0 ? 8 : 4
             zero(4, key - 4)  // checksum
             zero(flags & 0x20 != 0 ? key + 4 : key, .max)  // sequence number
         case .infinibandBTH where length >= 12 && offset & 1 == 0:
@@ -142,15 +158,19 @@ struct StableHeader: ~Copyable {
     /// Appends a sample's `sampled_header` record.
     /// - Parameter stored: the position of its stable header in `headers`.
     @inline(__always)
-    static func restore(_ stored: Range<Int>, of headers: borrowing Buffer, for sample: CompactSample, to output: inout Buffer) {
-        let prefix: UInt64 = headers[stored.lowerBound], count = stored.count &- prefixBytes
+    static func restore(
+        _ stored: Range<Int>, of headers: borrowing Buffer, for sample: CompactSample, to output: inout Buffer
+    ) {
+        let prefix: UInt64 = headers[stored.lowerBound]
+        let count = stored.count &- prefixBytes
         output.append(word: 1)
         output.append(word: UInt32(truncatingIfNeeded: 16 &+ (count &+ 3) & -4))
         output.append(word: UInt32(prefix & 0xFF))
         output.append(word: sample.predicted.frameLength)
         output.append(word: sample.predicted.stripped)
         output.append(word: UInt32(truncatingIfNeeded: count))
-        let start = output.count, sequence = 2 * Int(prefix >> 8 & 0xFF)
+        let start = output.count
+        let sequence = 2 * Int(prefix >> 8 & 0xFF)
         output.append(stored.dropFirst(prefixBytes), of: headers)
         output.pad(to: 4)
         if sequence > 0, sequence + 4 <= count { output[start + sequence] = sample.predicted.packetSequence.bigEndian }

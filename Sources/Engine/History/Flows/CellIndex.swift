@@ -1,5 +1,6 @@
-// Numbers the cells of a flow query. A cell is a flow key together with what the aggregation mode distinguishes: the data source,
-// the agent, the direction, or nothing. A hash table with open addressing, which allocates nothing per cell.
+// Numbers the cells of a flow query. A cell is a flow key together with what the aggregation mode distinguishes: the
+// data source, the agent, the direction, or nothing. A hash table with open addressing, which allocates nothing per
+// cell.
 
 internal import Bytes
 internal import Queries
@@ -12,8 +13,8 @@ struct CellOrigin: Equatable, Sendable, BitwiseCopyable {
 
     var agent = IPAddress(v4: 0)
     var kind = Kind.anywhere
-    /// The class and index of a numbered data source. The name of a custom flow's data source precedes the key instead, and this
-    /// is its length.
+    /// The class and index of a numbered data source. The name of a custom flow's data source precedes the key instead,
+    /// and this is its length.
     var source: UInt64 = 0
 
     var nameBytes: Int { kind == .named ? Int(source) : 0 }
@@ -53,7 +54,9 @@ struct CellIndex: Sendable {
     }
 
     /// The packed flow key.
-    func key(_ number: Int) -> ArraySlice<UInt8> { bytes[cells[number].range].dropFirst(cells[number].origin.nameBytes) }
+    func key(_ number: Int) -> ArraySlice<UInt8> {
+        bytes[cells[number].range].dropFirst(cells[number].origin.nameBytes)
+    }
 
     /// nil unless the cell belongs to one data source.
     func place(_ number: Int) -> Place? {
@@ -61,7 +64,8 @@ struct CellIndex: Sendable {
         switch origin.kind {
         case .anywhere, .ingress, .egress: return nil
         case .numbered:
-            let source = DataSource(classNumber: UInt32(origin.source >> 32), index: UInt32(truncatingIfNeeded: origin.source))
+            let source = DataSource(
+                classNumber: UInt32(origin.source >> 32), index: UInt32(truncatingIfNeeded: origin.source))
             return Place(agent: origin.agent, source: .numbered(source))
         case .named:
             let name = String(decoding: bytes[cells[number].range].prefix(origin.nameBytes), as: UTF8.self)
@@ -81,7 +85,8 @@ struct CellIndex: Sendable {
 
     /// The number of a cell; a new one gets the next number.
     mutating func insert(_ key: RawSpan, _ origin: CellOrigin) -> Int {
-        let hash = hash(key, origin), slot = slot(of: key, origin, hash)
+        let hash = hash(key, origin)
+        let slot = slot(of: key, origin, hash)
         if slots[slot].number >= 0 { return Int(slots[slot].number) }
         slots[slot] = Slot(tag: hash, number: Int32(cells.count))
         cells.append(Cell(origin: origin, start: Int32(bytes.count), count: Int32(key.byteCount)))
@@ -91,7 +96,8 @@ struct CellIndex: Sendable {
         return cells.count - 1
     }
 
-    /// Prefetches what finding these keys will read. Each step depends on the previous one, so it is taken for all keys together.
+    /// Prefetches what finding these keys will read. Each step depends on the previous one, so it is taken for all keys
+    /// together.
     func prefetch(_ ranges: [Range<Int>], of keys: RawSpan, _ origin: CellOrigin) {
         let hashes = ranges.map { range in
             let hash = hash(keys.extracting(range), origin)
@@ -107,7 +113,9 @@ struct CellIndex: Sendable {
         for number in numbers where number >= 0 { bytes.prefetch(element: Int(cells[number].start)) }
     }
 
-    mutating func insert(_ number: Int, of other: CellIndex) -> Int { other.withBytes(number) { insert($0, other.origin(number)) } }
+    mutating func insert(_ number: Int, of other: CellIndex) -> Int {
+        other.withBytes(number) { insert($0, other.origin(number)) }
+    }
 
     /// Inserts the flow key of another index's cell, without its origin.
     mutating func insertKey(_ number: Int, of other: CellIndex) -> Int {
@@ -131,7 +139,8 @@ struct CellIndex: Sendable {
     private func isStored(_ key: RawSpan, at start: Int) -> Bool {
         // Any bytes are valid values.
         let stored = unsafe bytes.span.bytes.extracting(start..<start + key.byteCount)
-        for offset in stride(from: 0, to: key.byteCount, by: 8) where key.bigEndianWord(at: offset) != stored.bigEndianWord(at: offset) {
+        for offset in stride(from: 0, to: key.byteCount, by: 8)
+        where key.bigEndianWord(at: offset) != stored.bigEndianWord(at: offset) {
             return false
         }
         return true
@@ -143,7 +152,8 @@ struct CellIndex: Sendable {
             let product = (state ^ word).multipliedFullWidth(by: 0x9E37_79B9_7F4A_7C15)
             return (product.high ^ product.low) &+ seed
         }
-        var hash = origin.kind == .anywhere ? seed : mix(mix(mix(seed, origin.agent.high), origin.agent.low), origin.source)
+        var hash =
+            origin.kind == .anywhere ? seed : mix(mix(mix(seed, origin.agent.high), origin.agent.low), origin.source)
         for offset in stride(from: 0, to: key.byteCount, by: 8) { hash = mix(hash, key.bigEndianWord(at: offset)) }
         return UInt32(truncatingIfNeeded: mix(hash, UInt64(key.byteCount) << 8 | UInt64(origin.kind.rawValue)))
     }
@@ -176,7 +186,8 @@ extension CellIndex: WireCodable {
         var start = 0
         for number in 0..<(try reader.count(minimumBytes: 5)) {
             let kind: CellOrigin.Kind = try reader.value()
-            let origin = CellOrigin(agent: try reader.value(), kind: kind, source: try reader.unsigned()), count = try reader.quantity()
+            let origin = CellOrigin(agent: try reader.value(), kind: kind, source: try reader.unsigned())
+            let count = try reader.quantity()
             // Any bytes are valid values.
             guard count <= all.count - start, kind != .named || origin.source <= count,
                 insert(unsafe all.span.bytes.extracting(start..<start + count), origin) == number

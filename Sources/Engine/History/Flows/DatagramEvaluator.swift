@@ -1,4 +1,5 @@
-// Evaluates a definition for the samples of recorded datagrams, in batches, with the results that live ingest had or would have had.
+// Evaluates a definition for the samples of recorded datagrams, in batches, with the results that live ingest had or
+// would have had.
 
 internal import Bytes
 internal import FlowLanguage
@@ -51,7 +52,8 @@ struct DatagramEvaluator<Consumer: HitConsumer>: DatagramVisitor, ~Copyable {
     private var facts: Uncounted<SampleFacts>
 
     init(_ definition: CompiledFlow, _ context: ScanContext, consumer: Consumer) {
-        let names = ScannedNames(context.topology), bound = definition.bound(to: names)
+        let names = ScannedNames(context.topology)
+        let bound = definition.bound(to: names)
         self.consumer = consumer
         self.names = names
         self.definition = bound
@@ -64,16 +66,21 @@ struct DatagramEvaluator<Consumer: HitConsumer>: DatagramVisitor, ~Copyable {
     /// Samples may wait for ``flush()``.
     /// - Parameter payload: see ``RecordedDatagram``.
     mutating func add(_ datagram: ScannedDatagram, _ payload: RawSpan) {
-        let entry = datagram.entry, bytes = payload.extracting(RecordedDatagram.datagram(in: payload))
+        let entry = datagram.entry
+        let bytes = payload.extracting(RecordedDatagram.datagram(in: payload))
         guard let header = try? DatagramHeader(bytes, udpSource: entry.agent) else { return }
         if !rows.hasRoom(forSamples: header.sampleCount, byteCount: bytes.byteCount) { flush() }
         begin(datagram)
         rows.beginDatagram(of: entry.agent, weight: 1, byteCount: bytes.byteCount, arrival: entry.arrival)
         inferred.read(payload)
         ahead.removeAll()
-        guard inferred.isEmpty, let indices = ahead.read(bytes, header) else { return decodeSamples(bytes, header, into: &self) }
+        guard inferred.isEmpty, let indices = ahead.read(bytes, header) else {
+            return decodeSamples(bytes, header, into: &self)
+        }
         for index in indices where ahead[index].kind != .counter {
-            if ahead[index].kind == .plainFlow, addCommon(ahead.flow(index), at: ahead[index].offset, in: bytes) { continue }
+            if ahead[index].kind == .plainFlow, addCommon(ahead.flow(index), at: ahead[index].offset, in: bytes) {
+                continue
+            }
             decodeSample(bytes, at: Int(ahead[index].offset), into: &self)
         }
     }
@@ -91,7 +98,11 @@ struct DatagramEvaluator<Consumer: HitConsumer>: DatagramVisitor, ~Copyable {
         rows.beginDatagram(of: entry.agent, weight: 1, byteCount: bytes.byteCount, arrival: entry.arrival)
         (self.label, self.isInferredEgress) = (label, isInferredEgress)
         let isFlowSample = (try? bytes.uint32(at: 0)) == Tag.expandedFlowSample
-        if isFlowSample, !isInferredEgress, let sample = FastPathSample(bytes, at: 0), addCommon(sample, at: 0, in: bytes) { return }
+        if isFlowSample, !isInferredEgress, let sample = FastPathSample(bytes, at: 0),
+            addCommon(sample, at: 0, in: bytes)
+        {
+            return
+        }
         decodeSample(bytes, at: 0, into: &self)
     }
 
@@ -100,7 +111,8 @@ struct DatagramEvaluator<Consumer: HitConsumer>: DatagramVisitor, ~Copyable {
     private mutating func addCommon(_ sample: FastPathSample, at offset: Int32, in datagram: RawSpan) -> Bool {
         guard !rows.prepare(sample, at: offset, in: datagram).isEmpty else { return false }
         let source =
-            sample.dataSource.isInterface || sample.input == 0 ? sample.dataSource : DataSource(classNumber: 0, index: sample.input)
+            sample.dataSource.isInterface || sample.input == 0
+            ? sample.dataSource : DataSource(classNumber: 0, index: sample.input)
         origin = Origin(source: source, isIngress: sample.direction == .ingress)
         rows.appendPrepared(in: datagram)
         completeRow()
@@ -123,7 +135,9 @@ struct DatagramEvaluator<Consumer: HitConsumer>: DatagramVisitor, ~Copyable {
         }
         hits.withKeys { keys in
             for index in 0..<hits.count {
-                let hit = hits.items[index], origin = origins[Int(hit.row)], start = Int(hit.keyOffset)
+                let hit = hits.items[index]
+                let origin = origins[Int(hit.row)]
+                let start = Int(hit.keyOffset)
                 if origin.datagram != counted {
                     counted = origin.datagram
                     consumer.begin(datagrams[origin.datagram])

@@ -1,5 +1,5 @@
-// The totals of all cells of a flow query, in bounded memory. When there are too many, the smaller half is dropped: large flows
-// remain, but their totals may lack samples, so the coordinator has them counted again.
+// The totals of all cells of a flow query, in bounded memory. When there are too many, the smaller half is dropped:
+// large flows remain, but their totals may lack samples, so the coordinator has them counted again.
 
 internal import Bytes
 internal import FlowLanguage
@@ -16,7 +16,9 @@ struct FlowCells: Sendable {
     /// A cell takes about 200 bytes, so this is 50 MB.
     static let countMax = 1 << 18
 
-    init(_ function: ValueFunction, countMax: Int = FlowCells.countMax) { (tallies, self.countMax) = (Tallies(function), countMax) }
+    init(_ function: ValueFunction, countMax: Int = FlowCells.countMax) {
+        (tallies, self.countMax) = (Tallies(function), countMax)
+    }
 
     @inline(__always)
     mutating func insert(_ key: RawSpan, _ origin: CellOrigin) -> Int {
@@ -54,7 +56,8 @@ struct FlowCells: Sendable {
 
     @inline(never)
     private mutating func shrink() {
-        let old = self, sample = stride(from: 0, to: index.count, by: index.count / 1000 + 1).map(tallies.value).ordered()
+        let old = self
+        let sample = stride(from: 0, to: index.count, by: index.count / 1000 + 1).map(tallies.value).ordered()
         index = CellIndex()
         tallies = Tallies(tallies.function)
         isTruncated = true

@@ -25,7 +25,8 @@ final class FlowCounter: HitConsumer {
         self.scan = scan
         self.cells = cells
         self.series = series
-        portClasses = [selection.agents.portClass, scan.isEdge ? .edge : nil, scan.isCore ? .core : nil].compactMap(\.self)
+        portClasses = [selection.agents.portClass, scan.isEdge ? .edge : nil, scan.isCore ? .core : nil].compactMap(
+            \.self)
         readsSource = scan.grouping != .none || scan.source != nil || !portClasses.isEmpty
         stepCount = series?.steps.count ?? 0
         points = Tallies(cells.tallies.function, count: ((series?.count ?? 0) + 1) * stepCount)
@@ -39,7 +40,9 @@ final class FlowCounter: HitConsumer {
         begin(arrival: entry.arrival, weight: scanned.weight)
         guard readsSource, agent !== scanned.agent else { return }
         agent = scanned.agent
-        if scan.grouping != .none, scan.grouping != .direction { origin = CellOrigin(agent: entry.agent, kind: .numbered) }
+        if scan.grouping != .none, scan.grouping != .direction {
+            origin = CellOrigin(agent: entry.agent, kind: .numbered)
+        }
         if scan.grouping == .role { roles = scan.roles.byAgent[entry.agent] ?? [:] }
     }
 
@@ -65,7 +68,9 @@ final class FlowCounter: HitConsumer {
     }
 
     func consume(_ hit: SampleHit, key: RawSpan, label: Int) {
-        add(hit.operand, scale: hit.scale, to: cell(of: key, source: hit.source, named: hit.sourceName, isIngress: hit.isIngress))
+        add(
+            hit.operand, scale: hit.scale,
+            to: cell(of: key, source: hit.source, named: hit.sourceName, isIngress: hit.isIngress))
     }
 
     @inline(__always)
@@ -86,7 +91,9 @@ final class FlowCounter: HitConsumer {
         guard !readsSource else { return }
         if cells.index.count > 1024 { cells.index.prefetch(ranges, of: keys, origin) }
         // Cells that have no samples yet would be the first to be dropped.
-        for index in ranges.indices where !cells.isFull { found(index, cell(of: keys.extracting(ranges[index]), origin)) }
+        for index in ranges.indices where !cells.isFull {
+            found(index, cell(of: keys.extracting(ranges[index]), origin))
+        }
     }
 
     @inline(__always)
@@ -127,7 +134,8 @@ final class FlowCounter: HitConsumer {
     private func cell(of key: RawSpan, named name: String) -> Int? {
         // Any bytes are valid values, and the buffer is only read during the call.
         let bytes = unsafe Array(name.utf8) + key.withUnsafeBytes { unsafe Array($0) }
-        return cell(of: unsafe bytes.span.bytes, CellOrigin(agent: origin.agent, kind: .named, source: UInt64(name.utf8.count)))
+        return cell(
+            of: unsafe bytes.span.bytes, CellOrigin(agent: origin.agent, kind: .named, source: UInt64(name.utf8.count)))
     }
 
     private func cell(of key: RawSpan, _ origin: CellOrigin) -> Int? {

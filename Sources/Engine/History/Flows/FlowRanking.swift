@@ -20,10 +20,13 @@ struct FlowRanking {
     init(_ cells: FlowCells, mode: HistoryFlowsQuery.Mode, count: Int) {
         self.cells = cells
         let rows =
-            mode == .ports || mode == .sum ? (0..<cells.index.count).map { Row(cell: $0, value: cells.tallies.value($0)) } : combined(mode)
+            mode == .ports || mode == .sum
+            ? (0..<cells.index.count).map { Row(cell: $0, value: cells.tallies.value($0)) } : combined(mode)
         // Only the rows that reach the value of the last listed one have to be compared by key.
         // The largest of some rows give a bound that saves sorting most others.
-        let bound = rows.count > 64 * count && count > 0 ? rows.prefix(32 * count).map(\.value).sorted(by: >)[count - 1] : -.infinity
+        let bound =
+            rows.count > 64 * count && count > 0
+            ? rows.prefix(32 * count).map(\.value).sorted(by: >)[count - 1] : -.infinity
         var values = rows.map(\.value).filter { $0 >= bound }
         values.sort(by: >)
         let least = count == 0 ? .infinity : values.prefix(count).last ?? 0
@@ -35,18 +38,24 @@ struct FlowRanking {
     }
 
     private func combined(_ mode: HistoryFlowsQuery.Mode) -> [Row] {
-        var keys = CellIndex(), rows: [Row] = [], sums: [FixedSum] = []
+        var keys = CellIndex()
+        var rows: [Row] = []
+        var sums: [FixedSum] = []
         let prefersEdge = mode == .dedup && ![.rate, .max, .count].contains(cells.tallies.function)
         for cell in 0..<cells.index.count {
-            let number = keys.insertKey(cell, of: cells.index), value = cells.tallies.value(cell)
+            let number = keys.insertKey(cell, of: cells.index)
+            let value = cells.tallies.value(cell)
             if number == rows.count {
                 rows.append(Row(cell: cell, value: value))
                 sums.append(FixedSum())
             } else {
-                let best = rows[number], isBetter = mode == .min ? value < best.value : value > best.value
+                let best = rows[number]
+                let isBetter = mode == .min ? value < best.value : value > best.value
                 // A mean, percentile or minimum over all edge ports is not improved by a larger one at another port.
                 func isPreferred(_ cell: Int) -> Bool { prefersEdge && cells.index.origin(cell).kind == .anywhere }
-                if isPreferred(cell) || !isPreferred(best.cell) && (isBetter || value == best.value && precedes(cell, best.cell)) {
+                if isPreferred(cell)
+                    || !isPreferred(best.cell) && (isBetter || value == best.value && precedes(cell, best.cell))
+                {
                     rows[number].cell = cell
                     rows[number].value = value
                 }
@@ -54,13 +63,16 @@ struct FlowRanking {
             }
             sums[number].add(value)
         }
-        if mode == .avg { for number in rows.indices { rows[number].value = sums[number].value / Double(rows[number].cellCount) } }
+        if mode == .avg {
+            for number in rows.indices { rows[number].value = sums[number].value / Double(rows[number].cellCount) }
+        }
         return rows
     }
 
     /// A total order, so that ties do not depend on the order of the cells.
     private func precedes(_ a: Int, _ b: Int) -> Bool {
-        let first = cells.index.key(a), second = cells.index.key(b)
+        let first = cells.index.key(a)
+        let second = cells.index.key(b)
         if first != second { return first.lexicographicallyPrecedes(second) }
         if let first = cells.index.place(a), let second = cells.index.place(b) { return first < second }
         return cells.index.origin(a).kind.rawValue < cells.index.origin(b).kind.rawValue

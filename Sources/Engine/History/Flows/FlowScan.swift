@@ -1,5 +1,5 @@
-// The two scans of a flow query in one process. The first finds the largest flows. The second counts those again step by step,
-// which needs little memory however many keys there are.
+// The two scans of a flow query in one process. The first finds the largest flows. The second counts those again step
+// by step, which needs little memory however many keys there are.
 
 internal import Bytes
 internal import FlowLanguage
@@ -28,8 +28,11 @@ struct FlowScan: Sendable {
     /// For the grouping `role`.
     var roles = PortRoles()
 
-    fileprivate func run(_ selection: Selection, _ context: ScanContext, _ counter: FlowCounter, _ compiled: CompiledFlow) -> ScanReport {
-        let inputs = FlowInputs(compiled), scan = DatagramScan(selection, context, for: inputs.readsPayload ? .payload : .frames)
+    fileprivate func run(
+        _ selection: Selection, _ context: ScanContext, _ counter: FlowCounter, _ compiled: CompiledFlow
+    ) -> ScanReport {
+        let inputs = FlowInputs(compiled)
+        let scan = DatagramScan(selection, context, for: inputs.readsPayload ? .payload : .frames)
         let periods = compiled.usesWorkloads ? selection.bounds.flatMap(context.workloads.periods) : nil
         let frames = FrameEvaluator(compiled, counter: counter, periods: periods)
         var evaluator = DatagramEvaluator(compiled, context, consumer: counter)
@@ -55,7 +58,9 @@ struct FlowScan: Sendable {
     }
 
     func compiled(in environment: FlowEnvironment) throws(QueryError) -> CompiledFlow {
-        do { return try CompiledFlow(definition, environment: environment) } catch { throw QueryError(error.description) }
+        do { return try CompiledFlow(definition, environment: environment) } catch {
+            throw QueryError(error.description)
+        }
     }
 }
 
@@ -69,7 +74,8 @@ struct FlowTotalsRequest: HistoryRequest {
     func respond(_ context: ScanContext) throws -> Scanned<FlowCells> {
         let compiled = try scan.compiled(for: context)
         let countMax = min(max(context.store.bytesMax / 2048, 1 << 14), FlowCells.countMax)
-        let counter = FlowCounter(scan, selection, cells: FlowCells(compiled.valueFunction, countMax: countMax), series: nil)
+        let counter = FlowCounter(
+            scan, selection, cells: FlowCells(compiled.valueFunction, countMax: countMax), series: nil)
         return Scanned(report: scan.run(selection, context, counter, compiled), result: counter.cells)
     }
 }
@@ -93,7 +99,8 @@ struct FlowSeriesRequest: HistoryRequest {
 
     /// - Returns: the steps of the first series, then those of the second, and so on.
     func respond(_ context: ScanContext) throws -> Scanned<Tallies> {
-        let compiled = try scan.compiled(for: context), selection = selection.clamped(to: layout.steps.interval)
+        let compiled = try scan.compiled(for: context)
+        let selection = selection.clamped(to: layout.steps.interval)
         let counter = FlowCounter(scan, selection, cells: FlowCells(compiled.valueFunction), series: layout)
         return Scanned(report: scan.run(selection, context, counter, compiled), result: counter.points)
     }
@@ -101,13 +108,16 @@ struct FlowSeriesRequest: HistoryRequest {
 
 extension ScanPlan {
     /// Runs the second scan on all hosts.
-    func series(_ flows: FlowScan, _ layout: SeriesLayout, _ function: ValueFunction) async throws -> (points: Tallies, report: ScanReport)
-    {
+    func series(_ flows: FlowScan, _ layout: SeriesLayout, _ function: ValueFunction) async throws -> (
+        points: Tallies, report: ScanReport
+    ) {
         var points = Tallies(function, count: (layout.count + 1) * layout.steps.count)
         let report = try await scan {
             FlowSeriesRequest(selection: $0, scan: flows, layout: layout)
         } merge: { part in
-            guard part.function == function, part.items.count == points.items.count else { throw HistoryError.invalidResponse }
+            guard part.function == function, part.items.count == points.items.count else {
+                throw HistoryError.invalidResponse
+            }
             for index in part.items.indices { points.merge(part, index, into: index) }
         }
         return (points, report)
@@ -133,10 +143,12 @@ extension FlowScan: WireCodable {
 
     init(from reader: inout WireReader) throws(WireError) {
         let definition = FlowDefinition(
-            keys: try reader.value(), value: try reader.value(), filter: try reader.value(), dropped: try reader.value(),
+            keys: try reader.value(), value: try reader.value(), filter: try reader.value(),
+            dropped: try reader.value(),
             fs: try reader.value())
         self.init(
-            definition: definition, grouping: try reader.value(), isEdge: try reader.value(), isCore: try reader.value(),
+            definition: definition, grouping: try reader.value(), isEdge: try reader.value(),
+            isCore: try reader.value(),
             source: try reader.value(), ignoresDownsampling: try reader.value())
         if grouping == .role { roles = try reader.value() }
     }
@@ -148,7 +160,9 @@ extension FlowTotalsRequest {
         writer.write(scan)
     }
 
-    init(from reader: inout WireReader) throws(WireError) { self.init(selection: try reader.value(), scan: try reader.value()) }
+    init(from reader: inout WireReader) throws(WireError) {
+        self.init(selection: try reader.value(), scan: try reader.value())
+    }
 }
 
 extension FlowSeriesRequest {

@@ -1,5 +1,5 @@
-// Counts the samples of compact frames. The definition is evaluated for the first sample with each header. Later ones share that result
-// if they agree in all else that the definition reads, and mostly its cell too.
+// Counts the samples of compact frames. The definition is evaluated for the first sample with each header. Later ones
+// share that result if they agree in all else that the definition reads, and mostly its cell too.
 
 internal import Bytes
 internal import FlowLanguage
@@ -33,7 +33,8 @@ final class FrameEvaluator: HitConsumer {
     /// By result: custom flows, which have their data source and sampling rate in their body.
     private var namedHits: [Int: SampleHit] = [:]
     private var restored = Buffer()
-    /// Set if the definition reads workloads that change during the scan. A result is then shared only within its period.
+    /// Set if the definition reads workloads that change during the scan. A result is then shared only within its
+    /// period.
     private let periods: OwnershipPeriods?
     private var period: Int?, periodOfResult: [Int] = []
 
@@ -52,7 +53,8 @@ final class FrameEvaluator: HitConsumer {
         _ entries: [CompactEntry], of frame: SampleFrame, with evaluator: inout DatagramEvaluator<FrameEvaluator>,
         select: (Entry) -> ScannedDatagram?
     ) {
-        var agent: Int32 = 0, address: IPAddress?
+        var agent: Int32 = 0
+        var address: IPAddress?
         for entry in entries {
             guard let datagram = select(entry.entry) else { continue }
             if datagrams.isEmpty { resultOfHeader.append(zeros: 4 * frame.headerCount) }
@@ -68,9 +70,14 @@ final class FrameEvaluator: HitConsumer {
 
     /// Negative for a sample of another kind than the definition's.
     @inline(__always)
-    private func result(of index: Int, in frame: SampleFrame, agent: Int32, _ evaluator: inout DatagramEvaluator<FrameEvaluator>) -> Int32 {
-        let sample = frame[index], header = frame.headerNumber(of: index)
-        guard sample.flags.contains(.notification) == isForNotifications, !sample.flags.contains(.description) else { return -1 }
+    private func result(
+        of index: Int, in frame: SampleFrame, agent: Int32, _ evaluator: inout DatagramEvaluator<FrameEvaluator>
+    ) -> Int32 {
+        let sample = frame[index]
+        let header = frame.headerNumber(of: index)
+        guard sample.flags.contains(.notification) == isForNotifications, !sample.flags.contains(.description) else {
+            return -1
+        }
         let known = resultOfHeader[row: header, as: Int32.self] &- 1
         if known >= 0, sample.isCommon, agrees(sample, of: agent, with: Int(known), in: frame) { return known }
         let number = Int32(truncatingIfNeeded: results.count / MemoryLayout<Result>.size)
@@ -79,7 +86,9 @@ final class FrameEvaluator: HitConsumer {
         if let period { periodOfResult.append(period) }
         restored.removeAll()
         frame.restoreSample(index, sequenceNumber: 0, to: &restored)
-        restored.withBytes { evaluator.add(sample: $0, isInferredEgress: sample.flags.contains(.isInferredEgress), label: Int(number)) }
+        restored.withBytes {
+            evaluator.add(sample: $0, isInferredEgress: sample.flags.contains(.isInferredEgress), label: Int(number))
+        }
         return number
     }
 
@@ -87,14 +96,20 @@ final class FrameEvaluator: HitConsumer {
     private func agrees(_ sample: CompactSample, of agent: Int32, with number: Int, in frame: SampleFrame) -> Bool {
         if let period, period != periodOfResult[number] { return false }
         guard inputs.readsSource || inputs.readsLengths || frame.hasRecords else { return true }
-        let result: Result = results[row: number], other = frame[Int(result.sample)], own = sample.predicted, known = other.predicted
+        let result: Result = results[row: number]
+        let other = frame[Int(result.sample)]
+        let own = sample.predicted
+        let known = other.predicted
         if inputs.readsSource, agent != result.agent || !sample.hasSource(of: other) { return false }
         if inputs.readsLengths,
-            (own.frameLength, own.stripped, own.packetSequence) != (known.frameLength, known.stripped, known.packetSequence)
+            (own.frameLength, own.stripped, own.packetSequence) != (
+                known.frameLength, known.stripped, known.packetSequence
+            )
         {
             return false
         }
-        return !frame.hasRecords || own.records == known.records && sample.flags.contains(.hasRecords) == other.flags.contains(.hasRecords)
+        return !frame.hasRecords
+            || own.records == known.records && sample.flags.contains(.hasRecords) == other.flags.contains(.hasRecords)
     }
 
     private func finish(_ frame: SampleFrame, _ evaluator: inout DatagramEvaluator<FrameEvaluator>) {
@@ -110,7 +125,9 @@ final class FrameEvaluator: HitConsumer {
             for sample in datagrams[index].samples {
                 results.prefetch(result(at: position &+ 24) &* MemoryLayout<Result>.size &+ 16)
                 counter.prefetch(cell: Int(results[row: max(0, result(at: position &+ 12)), as: Result.self].cell))
-                if result(at: position) >= 0 { count(frame[sample], as: result(at: position), agent: agent, anyOperand) }
+                if result(at: position) >= 0 {
+                    count(frame[sample], as: result(at: position), agent: agent, anyOperand)
+                }
                 position &+= 1
             }
         }
@@ -126,7 +143,8 @@ final class FrameEvaluator: HitConsumer {
 
     private func findCells() {
         let count = results.count / MemoryLayout<Result>.size
-        var numbers: [Int] = [], ranges: [Range<Int>] = []
+        var numbers: [Int] = []
+        var ranges: [Range<Int>] = []
         for first in stride(from: 0, to: count, by: 64) {
             numbers.removeAll(keepingCapacity: true)
             ranges.removeAll(keepingCapacity: true)
@@ -145,7 +163,9 @@ final class FrameEvaluator: HitConsumer {
     }
 
     @inline(__always)
-    private func context(isIngress: Bool) -> Int32 { Int32(truncatingIfNeeded: counter.generation) &<< 1 | (isIngress ? 1 : 0) }
+    private func context(isIngress: Bool) -> Int32 {
+        Int32(truncatingIfNeeded: counter.generation) &<< 1 | (isIngress ? 1 : 0)
+    }
 
     @inline(__always)
     private func count(_ sample: CompactSample, as number: Int, agent: Int32, _ anyOperand: FlowOperand) {
@@ -153,12 +173,19 @@ final class FrameEvaluator: HitConsumer {
         guard result.keyStart >= 0 else { return }
         let key = result.key
         if sample.flags.contains(.named) {
-            if let hit = namedHits[number] { keys.withBytes { counter.consume(hit, key: $0.extracting(key), label: 0) } }
+            if let hit = namedHits[number] {
+                keys.withBytes { counter.consume(hit, key: $0.extracting(key), label: 0) }
+            }
             return
         }
-        var operand = anyOperand, source = result.source, isIngress = false, agent = agent
+        var operand = anyOperand
+        var source = result.source
+        var isIngress = false
+        var agent = agent
         if isCount { operand.hash = result.operand } else { operand.number = Double(bitPattern: result.operand) }
-        if let factor = inputs.bytesFactor, sample.isCommon { operand.number = Double(sample.predicted.frameLength) * factor }
+        if let factor = inputs.bytesFactor, sample.isCommon {
+            operand.number = Double(sample.predicted.frameLength) * factor
+        }
         if !counter.readsSource {
             agent = 0
         } else if isForNotifications {
@@ -167,8 +194,12 @@ final class FrameEvaluator: HitConsumer {
             (source, isIngress) = (sample.flowSample.portOrDataSource, sample.flowSample.direction == .ingress)
         }
         if result.context != context(isIngress: isIngress) || result.agent != agent || result.source != source {
-            let cell = keys.withBytes { counter.cell(of: $0.extracting(key), source: source, named: nil, isIngress: isIngress) }
-            (result.cell, result.context, result.agent, result.source) = (Int32(cell ?? -1), context(isIngress: isIngress), agent, source)
+            let cell = keys.withBytes {
+                counter.cell(of: $0.extracting(key), source: source, named: nil, isIngress: isIngress)
+            }
+            (result.cell, result.context, result.agent, result.source) = (
+                Int32(cell ?? -1), context(isIngress: isIngress), agent, source
+            )
             results[row: number] = result
         }
         counter.add(operand, scale: sample.scale, to: result.cell < 0 ? nil : Int(result.cell))

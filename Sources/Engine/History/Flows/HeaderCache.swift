@@ -1,5 +1,5 @@
-// The results of a definition for the headers of one shape, by the bytes that it reads. A hash table with the bytes in its slots, so
-// that a lookup reads one cache line.
+// The results of a definition for the headers of one shape, by the bytes that it reads. A hash table with the bytes in
+// its slots, so that a lookup reads one cache line.
 
 internal import Bytes
 
@@ -41,7 +41,8 @@ final class HeaderCache {
     func begin(_ columns: borrowing TableColumns) {
         rowCount = columns.count
         keys.removeAll()
-        let hashes = hashes.reset(to: rowCount, of: UInt64.self), seed = seed
+        let hashes = hashes.reset(to: rowCount, of: UInt64.self)
+        let seed = seed
         for bytes in wordBytes {
             columns.appendNumbers(from: bytes, to: &keys)
             let words: BufferView<UInt32> = keys.view(from: keys.count - 4 * rowCount, count: hashes.count)
@@ -52,7 +53,9 @@ final class HeaderCache {
     /// Calls `body` with each row and its result.
     @inline(always)
     func lookUp(_ rows: Range<Int>, _ body: (Int, HeaderResult) -> Void) {
-        let hashes = hashes.view(of: UInt64.self), keys = keys.view(of: UInt32.self), rowCount = rowCount
+        let hashes = hashes.view(of: UInt64.self)
+        let keys = keys.view(of: UInt32.self)
+        let rowCount = rowCount
         for row in rows {
             let ahead = firstSlot(hashes[min(row &+ 24, hashes.count &- 1)])
             slots.prefetch(ahead)
@@ -83,7 +86,9 @@ final class HeaderCache {
         var slot = firstSlot(hash)
         while true {
             let stored: BufferView<UInt32> = slots.view(from: slot &+ HeaderCache.resultBytes, count: wordCount)
-            if stored.indices.allSatisfy({ stored[$0] == word($0) }) || slots[slot, as: HeaderResult.self].code == 0 { return slot }
+            if stored.indices.allSatisfy({ stored[$0] == word($0) }) || slots[slot, as: HeaderResult.self].code == 0 {
+                return slot
+            }
             slot = slot &+ slotBytes == slots.count ? 0 : slot &+ slotBytes
         }
     }

@@ -10,7 +10,8 @@ extension HistoryCoordinator {
     package func flows(_ query: HistoryFlowsQuery) async throws -> HistoryFlows {
         let run = try FlowQueryRun(query)
         return try await admitted {
-            let survey = SurveyRequest(agents: query.agents, interval: query.interval, reading: .datagrams, needsNames: run.needsNames)
+            let survey = SurveyRequest(
+                agents: query.agents, interval: query.interval, reading: .datagrams, needsNames: run.needsNames)
             return try await run.result(try await plan(survey, isExact: query.isExact))
         }
     }
@@ -32,15 +33,21 @@ private struct FlowQueryRun {
         self.query = query
         steps = try Steps(query.interval, step: query.step)
         scan = FlowScan(
-            definition: query.definition, grouping: .source, isEdge: query.mode == .edge, isCore: query.mode == .core, source: query.source)
+            definition: query.definition, grouping: .source, isEdge: query.mode == .edge, isCore: query.mode == .core,
+            source: query.source)
         let compiled = try scan.compiled(in: FlowEnvironment(seed: 0))
         (function, needsNames) = (compiled.valueFunction, compiled.asksNames || scan.isEdge || scan.isCore)
         needsPayload = FlowInputs(compiled).readsPayload
         // A point of `count:` may take 8 kB, and one of a percentile 20 kB.
-        try steps.check(seriesCount: query.count, pointsMax: function == .count ? 10_000 : function.isPercentile ? 5_000 : Steps.pointsMax)
-        // Sums and means of functions would mean nothing: these modes apply the function to the samples of all data sources.
+        try steps.check(
+            seriesCount: query.count,
+            pointsMax: function == .count ? 10_000 : function.isPercentile ? 5_000 : Steps.pointsMax)
+        // Sums and means of functions would mean nothing: these modes apply the function to the samples of all data
+        // sources.
         mode = function != .rate && [.avg, .edge].contains(query.mode) ? .sum : query.mode
-        scan.grouping = mode == .sum ? .none : mode == .edge ? .direction : mode == .agent ? .agent : mode == .dedup ? .role : .source
+        scan.grouping =
+            mode == .sum
+            ? .none : mode == .edge ? .direction : mode == .agent ? .agent : mode == .dedup ? .role : .source
         scan.roles = query.roles
     }
 
@@ -68,7 +75,9 @@ private struct FlowQueryRun {
         let coverage = plan.coverage(steps, unreadable: report.unreadable)
         // The total has all samples. Rates leave out the times at which a shard that they depend on is missing.
         func measured(_ series: Int, divisor: Double, at agent: IPAddress? = nil) -> HistoryFlow {
-            var all = flow(series, of: points, divisor: divisor, agent.map { coverage.limited(to: plan.held(of: $0), steps) } ?? coverage)
+            var all = flow(
+                series, of: points, divisor: divisor,
+                agent.map { coverage.limited(to: plan.held(of: $0), steps) } ?? coverage)
             guard agent == nil, let combined else { return all }
             let complete = flow(series, of: combined.0, divisor: divisor, coverage.limited(to: combinable, steps))
             all.points = complete.points
@@ -76,7 +85,8 @@ private struct FlowQueryRun {
             return all
         }
         var result = HistoryFlows(
-            oneIn: max(1, report.coarsest), isTruncated: ranking.cells.isTruncated, gaps: coverage.gaps, seconds: coverage.seconds)
+            oneIn: max(1, report.coarsest), isTruncated: ranking.cells.isTruncated, gaps: coverage.gaps,
+            seconds: coverage.seconds)
         result.lacksPayload = needsPayload && !plan.excluded.isEmpty
         if query.mode == .dedup { result.unknownShare = unknownShare(of: ranking.cells) }
         for (series, row) in ranking.top.enumerated() {
@@ -99,7 +109,8 @@ private struct FlowQueryRun {
 
     /// For a value with a function, the share of the samples.
     private func unknownShare(of cells: FlowCells) -> Double {
-        var edge = FixedSum(), unknown = FixedSum()
+        var edge = FixedSum()
+        var unknown = FixedSum()
         for cell in 0..<cells.index.count {
             let traffic = function == .rate ? abs(cells.tallies.value(cell)) : Double(cells.tallies.items[cell].samples)
             if cells.index.origin(cell).kind == .anywhere { edge.add(traffic) } else { unknown.add(traffic) }
@@ -121,30 +132,39 @@ private struct FlowQueryRun {
     }
 
     private func recount(_ ranking: FlowRanking, _ plan: ScanPlan) async throws -> (Tallies, ScanReport) {
-        var scan = scan, listed = CellIndex()
+        var scan = scan
+        var listed = CellIndex()
         let countsAll = [.sum, .avg, .ports, .dedup].contains(mode)
         if mode == .avg { scan.grouping = .none }
         for row in ranking.top + (countsAll || function != .rate ? [] : ranking.rest) {
-            _ = mode == .avg ? listed.insertKey(row.cell, of: ranking.cells.index) : listed.insert(row.cell, of: ranking.cells.index)
+            _ =
+                mode == .avg
+                ? listed.insertKey(row.cell, of: ranking.cells.index) : listed.insert(row.cell, of: ranking.cells.index)
         }
         if mode == .dedup { for row in ranking.top { _ = listed.insertKey(row.cell, of: ranking.cells.index) } }
-        let layout = SeriesLayout(steps: steps, cells: listed, count: ranking.top.count, restHasAll: countsAll && function == .rate)
+        let layout = SeriesLayout(
+            steps: steps, cells: listed, count: ranking.top.count, restHasAll: countsAll && function == .rate)
         return try await plan.series(scan, layout, function)
     }
 
     private func flow(_ series: Int, of points: Tallies, divisor: Double, _ coverage: Coverage) -> HistoryFlow {
-        var sum = Tallies(function, count: 1), flow = HistoryFlow()
+        var sum = Tallies(function, count: 1)
+        var flow = HistoryFlow()
         for step in 0..<steps.count {
             let index = series * steps.count + step
             sum.merge(points, index, into: 0)
             guard query.step != nil else { continue }
-            let (seconds, hasGap) = coverage.steps[step], hasSamples = points.items[index].samples > 0
+            let (seconds, hasGap) = coverage.steps[step]
+            let hasSamples = points.items[index].samples > 0
             if function == .rate {
-                // Without samples, a step that lacks some shards says nothing about the flow. Nor does a moment next to a gap.
+                // Without samples, a step that lacks some shards says nothing about the flow. Nor does a moment next to
+                // a gap.
                 let isMoment = seconds < min(1, Double(steps[step].count) / 2e9)
                 let isInterrupted =
                     isMoment && seconds > 0
-                    && coverage.gaps.contains { $0.interval.lowerBound > steps.interval.lowerBound && $0.interval.overlaps(steps[step]) }
+                    && coverage.gaps.contains {
+                        $0.interval.lowerBound > steps.interval.lowerBound && $0.interval.overlaps(steps[step])
+                    }
                 let isKnown = hasGap ? hasSamples && !isMoment : seconds > 0 && !isInterrupted
                 flow.points.append(isKnown ? points.value(index) / divisor / seconds : nil)
             } else {
@@ -154,7 +174,9 @@ private struct FlowQueryRun {
         flow.total = sum.value(0) / divisor
         flow.samples = sum.items[0].samples
         flow.lastArrival = sum.items[0].lastArrival
-        if function == .rate { (flow.rate, flow.error) = (coverage.seconds > 0 ? flow.total / coverage.seconds : nil, sum.items[0].error) }
+        if function == .rate {
+            (flow.rate, flow.error) = (coverage.seconds > 0 ? flow.total / coverage.seconds : nil, sum.items[0].error)
+        }
         return flow
     }
 }

@@ -69,7 +69,8 @@ package struct HistoryFlows: Sendable {
     package var unknownShare: Double?
     /// The coarsest downsampling of the datagrams that were read.
     package var oneIn = 1
-    /// Whether there were too many keys to count them all. The listed totals are exact, but a larger flow may be missing.
+    /// Whether there were too many keys to count them all. The listed totals are exact, but a larger flow may be
+    /// missing.
     package var isTruncated = false
     package var gaps: [HistoryGap] = []
     /// The part of the interval for which anything was recorded.

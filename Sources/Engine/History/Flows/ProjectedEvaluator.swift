@@ -1,5 +1,5 @@
-// Counts the samples of compact frames if their cells depend only on their headers. The definition is then evaluated once per scan for
-// all headers that agree in what it reads. `FrameEvaluator` takes the other queries and frames.
+// Counts the samples of compact frames if their cells depend only on their headers. The definition is then evaluated
+// once per scan for all headers that agree in what it reads. `FrameEvaluator` takes the other queries and frames.
 
 internal import Bytes
 internal import FlowLanguage
@@ -27,7 +27,8 @@ final class ProjectedEvaluator {
     /// nil if the query reads more than headers.
     init?(_ definition: CompiledFlow, _ context: ScanContext, counter: FlowCounter) {
         let inputs = FlowInputs(definition)
-        guard !counter.readsSource, !inputs.readsSource, !inputs.readsLengths, !definition.usesWorkloads, !definition.definition.dropped,
+        guard !counter.readsSource, !inputs.readsSource, !inputs.readsLengths, !definition.usesWorkloads,
+            !definition.definition.dropped,
             let projection = HeaderProjection(definition)
         else { return nil }
         (self.counter, frame) = (counter, ProjectedFrame(projection))
@@ -37,7 +38,10 @@ final class ProjectedEvaluator {
     }
 
     /// - Returns: false, and nothing is counted, once there are so many cells that they are renumbered.
-    func count(_ entries: [CompactEntry], sampleCount: Int, from reader: ColumnReader, of part: HistorySnapshot.Part, in scan: DatagramScan)
+    func count(
+        _ entries: [CompactEntry], sampleCount: Int, from reader: ColumnReader, of part: HistorySnapshot.Part,
+        in scan: DatagramScan
+    )
         throws -> Bool
     {
         guard counter.generation == 0, !counter.cells.isFull else { return false }
@@ -54,12 +58,15 @@ final class ProjectedEvaluator {
 
     @inline(never)
     private func findExamples(in entries: [CompactEntry], of part: HistorySnapshot.Part, _ scan: DatagramScan) {
-        let samples = frame.samples, examples = examples.reset(to: frame.headerCount, of: UInt32.self)
+        let samples = frame.samples
+        let examples = examples.reset(to: frame.headerCount, of: UInt32.self)
         datagrams.removeAll()
         for one in entries {
             guard let weight = scan.weight(of: one.entry, in: part) else { continue }
             datagrams.append(
-                Datagram(arrival: one.entry.arrival, weight: weight, firstSample: one.firstItem, endSample: one.items.upperBound))
+                Datagram(
+                    arrival: one.entry.arrival, weight: weight, firstSample: one.firstItem,
+                    endSample: one.items.upperBound))
             for index in one.items where samples[index].isFlowSample {
                 examples[Int(samples[index].header)] = UInt32(truncatingIfNeeded: index &+ 1)
             }
@@ -68,8 +75,10 @@ final class ProjectedEvaluator {
 
     @inline(never)
     private func findResults(of table: ProjectedFrame.HeaderTable, _ columns: borrowing TableColumns) {
-        let cache = table.shape.map { caches[Int($0.number)] }, headers = table.headers
-        let examples = examples.view(of: UInt32.self), results = results.view(of: HeaderResult.self)
+        let cache = table.shape.map { caches[Int($0.number)] }
+        let headers = table.headers
+        let examples = examples.view(of: UInt32.self)
+        let results = results.view(of: HeaderResult.self)
         cache?.begin(columns)
         for start in stride(from: 0, to: headers.count, by: 32) {
             let rows = start..<min(start + 32, headers.count)
@@ -86,10 +95,13 @@ final class ProjectedEvaluator {
     }
 
     @inline(never)
-    private func evaluateMissed(of table: ProjectedFrame.HeaderTable, _ columns: borrowing TableColumns, _ cache: HeaderCache?) {
+    private func evaluateMissed(
+        of table: ProjectedFrame.HeaderTable, _ columns: borrowing TableColumns, _ cache: HeaderCache?
+    ) {
         let isCount = function == .count
         for index in missed.indices {
-            let number = Int(table.headers[missed[index]]), sample = frame.samples[Int(examples[row: number, as: UInt32.self]) - 1]
+            let number = Int(table.headers[missed[index]])
+            let sample = frame.samples[Int(examples[row: number, as: UInt32.self]) - 1]
             results[row: number] = HeaderResult(code: 1)
             header.removeAll()
             restored.removeAll()
@@ -105,7 +117,9 @@ final class ProjectedEvaluator {
                     operand: isCount ? operand.hash : operand.number.bitPattern, code: UInt32((cell ?? -1) + 3))
             }
         }
-        for index in missed.indices { cache?.insert(results[row: Int(table.headers[missed[index]])], forRow: missed[index]) }
+        for index in missed.indices {
+            cache?.insert(results[row: Int(table.headers[missed[index]])], forRow: missed[index])
+        }
         missed.removeAll()
         matches.removeAll()
     }
@@ -113,12 +127,17 @@ final class ProjectedEvaluator {
     /// Takes a few datagrams at a time: the first pass finds and prefetches their cells, and the second adds to them.
     @inline(never)
     private func countRates() {
-        let samples = frame.samples, results = results.view(of: HeaderResult.self), bytesFactor = bytesFactor, counter = counter
+        let samples = frame.samples
+        let results = results.view(of: HeaderResult.self)
+        let bytesFactor = bytesFactor
+        let counter = counter
         for start in stride(from: 0, to: datagrams.count, by: 16) {
-            let group = start..<min(start + 16, datagrams.count), first = datagrams[start].firstSample
+            let group = start..<min(start + 16, datagrams.count)
+            let first = datagrams[start].firstSample
             let terms = terms.reset(to: datagrams[group.upperBound - 1].endSample - first, of: RateTerm.self)
             for index in terms.indices {
-                let sample = samples[first &+ index], result = results[Int(sample.header)]
+                let sample = samples[first &+ index]
+                let result = results[Int(sample.header)]
                 terms[index] = RateTerm(
                     cell: sample.isFlowSample ? result.cell : -1,
                     value: bytesFactor.map { Double(sample.frameLength) * $0 } ?? Double(bitPattern: result.operand),
@@ -135,13 +154,16 @@ final class ProjectedEvaluator {
 
     @inline(never)
     private func countSamples(_ anyOperand: FlowOperand) {
-        let samples = frame.samples, results = results.view(of: HeaderResult.self), isCount = function == .count
+        let samples = frame.samples
+        let results = results.view(of: HeaderResult.self)
+        let isCount = function == .count
         for number in datagrams.indices {
             let datagram = datagrams[number]
             counter.begin(arrival: datagram.arrival, weight: datagram.weight)
             for index in datagram.firstSample..<datagram.endSample {
                 counter.prefetch(cell: results[Int(samples[min(index &+ 16, samples.count &- 1)].header)].cell)
-                let sample = samples[index], found = results[Int(sample.header)]
+                let sample = samples[index]
+                let found = results[Int(sample.header)]
                 guard sample.isFlowSample, found.code >= 2 else { continue }
                 var operand = anyOperand
                 if isCount { operand.hash = found.operand } else { operand.number = Double(bitPattern: found.operand) }

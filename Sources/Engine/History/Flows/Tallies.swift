@@ -44,12 +44,13 @@ struct Tally: Sendable, BitwiseCopyable {
         return total > 0 ? (1960 * variance.squareRoot() / total).rounded(.up) / 1000 : nil
     }
 
-    /// Samples are selected twice: packets with probability 1/N by the agent, and whole datagrams with probability 1/W here. The
-    /// Horvitz-Thompson estimator of the variance then has two terms: W(W-1)y² for a datagram whose samples sum to y, and
-    /// W(1-1/N)x² for a sample that represents x.
+    /// Samples are selected twice: packets with probability 1/N by the agent, and whole datagrams with probability 1/W
+    /// here. The Horvitz-Thompson estimator of the variance then has two terms: W(W-1)y² for a datagram whose samples
+    /// sum to y, and W(1-1/N)x² for a sample that represents x.
     @inline(__always)
     fileprivate mutating func addRate(_ value: Double, scale: Double, _ current: CountedDatagram) {
-        let x = min(max(value * scale, -FixedSum.termMax), FixedSum.termMax), weight = Double(current.weight)
+        let x = min(max(value * scale, -FixedSum.termMax), FixedSum.termMax)
+        let weight = Double(current.weight)
         sum.add(x, times: current.weight)
         samples &+= 1
         lastArrival = max(lastArrival, current.arrival)
@@ -62,7 +63,10 @@ struct Tally: Sendable, BitwiseCopyable {
 
     fileprivate mutating func merge(_ other: Tally, _ function: ValueFunction) {
         guard other.samples > 0 else { return }
-        guard samples > 0 else { return self = other }
+        guard samples > 0 else {
+            self = other
+            return
+        }
         switch function {
         case .rate, .avg:
             sum.add(other.sum)
@@ -84,8 +88,9 @@ struct Tally: Sendable, BitwiseCopyable {
 struct Tallies: Sendable {
     let function: ValueFunction
     private(set) var items: [Tally] = []
-    /// For `count:`: the smallest hashes of each tally's values, sorted. They give the exact number of distinct values below
-    /// `hashesMax`, and an estimate beyond it (Bar-Yossef et al., "Counting distinct elements in a data stream", 2002).
+    /// For `count:`: the smallest hashes of each tally's values, sorted. They give the exact number of distinct values
+    /// below `hashesMax`, and an estimate beyond it (Bar-Yossef et al., "Counting distinct elements in a data stream",
+    /// 2002).
     private var hashes: [[UInt64]] = []
     /// For percentiles.
     private var histograms: [ValueHistogram] = []
@@ -133,7 +138,9 @@ struct Tallies: Sendable {
         items[index].merge(one, function)
         if function == .count { insert(operand.hash, at: index) }
         guard case .percentile = function else { return }
-        updateHistogram(index) { $0.add(operand.number, weight: UInt64(scale) * UInt64(UInt32(clamping: datagram.weight))) }
+        updateHistogram(index) {
+            $0.add(operand.number, weight: UInt64(scale) * UInt64(UInt32(clamping: datagram.weight)))
+        }
     }
 
     private mutating func updateHistogram(_ index: Int, _ update: (inout ValueHistogram) -> Void) {
@@ -143,7 +150,8 @@ struct Tallies: Sendable {
     }
 
     private mutating func insert(_ hash: UInt64, at index: Int) {
-        var low = 0, high = hashes[index].count
+        var low = 0
+        var high = hashes[index].count
         while low < high {
             let middle = (low + high) / 2
             if hashes[index][middle] < hash { low = middle + 1 } else { high = middle }
@@ -180,7 +188,9 @@ extension Tallies: WireCodable {
     private static func function(from reader: inout WireReader) throws(WireError) -> ValueFunction {
         let tag = try reader.byte()
         if Int(tag) < ValueFunction.simple.count { return ValueFunction.simple[Int(tag)] }
-        guard tag == percentileTag, let percentile = Percentile(partsPerMillion: UInt32(clamping: try reader.unsigned())) else {
+        guard tag == percentileTag,
+            let percentile = Percentile(partsPerMillion: UInt32(clamping: try reader.unsigned()))
+        else {
             throw reader.fault(.badValue)
         }
         return .percentile(percentile)

@@ -1,4 +1,5 @@
-// Runs a query for port counters on all hosts: one scan for the aggregates and the ranking of ports, and one for their series.
+// Runs a query for port counters on all hosts: one scan for the aggregates and the ranking of ports, and one for their
+// series.
 
 internal import Bytes
 internal import Queries
@@ -15,10 +16,12 @@ extension HistoryCoordinator {
         let run = MetricQueryRun(query: query, steps: try Steps(query.interval, step: query.step))
         try run.steps.check(seriesCount: query.terms.count)
         // A poll describes the time before its arrival.
-        let arrivals = query.interval.lowerBound..<min(query.interval.upperBound + HistorySnapshot.pollingMax, historyTimeMax)
+        let arrivals =
+            query.interval.lowerBound..<min(query.interval.upperBound + HistorySnapshot.pollingMax, historyTimeMax)
         return try await admitted {
             try await run.result(
-                try await plan(SurveyRequest(agents: query.agents, interval: arrivals, reading: .ports), isExact: query.isExact))
+                try await plan(
+                    SurveyRequest(agents: query.agents, interval: arrivals, reading: .ports), isExact: query.isExact))
         }
     }
 }
@@ -44,7 +47,8 @@ private struct MetricQueryRun {
         let unpolledOfAll = query.terms.contains { $0.aggregation != nil } ? try await unpolled(plan, ports: nil) : []
         let unpolledOfSingle = top.joined().isEmpty ? [] : try await unpolled(plan, ports: top)
 
-        var result = HistoryMetrics(), number = 0
+        var result = HistoryMetrics()
+        var number = 0
         result.resolution = Int64(report.coarsest)
         result.isTruncated = report.isTruncated || all.totals.isFull
         result.gaps = coverage.gaps
@@ -53,7 +57,9 @@ private struct MetricQueryRun {
             if term.aggregation != nil {
                 var series = PortSeries(term: index)
                 series.points = aggregates[index]
-                for step in series.points.indices where unpolledOfAll.contains(index * steps.count + step) { series.points[step] = nil }
+                for step in series.points.indices where unpolledOfAll.contains(index * steps.count + step) {
+                    series.points[step] = nil
+                }
                 series.summarize()
                 result.series.append(series)
             }
@@ -68,7 +74,8 @@ private struct MetricQueryRun {
                 (series.points, series.maxima) = (means.map(\.value), means.map { $0.isEmpty ? nil : $0.maximum })
                 // The first poll after a gap reaches back into it.
                 let recorded = coverage.limited(to: plan.held(of: port.agent), steps).steps
-                for step in recorded.indices where recorded[step].seconds == 0 || unpolledOfSingle.contains(number * steps.count + step) {
+                for step in recorded.indices
+                where recorded[step].seconds == 0 || unpolledOfSingle.contains(number * steps.count + step) {
                     series.points[step] = nil
                     series.maxima[step] = nil
                 }
@@ -79,8 +86,8 @@ private struct MetricQueryRun {
         return result
     }
 
-    /// The points within outages during which no poll of their series arrived, as indices into `PortScan.points`. The first poll after
-    /// an outage has the mean since the last one before it, which says nothing about a single step.
+    /// The points within outages during which no poll of their series arrived, as indices into `PortScan.points`. The
+    /// first poll after an outage has the mean since the last one before it, which says nothing about a single step.
     private func unpolled(_ plan: ScanPlan, ports: [[PortID]]?) async throws -> Set<Int> {
         var arrivals = Intervals()
         var outages: [(overlapping: ClosedRange<Int>, within: [Int])] = []
@@ -105,14 +112,17 @@ private struct MetricQueryRun {
     }
 
     private func scan(_ plan: ScanPlan, ports: [[PortID]]?) async throws -> (PortScan, ScanReport) {
-        let terms = query.terms.map { PortTerm(metric: $0.metric, ifIndex: $0.ifIndex) }, portCount = ports?.joined().count
+        let terms = query.terms.map { PortTerm(metric: $0.metric, ifIndex: $0.ifIndex) }
+        let portCount = ports?.joined().count
         var all = PortScan(
-            points: Array(repeating: Mean(), count: (portCount ?? terms.count) * steps.count), totals: PortTotals(termCount: terms.count),
+            points: Array(repeating: Mean(), count: (portCount ?? terms.count) * steps.count),
+            totals: PortTotals(termCount: terms.count),
             names: Array(repeating: nil, count: portCount ?? 0))
         let report = try await plan.scan {
             PortsRequest(selection: $0, steps: steps, terms: terms, ports: ports)
         } merge: { part in
-            guard part.points.count == all.points.count, part.names.count == all.names.count, part.totals.termCount == terms.count
+            guard part.points.count == all.points.count, part.names.count == all.names.count,
+                part.totals.termCount == terms.count
             else { throw HistoryError.invalidResponse }
             for index in part.points.indices { all.points[index].merge(part.points[index]) }
             all.names = zip(all.names, part.names).map { [$0, $1].compactMap(\.self).min() }
@@ -142,12 +152,14 @@ private struct MetricQueryRun {
         return ranked.prefix(query.count) + ranked.dropFirst(query.count).filter(extra.contains)
     }
 
-    /// The points of each term that has an aggregation. Each run of times between two gaps is scanned on its own, because sums need
-    /// the first and the last poll of each port in it.
+    /// The points of each term that has an aggregation. Each run of times between two gaps is scanned on its own,
+    /// because sums need the first and the last poll of each port in it.
     private func aggregates(_ plan: ScanPlan, _ all: PortScan, _ report: inout ScanReport) async throws -> [[Double?]] {
         guard query.terms.contains(where: { $0.aggregation != nil }) else { return [] }
-        let times = plan.combinable(in: steps.interval), runsPerScan = times.ranges.count / MetricQueryRun.runsMax + 1
-        var means = Array(repeating: Mean(), count: all.points.count), seconds = Array(repeating: 0.0, count: all.points.count)
+        let times = plan.combinable(in: steps.interval)
+        let runsPerScan = times.ranges.count / MetricQueryRun.runsMax + 1
+        var means = Array(repeating: Mean(), count: all.points.count)
+        var seconds = Array(repeating: 0.0, count: all.points.count)
         for first in stride(from: 0, to: times.ranges.count, by: runsPerScan) {
             let run = times.ranges[first...].prefix(runsPerScan).reduce(into: Intervals()) { $0.insert($1) }
             let part = run == plan.held ? all : try await scan(plan.restricted(to: run), ports: nil, &report)
@@ -155,17 +167,23 @@ private struct MetricQueryRun {
                 let offset = index * steps.count
                 var points = Array(part.points[offset...].prefix(steps.count))
                 if term.aggregation == .sum {
-                    guard let known = extend(&points, part.totals.polled(index), in: run, of: all.totals.polled(index).count) else {
+                    guard
+                        let known = extend(
+                            &points, part.totals.polled(index), in: run, of: all.totals.polled(index).count)
+                    else {
                         continue
                     }
-                    for step in points.indices { seconds[offset + step] += Double(known.clamped(to: steps[step]).duration) / 1e9 }
+                    for step in points.indices {
+                        seconds[offset + step] += Double(known.clamped(to: steps[step]).duration) / 1e9
+                    }
                 }
                 for step in points.indices { means[offset + step].merge(points[step]) }
             }
         }
         return query.terms.enumerated().map { index, term in
             (0..<steps.count).map { step in
-                let mean = means[index * steps.count + step], seconds = seconds[index * steps.count + step]
+                let mean = means[index * steps.count + step]
+                let seconds = seconds[index * steps.count + step]
                 guard !mean.isEmpty, times.overlaps(steps[step]) else { return nil }
                 switch term.aggregation {
                 case .max: return mean.maximum
@@ -178,17 +196,23 @@ private struct MetricQueryRun {
         }
     }
 
-    /// Ports are polled at different times, so the sum would fall towards the present, and towards a gap. Like the live tables, it
-    /// therefore assumes that a port continues at its last rate until its next poll is due; likewise before its first poll.
+    /// Ports are polled at different times, so the sum would fall towards the present, and towards a gap. Like the live
+    /// tables, it therefore assumes that a port continues at its last rate until its next poll is due; likewise before
+    /// its first poll.
     /// - Returns: the times that the means then cover; nil if the run is too short for all ports to have been polled.
-    private func extend(_ means: inout [Mean], _ ports: [PortTotal], in run: Intervals, of portCount: Int) -> Intervals? {
-        guard let start = ports.map(\.first.time).min(), let end = ports.map(\.last.time).max(), start < end, let bounds = run.bounds,
-            ports.count == portCount || run.duration >= 2 * min(ports.map(\.last.pollLength).max() ?? 0, HistorySnapshot.pollingMax)
+    private func extend(_ means: inout [Mean], _ ports: [PortTotal], in run: Intervals, of portCount: Int) -> Intervals?
+    {
+        guard let start = ports.map(\.first.time).min(), let end = ports.map(\.last.time).max(), start < end,
+            let bounds = run.bounds,
+            ports.count == portCount
+                || run.duration >= 2 * min(ports.map(\.last.pollLength).max() ?? 0, HistorySnapshot.pollingMax)
         else { return nil }
         let known = (start..<end).clamped(to: steps.interval)
         func extend(_ edge: PortTotal.Edge, over interval: Range<Int64>) {
             guard Double(interval.count) <= 1.25 * Double(edge.pollLength) else { return }
-            steps.forEach(overlapping: interval.clamped(to: known)) { means[$0].add(edge.value, maximum: edge.value, for: $1) }
+            steps.forEach(overlapping: interval.clamped(to: known)) {
+                means[$0].add(edge.value, maximum: edge.value, for: $1)
+            }
         }
         for port in ports {
             extend(port.first, over: start..<port.first.time)

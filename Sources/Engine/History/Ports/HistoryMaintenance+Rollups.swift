@@ -8,16 +8,21 @@ extension HistoryMaintenance {
     private static let stepsPerRun = 16
     /// A partition may always have as many ports as one agent, and is split at most so often.
     private static let partitionPortsMin = 16_384, splitsMax = 12
-    /// A rollup is computed once, so it waits for the polls that a stalled ingest node delivers late. Queries read the finer layer
-    /// meanwhile.
+    /// A rollup is computed once, so it waits for the polls that a stalled ingest node delivers late. Queries read the
+    /// finer layer meanwhile.
     private static let rollupDelay = 150 * second
 
     func rollUp(_ tier: Int, until settled: Int64) {
-        let step = Layer.portSteps[tier], finer = Layer.ports.lowerBound + tier - 1
+        let step = Layer.portSteps[tier]
+        let finer = Layer.ports.lowerBound + tier - 1
         for _ in 0..<HistoryMaintenance.stepsPerRun {
-            // The finer layer may have no room for a whole step. Its points are then rolled up early, before they are evicted.
-            let (metadata, isShort) = store.state.withLock { ($0.metadata, $0.unrolledBytes(of: finer) > $0.bytesMax / 8) }
-            let limit = min(isShort ? settled : settled - HistoryMaintenance.rollupDelay, metadata.rolledUntil[tier - 1])
+            // The finer layer may have no room for a whole step. Its points are then rolled up early, before they are
+            // evicted.
+            let (metadata, isShort) = store.state.withLock {
+                ($0.metadata, $0.unrolledBytes(of: finer) > $0.bytesMax / 8)
+            }
+            let limit = min(
+                isShort ? settled : settled - HistoryMaintenance.rollupDelay, metadata.rolledUntil[tier - 1])
             let done = metadata.rolledUntil[tier]
             // Steps are aligned by the clock, and end where it steps.
             func endOfStep(_ time: Int64) -> Int64 {
@@ -26,16 +31,19 @@ extension HistoryMaintenance {
             }
             guard done < limit, isShort || endOfStep(done) <= limit else { return }
             let extents = HistorySnapshot(store, inStoredTime: true).extents(of: finer, in: done..<historyTimeMax)
-            let from = min(max(done, extents.map(\.interval.lowerBound).min() ?? limit), limit), end = endOfStep(from)
+            let from = min(max(done, extents.map(\.interval.lowerBound).min() ?? limit), limit)
+            let end = endOfStep(from)
             let until = end <= limit ? end : isShort ? limit : min(from, max(endOfStep(done), end - step))
             if from < until { rollUp(HistorySnapshot.Part(layer: finer, interval: from..<until)) }
             store.state.withLock { $0.metadata.rolledUntil[tier] = until }
         }
     }
 
-    /// Takes the agents in partitions by their hash, which are halved until the rollups of one fit into the working memory.
+    /// Takes the agents in partitions by their hash, which are halved until the rollups of one fit into the working
+    /// memory.
     private func rollUp(_ part: HistorySnapshot.Part) {
-        var first: UInt64 = 0, splits = 0
+        var first: UInt64 = 0
+        var splits = 0
         while true {
             let hashes = first...(first | UInt64.max >> splits)
             guard let rollups = rollups(of: part, hashes: hashes, mayFail: splits < HistoryMaintenance.splitsMax) else {
@@ -51,12 +59,16 @@ extension HistoryMaintenance {
     /// - Parameter mayFail: whether to return nil if there are too many ports, instead of leaving some out.
     private func rollups(of part: HistorySnapshot.Part, hashes: ClosedRange<UInt64>, mayFail: Bool) -> [Rollup]? {
         // The index needs about 64 bytes per port.
-        let countMax = max(HistoryMaintenance.partitionPortsMin, store.workingBytes / 2 / (MemoryLayout<Rollup>.stride + 64))
-        var rollups: [Rollup] = [], indices: [PortID: Int] = [:], hasFailed = false
+        let countMax = max(
+            HistoryMaintenance.partitionPortsMin, store.workingBytes / 2 / (MemoryLayout<Rollup>.stride + 64))
+        var rollups: [Rollup] = []
+        var indices: [PortID: Int] = [:]
+        var hasFailed = false
         rollups.reserveCapacity(countMax)
         let snapshot = HistorySnapshot(store, inStoredTime: true)
         _ = snapshot.read([part], agents: nil, hashRange: hashes, isCancelled: { hasFailed }) { entry, payload, _ in
-            PortPoint.forEach(in: payload, arrival: entry.arrival, isRollup: part.layer > Layer.ports.lowerBound) { point in
+            PortPoint.forEach(in: payload, arrival: entry.arrival, isRollup: part.layer > Layer.ports.lowerBound) {
+                point in
                 let port = PortID(agent: entry.agent, ifIndex: point.ifIndex)
                 if let index = indices[port] { return rollups[index].add(point) }
                 guard rollups.count < countMax else {
@@ -93,7 +105,8 @@ private struct Rollup {
     var point: PortPoint { PortPoint(ifIndex: port.ifIndex, interval: interval, means: sums / weights, maxima: maxima) }
 
     mutating func add(_ point: PortPoint) {
-        interval = min(interval.lowerBound, point.interval.lowerBound)..<max(interval.upperBound, point.interval.upperBound)
+        interval =
+            min(interval.lowerBound, point.interval.lowerBound)..<max(interval.upperBound, point.interval.upperBound)
         let weight = Float(point.interval.count) / 1e9
         for metric in 0..<PortPoint.metricCount where !point.means[metric].isNaN {
             sums[metric] += point.means[metric] * weight

@@ -24,14 +24,18 @@ package struct HistoryMetricsQuery: Sendable {
             let parts = text.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
             aggregation = parts.count == 2 ? Aggregation(rawValue: String(parts[0])) : nil
             guard parts.count == 1 || aggregation != nil else {
-                throw QueryError("unknown aggregation '\(parts[0]):' in '\(text)'; the history supports max:, min:, sum: and avg:")
+                throw QueryError(
+                    "unknown aggregation '\(parts[0]):' in '\(text)'; the history supports max:, min:, sum: and avg:")
             }
             let names = parts[parts.count - 1].split(separator: ".", maxSplits: 1, omittingEmptySubsequences: false)
             ifIndex = names.count == 2 ? UInt32(names[0]) : nil
-            guard names.count == 1 || ifIndex != nil else { throw QueryError("invalid ifIndex '\(names[0])' in '\(text)'") }
+            guard names.count == 1 || ifIndex != nil else {
+                throw QueryError("invalid ifIndex '\(names[0])' in '\(text)'")
+            }
             let name = canonical(String(names[names.count - 1]))
             guard let metric = PortReading.metrics.firstIndex(of: name) else {
-                throw QueryError("metric '\(name)' has no history; valid metrics: \(PortReading.metrics.joined(separator: ", "))")
+                throw QueryError(
+                    "metric '\(name)' has no history; valid metrics: \(PortReading.metrics.joined(separator: ", "))")
             }
             self.metric = metric
         }
@@ -50,8 +54,8 @@ package struct HistoryMetricsQuery: Sendable {
     package var extraPorts: [Int: [(agent: IPAddress, ifIndex: UInt32)]] = [:]
     package var isExact = false
 
-    /// Which ports are listed first: those with the largest mean, the largest maximum or the smallest minimum. Ties go to the larger
-    /// mean, so that a port that went down ranks before one that was never up.
+    /// Which ports are listed first: those with the largest mean, the largest maximum or the smallest minimum. Ties go
+    /// to the larger mean, so that a port that went down ranks before one that was never up.
     package enum Ranking: String, CaseIterable, Sendable { case mean, max, min }
 
     package static let termsMax = 32, countMax = 10_000
@@ -87,7 +91,9 @@ package struct PortSeries: Sendable {
     /// Computes the mean and the maximum from the points.
     mutating func summarize() {
         let known = points.compactMap(\.self)
-        (mean, maximum) = (known.isEmpty ? nil : known.reduce(0, +) / Double(known.count), (known + maxima.compactMap(\.self)).max())
+        (mean, maximum) = (
+            known.isEmpty ? nil : known.reduce(0, +) / Double(known.count), (known + maxima.compactMap(\.self)).max()
+        )
     }
 
     /// Larger ones are listed first.
@@ -112,7 +118,9 @@ package struct HistoryMetrics: Sendable {
 
     /// Takes series that were filled from another source, and ranks the ports again.
     /// - Parameter times: for which that source had data; they are no longer gaps.
-    package mutating func replace(_ filled: [PortSeries], at times: Intervals, until: Int64, _ query: HistoryMetricsQuery) {
+    package mutating func replace(
+        _ filled: [PortSeries], at times: Intervals, until: Int64, _ query: HistoryMetricsQuery
+    ) {
         var all = filled
         for index in all.indices { all[index].summarize() }
         series = Dictionary(grouping: all, by: \.term).ordered { $0.key < $1.key }.flatMap { term, ofTerm in

@@ -1,10 +1,11 @@
-// The metrics of one port over an interval: one poll, or the rollup of several. An entry's payload is a sequence of points.
+// The metrics of one port over an interval: one poll, or the rollup of several. An entry's payload is a sequence of
+// points.
 //
 //     ifIndex, duration in milliseconds, means                       a poll, which ends at the entry's arrival
 //     ifIndex, duration, means, time from its end to the arrival, maxima     a rollup
 //
-// A list of values is a word with two bits per metric (absent, 0, 1, or other), followed by the other values as 32-bit floats.
-// Errors, discards and statuses therefore usually take no space.
+// A list of values is a word with two bits per metric (absent, 0, 1, or other), followed by the other values as 32-bit
+// floats. Errors, discards and statuses therefore usually take no space.
 
 internal import Bytes
 internal import ShardEngine
@@ -22,12 +23,15 @@ struct PortPoint {
     static let millisecond: Int64 = 1_000_000
 
     @inline(__always)
-    func byteCount(isRollup: Bool) -> Int { 8 + PortPoint.byteCount(means) + (isRollup ? 4 + PortPoint.byteCount(maxima) : 0) }
+    func byteCount(isRollup: Bool) -> Int {
+        8 + PortPoint.byteCount(means) + (isRollup ? 4 + PortPoint.byteCount(maxima) : 0)
+    }
 
     @inline(__always)
     func write(to output: inout BlockOutput, arrival: Int64, isRollup: Bool) {
         output.put(ifIndex)
-        output.put(UInt32(clamping: max(1, (Int64(interval.count) + PortPoint.millisecond / 2) / PortPoint.millisecond)))
+        output.put(
+            UInt32(clamping: max(1, (Int64(interval.count) + PortPoint.millisecond / 2) / PortPoint.millisecond)))
         PortPoint.write(means, to: &output)
         guard isRollup else { return }
         output.put(UInt32(clamping: (arrival - interval.upperBound) / PortPoint.millisecond))
@@ -40,7 +44,8 @@ struct PortPoint {
         var offset = 0
         while offset < payload.byteCount {
             do throws(OutOfBounds) {
-                let ifIndex = try word(payload, &offset), duration = max(1, Int64(try word(payload, &offset))) * millisecond
+                let ifIndex = try word(payload, &offset)
+                let duration = max(1, Int64(try word(payload, &offset))) * millisecond
                 let means = try values(payload, &offset)
                 let end = isRollup ? arrival - Int64(try word(payload, &offset)) * millisecond : arrival
                 let maxima = isRollup ? try values(payload, &offset) : means
@@ -55,7 +60,9 @@ struct PortPoint {
     private static func code(_ value: Float) -> UInt32 { value == 0 ? 1 : value == 1 ? 2 : value.isFinite ? 3 : 0 }
 
     @inline(__always)
-    private static func byteCount(_ values: Values) -> Int { (0..<metricCount).reduce(4) { $0 + (code(values[$1]) == 3 ? 4 : 0) } }
+    private static func byteCount(_ values: Values) -> Int {
+        (0..<metricCount).reduce(4) { $0 + (code(values[$1]) == 3 ? 4 : 0) }
+    }
 
     @inline(__always)
     private static func write(_ values: Values, to output: inout BlockOutput) {
@@ -71,9 +78,12 @@ struct PortPoint {
 
     @inline(__always)
     private static func values(_ payload: RawSpan, _ offset: inout Int) throws(OutOfBounds) -> Values {
-        var values = Values(repeating: .nan), codes = try word(payload, &offset)
+        var values = Values(repeating: .nan)
+        var codes = try word(payload, &offset)
         for metric in 0..<metricCount {
-            if codes & 3 != 0 { values[metric] = codes & 3 == 3 ? Float(bitPattern: try word(payload, &offset)) : Float(codes & 3 - 1) }
+            if codes & 3 != 0 {
+                values[metric] = codes & 3 == 3 ? Float(bitPattern: try word(payload, &offset)) : Float(codes & 3 - 1)
+            }
             codes >>= 2
         }
         return values
@@ -84,6 +94,8 @@ extension PortPoint {
     /// A poll's rates are the means since the previous poll.
     @inline(__always)
     init(poll: PortReading, at arrival: Int64) {
-        self.init(ifIndex: poll.ifIndex, interval: arrival - max(1, poll.interval)..<arrival, means: poll.values, maxima: poll.values)
+        self.init(
+            ifIndex: poll.ifIndex, interval: arrival - max(1, poll.interval)..<arrival, means: poll.values,
+            maxima: poll.values)
     }
 }

@@ -12,7 +12,9 @@ struct Mean: Sendable {
     var isEmpty: Bool { minimum > maximum }
 
     /// Rounded to the precision with which port counters are stored.
-    var value: Double? { isEmpty ? nil : Double(Float(min(max(sum.value / max(1e-9, seconds.value), minimum), maximum))) }
+    var value: Double? {
+        isEmpty ? nil : Double(Float(min(max(sum.value / max(1e-9, seconds.value), minimum), maximum)))
+    }
 
     @inline(__always)
     mutating func add(_ value: Double, maximum peak: Double, for duration: Int64) {
@@ -134,8 +136,12 @@ extension PortTotal: WireCodable {
         mean = try reader.value()
         guard !mean.isEmpty else { return }
         let times = 0...Int(historyTimeMax)
-        first = Edge(time: Int64(try reader.integer(in: times)), pollLength: try reader.value(), value: try reader.finiteNumber())
-        last = Edge(time: Int64(try reader.integer(in: times)), pollLength: try reader.value(), value: try reader.finiteNumber())
+        first = Edge(
+            time: Int64(try reader.integer(in: times)), pollLength: try reader.value(), value: try reader.finiteNumber()
+        )
+        last = Edge(
+            time: Int64(try reader.integer(in: times)), pollLength: try reader.value(), value: try reader.finiteNumber()
+        )
     }
 }
 

@@ -24,7 +24,8 @@ struct PortsRequest: HistoryRequest {
     let selection: Selection
     let steps: Steps
     let terms: [PortTerm]
-    /// For each term, the ports that get a series each. nil for one series per term, together with the totals of all ports.
+    /// For each term, the ports that get a series each. nil for one series per term, together with the totals of all
+    /// ports.
     let ports: [[PortID]]?
 
     static let number: UInt8 = 3
@@ -34,10 +35,13 @@ struct PortsRequest: HistoryRequest {
     var seriesCount: Int { ports?.joined().count ?? terms.count }
 
     func respond(_ context: ScanContext) -> Scanned<PortScan> {
-        var scan = PortScan(points: Array(repeating: Mean(), count: seriesCount * steps.count)), report = ScanReport()
+        var scan = PortScan(points: Array(repeating: Mean(), count: seriesCount * steps.count))
+        var report = ScanReport()
         guard let bounds = selection.bounds else { return Scanned(report: report, result: scan) }
         var series: [PortID: [(term: Int, series: Int)]] = [:]
-        for (index, (term, port)) in (ports ?? []).enumerated().flatMap({ term, ports in ports.map { (term, $0) } }).enumerated() {
+        for (index, (term, port)) in (ports ?? []).enumerated().flatMap({ term, ports in ports.map { (term, $0) } })
+            .enumerated()
+        {
             series[port, default: []].append((term, index))
             scan.names.append(context.profiles[port.agent]?.interfaceNames[port.ifIndex])
         }
@@ -50,10 +54,16 @@ struct PortsRequest: HistoryRequest {
             report.coarsest = max(report.coarsest, Int(Layer.portSteps[tier]))
             let row = ports == nil ? totals.row(of: port) : nil
             for (term, series) in targets where terms[term].ifIndex ?? port.ifIndex == port.ifIndex {
-                let mean = Double(point.means[terms[term].metric]), maximum = Double(point.maxima[terms[term].metric])
+                let mean = Double(point.means[terms[term].metric])
+                let maximum = Double(point.maxima[terms[term].metric])
                 guard mean.isFinite, maximum.isFinite else { continue }
-                if let row { totals.cells[row + term].add(mean, maximum: maximum, over: interval, pollLength: Int64(point.interval.count)) }
-                steps.forEach(overlapping: interval) { scan.points[series * steps.count + $0].add(mean, maximum: maximum, for: $1) }
+                if let row {
+                    totals.cells[row + term].add(
+                        mean, maximum: maximum, over: interval, pollLength: Int64(point.interval.count))
+                }
+                steps.forEach(overlapping: interval) {
+                    scan.points[series * steps.count + $0].add(mean, maximum: maximum, for: $1)
+                }
             }
         }
         (scan.totals, report.isTruncated) = (totals, totals.isFull)
@@ -65,20 +75,28 @@ extension ScanContext {
     /// Calls `body` with each selected poll or rollup.
     /// - Returns: the times that could not be read.
     func scanPorts(
-        _ selection: Selection, in bounds: Range<Int64>, agents listed: Set<IPAddress>?, _ body: (PortID, PortPoint, _ tier: Int) -> Void
+        _ selection: Selection, in bounds: Range<Int64>, agents listed: Set<IPAddress>?,
+        _ body: (PortID, PortPoint, _ tier: Int) -> Void
     ) -> Intervals {
-        let snapshot = HistorySnapshot(store), portClass = selection.agents.portClass
+        let snapshot = HistorySnapshot(store)
+        let portClass = selection.agents.portClass
         let parts = snapshot.portParts(in: bounds, tier: min(selection.level, Layer.ports.count - 1))
         var agents = ScannedAgents(self, selection)
-        let rollups = parts.filter { $0.level > 0 }.map { (end: $0.interval.upperBound, arrivals: snapshot.rolledUp(tier: $0.level)) }
+        let rollups = parts.filter { $0.level > 0 }.map {
+            (end: $0.interval.upperBound, arrivals: snapshot.rolledUp(tier: $0.level))
+        }
         return snapshot.read(parts, agents: listed, isCancelled: isCancelled) { entry, payload, part in
             guard let agent = agents[entry.agent], part.level > 0 || agent.times.contains(entry.arrival) else { return }
             // A rollup may reach into times that are read from another tier or another worker.
             let ranges = part.level > 0 ? agent.times.clamped(to: part.interval).ranges : []
             // The first polls reach back into the time of a rollup, which may include them.
-            let isInRollup = rollups.contains { $0.end == part.interval.lowerBound && $0.arrivals.contains(entry.arrival) }
+            let isInRollup = rollups.contains {
+                $0.end == part.interval.lowerBound && $0.arrivals.contains(entry.arrival)
+            }
             PortPoint.forEach(in: payload, arrival: entry.arrival, isRollup: part.level > 0) { point in
-                if let portClass, agent.portClass(DataSource(classNumber: 0, index: point.ifIndex)) != portClass { return }
+                if let portClass, agent.portClass(DataSource(classNumber: 0, index: point.ifIndex)) != portClass {
+                    return
+                }
                 let port = PortID(agent: entry.agent, ifIndex: point.ifIndex)
                 guard part.level > 0 else {
                     var poll = point
@@ -106,7 +124,8 @@ extension HistorySnapshot {
     /// What has to be read for the port counters of an interval: the wanted tier, else a finer one, else a coarser one.
     /// - Returns: parts whose level is their tier.
     func portParts(in interval: Range<Int64>, tier wanted: Int) -> [Part] {
-        var left = Intervals(interval), parts: [Part] = []
+        var left = Intervals(interval)
+        var parts: [Part] = []
         for tier in Array((0...wanted).reversed()) + (wanted + 1..<Layer.ports.count) {
             let layer = Layer.ports.lowerBound + tier
             let times = left.intersection(rolledUp(tier: tier)).subtracting(missing(of: layer))
@@ -124,7 +143,9 @@ extension Steps {
     @inline(__always)
     func forEach(overlapping range: Range<Int64>, _ body: (_ step: Int, _ overlap: Int64) -> Void) {
         guard !range.isEmpty else { return }
-        for step in index(of: range.lowerBound)...index(of: range.upperBound - 1) { body(step, Int64(self[step].clamped(to: range).count)) }
+        for step in index(of: range.lowerBound)...index(of: range.upperBound - 1) {
+            body(step, Int64(self[step].clamped(to: range).count))
+        }
     }
 }
 
@@ -136,7 +157,9 @@ extension PortID: WireCodable {
         writer.write(ifIndex)
     }
 
-    init(from reader: inout WireReader) throws(WireError) { self.init(agent: try reader.value(), ifIndex: try reader.value()) }
+    init(from reader: inout WireReader) throws(WireError) {
+        self.init(agent: try reader.value(), ifIndex: try reader.value())
+    }
 }
 
 extension PortTerm: WireCodable {
@@ -159,7 +182,9 @@ extension PortsRequest {
     }
 
     init(from reader: inout WireReader) throws(WireError) {
-        self.init(selection: try reader.value(), steps: try reader.value(), terms: try reader.value(), ports: try reader.value())
+        self.init(
+            selection: try reader.value(), steps: try reader.value(), terms: try reader.value(),
+            ports: try reader.value())
         guard terms.count <= HistoryMetricsQuery.termsMax, ports?.count ?? terms.count == terms.count,
             seriesCount * steps.count <= Steps.pointsMax
         else { throw reader.fault(.badValue) }

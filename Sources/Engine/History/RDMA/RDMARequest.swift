@@ -39,16 +39,20 @@ package struct RDMASamples: Sendable {
 extension HistoryCoordinator {
     /// - Parameter bytesMax: a coarser tier is read if the interval has more bytes of datagrams.
     package func rdmaSamples(in interval: Range<Int64>, bytesMax: Int = .max) async throws -> RDMASamples {
-        let survey = SurveyRequest(agents: .all, interval: interval, reading: .datagrams), steps = try Steps(interval, step: nil)
+        let survey = SurveyRequest(agents: .all, interval: interval, reading: .datagrams)
+        let steps = try Steps(interval, step: nil)
         return try await admitted {
             let plan = try await plan(survey, isExact: false, costMax: min(bytesMax, ScanPlan.costMax))
             var all: [RDMASample] = []
             let report = try await plan.scan(RDMARequest.init(selection:)) { all += $0 }
             let keys = all.indices.map { (arrival: all[$0].arrival, index: $0) }.sorted { a, b in
                 if a.arrival != b.arrival { return a.arrival < b.arrival }
-                return (all[a.index].agent, all[a.index].sequenceNumber) < (all[b.index].agent, all[b.index].sequenceNumber)
+                return (all[a.index].agent, all[a.index].sequenceNumber) < (
+                    all[b.index].agent, all[b.index].sequenceNumber
+                )
             }
-            let gaps = plan.coverage(steps, unreadable: report.isTruncated ? Intervals(interval) : report.unreadable).gaps
+            let gaps = plan.coverage(steps, unreadable: report.isTruncated ? Intervals(interval) : report.unreadable)
+                .gaps
             return RDMASamples(samples: keys.map { all[$0.index] }, gaps: gaps, oneIn: max(1, report.coarsest))
         }
     }
@@ -78,7 +82,8 @@ private struct RDMACollector: DatagramVisitor {
     private var inferred = InferredSamples()
     private var weight: UInt64 = 1
     private var current = RDMASample(
-        packet: RDMAPacket(source: IPAddress(v4: 0), destination: IPAddress(v4: 0)), agent: IPAddress(v4: 0), arrival: 0)
+        packet: RDMAPacket(source: IPAddress(v4: 0), destination: IPAddress(v4: 0)), agent: IPAddress(v4: 0), arrival: 0
+    )
     private var isRDMA = false
 
     mutating func add(_ entry: Entry, _ payload: RawSpan, weight: Int) {
@@ -114,7 +119,9 @@ private struct RDMACollector: DatagramVisitor {
                 headerProtocol: header.protocolNumber, frameLength: header.frameLength, stripped: header.stripped,
                 capturedLength: bytes.byteCount, outermostIP: stack.outermostIP(in: bytes))
             (current.packet, current.frameBytes, isRDMA) = (packet, UInt32(clamping: length.bytes), true)
-            current.mac = (stack[0].kind == .ethernet ? try? bytes.mac(at: current.hasDestinationMAC ? 0 : 6) : nil) ?? MACAddress(0)
+            current.mac =
+                (stack[0].kind == .ethernet ? try? bytes.mac(at: current.hasDestinationMAC ? 0 : 6) : nil)
+                ?? MACAddress(0)
         }
     }
 
@@ -143,11 +150,14 @@ extension RDMASample: WireCodable {
         packet.destination.encode(into: &writer)
         agent.encode(into: &writer)
         writer.write(signed: arrival)
-        writer.write(byte: packet.kind.rawValue | (packet.isMarked ? 4 : 0) | (isIngress ? 8 : 0) | (timestamp != nil ? 16 : 0))
+        writer.write(
+            byte: packet.kind.rawValue | (packet.isMarked ? 4 : 0) | (isIngress ? 8 : 0) | (timestamp != nil ? 16 : 0))
         if let timestamp { writer.write(signed: arrival - timestamp) }
         writer.write(word: mac.bits << 16 | UInt64(packet.distance))
         writer.write(unsigned: scale)
-        for number in [packet.queuePair, input, output, frameBytes, sequenceNumber] { writer.write(unsigned: UInt64(number)) }
+        for number in [packet.queuePair, input, output, frameBytes, sequenceNumber] {
+            writer.write(unsigned: UInt64(number))
+        }
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -156,10 +166,16 @@ extension RDMASample: WireCodable {
         agent = try IPAddress(from: &reader)
         arrival = try reader.signed()
         let flags = try reader.byte()
-        (packet.kind, packet.isMarked, isIngress) = (RDMAPacket.Kind(rawValue: flags & 3) ?? .data, flags & 4 != 0, flags & 8 != 0)
+        (packet.kind, packet.isMarked, isIngress) = (
+            RDMAPacket.Kind(rawValue: flags & 3) ?? .data, flags & 4 != 0, flags & 8 != 0
+        )
         if flags & 16 != 0 { timestamp = try arrival &- reader.signed() }
         let word = try reader.word()
-        (mac, packet.distance, scale) = (MACAddress(word >> 16), UInt16(truncatingIfNeeded: word), try reader.unsigned())
-        (packet.queuePair, input, output, frameBytes, sequenceNumber) = try (number(), number(), number(), number(), number())
+        (mac, packet.distance, scale) = (
+            MACAddress(word >> 16), UInt16(truncatingIfNeeded: word), try reader.unsigned()
+        )
+        (packet.queuePair, input, output, frameBytes, sequenceNumber) = try (
+            number(), number(), number(), number(), number()
+        )
     }
 }

@@ -1,5 +1,5 @@
-// The recorded datagrams in order of arrival, page by page: for captures, and for trying mitigation settings. Each page is a short
-// scan of its own, so a slow reader retains no blocks.
+// The recorded datagrams in order of arrival, page by page: for captures, and for trying mitigation settings. Each page
+// is a short scan of its own, so a slow reader retains no blocks.
 
 package import Bytes
 package import Queries
@@ -63,7 +63,9 @@ package actor DatagramPages {
     private func read(_ interval: Range<Int64>) async throws -> (DatagramPage, ScanReport) {
         if !needsPayload {
             // Workers of earlier releases have only originals.
-            do { return try await DatagramPages.read(interval, plan) { RestoredDatagramsRequest(selection: $0) } } catch HistoryError
+            do {
+                return try await DatagramPages.read(interval, plan) { RestoredDatagramsRequest(selection: $0) }
+            } catch HistoryError
                 .unsupported
             {
                 needsPayload = true
@@ -91,10 +93,13 @@ extension HistoryCoordinator {
     /// - Parameters:
     ///   - needsPayload: false if datagrams may be restored from their compact form.
     ///   - bytesMax: a coarser tier is read if there are more; nil for all retained datagrams.
-    package func datagrams(of agents: AgentSelector, in interval: Range<Int64>, needsPayload: Bool = true, bytesMax: Int? = nil)
+    package func datagrams(
+        of agents: AgentSelector, in interval: Range<Int64>, needsPayload: Bool = true, bytesMax: Int? = nil
+    )
         async throws -> DatagramPages
     {
-        let steps = try Steps(interval, step: nil), admission = try admit()
+        let steps = try Steps(interval, step: nil)
+        let admission = try admit()
         let survey = SurveyRequest(agents: agents, interval: interval, reading: .datagrams)
         let plan = try await plan(survey, isExact: bytesMax == nil, costMax: bytesMax ?? 0)
         return DatagramPages(plan, steps, admission, needsPayload: needsPayload)
@@ -130,7 +135,9 @@ struct DatagramsRequest: HistoryRequest {
 
     static let number: UInt8 = 4
 
-    func respond(_ context: ScanContext) -> Scanned<DatagramPage> { DatagramPage.scan(selection, context, for: .payload) }
+    func respond(_ context: ScanContext) -> Scanned<DatagramPage> {
+        DatagramPage.scan(selection, context, for: .payload)
+    }
 }
 
 struct RestoredDatagramsRequest: HistoryRequest {
@@ -139,19 +146,27 @@ struct RestoredDatagramsRequest: HistoryRequest {
     static let number: UInt8 = 8
     static let protocolVersion = 5
 
-    func respond(_ context: ScanContext) -> Scanned<DatagramPage> { DatagramPage.scan(selection, context, for: .datagrams) }
+    func respond(_ context: ScanContext) -> Scanned<DatagramPage> {
+        DatagramPage.scan(selection, context, for: .datagrams)
+    }
 }
 
 extension DatagramPage {
-    fileprivate static func scan(_ selection: Selection, _ context: ScanContext, for use: DatagramUse) -> Scanned<DatagramPage> {
+    fileprivate static func scan(_ selection: Selection, _ context: ScanContext, for use: DatagramUse) -> Scanned<
+        DatagramPage
+    > {
         var page = DatagramPage(until: historyTimeMax)
         let bounds = selection.bounds ?? 0..<0
         let report = DatagramScan(selection, context, for: use).run { scanned, payload in
-            let entry = scanned.entry, bytes = payload.extracting(RecordedDatagram.datagram(in: payload))
-            guard entry.arrival < page.until, let header = try? DatagramHeader(bytes, udpSource: entry.agent) else { return }
+            let entry = scanned.entry
+            let bytes = payload.extracting(RecordedDatagram.datagram(in: payload))
+            guard entry.arrival < page.until, let header = try? DatagramHeader(bytes, udpSource: entry.agent) else {
+                return
+            }
             // The buffer is only read during the call.
             let datagram = PastDatagram(
-                arrival: entry.arrival, agent: entry.agent, udpSource: RecordedDatagram.udpSource(in: payload) ?? entry.agent,
+                arrival: entry.arrival, agent: entry.agent,
+                udpSource: RecordedDatagram.udpSource(in: payload) ?? entry.agent,
                 weight: scanned.weight, number: UInt64(header.subAgent) << 32 | UInt64(header.sequenceNumber),
                 bytes: unsafe bytes.withUnsafeBytes { unsafe Array($0) })
             page.add(datagram, from: bounds.lowerBound)
@@ -190,7 +205,8 @@ extension DatagramPage: WireCodable {
             datagrams.append(
                 PastDatagram(
                     arrival: Int64(try reader.integer(in: 0...Int(historyTimeMax))), agent: try reader.value(),
-                    udpSource: try reader.value(), weight: try reader.integer(in: 1...1 << 40), number: try reader.value(),
+                    udpSource: try reader.value(), weight: try reader.integer(in: 1...1 << 40),
+                    number: try reader.value(),
                     bytes: try reader.byteArray()))
         }
     }

@@ -1,4 +1,5 @@
-// Queries the history of all hosts and merges the results: the only path for such queries, in one process and in a cluster.
+// Queries the history of all hosts and merges the results: the only path for such queries, in one process and in a
+// cluster.
 
 package import Bytes
 internal import Queries
@@ -15,8 +16,8 @@ package final class HistoryCoordinator: Sendable {
         var read: @Sendable () async -> [Range<Int64>] = { [] }
     }
 
-    /// The intervals in which not all datagrams could be received, which results report as gaps. A current outage ends at
-    /// `Int64.max`. Unit: nanoseconds since the Unix epoch.
+    /// The intervals in which not all datagrams could be received, which results report as gaps. A current outage ends
+    /// at `Int64.max`. Unit: nanoseconds since the Unix epoch.
     package var outages: @Sendable () async -> [Range<Int64>] {
         get { outageSource.withLock { $0.read } }
         set { outageSource.withLock { $0.read = newValue } }
@@ -32,7 +33,8 @@ package final class HistoryCoordinator: Sendable {
         (self.hosts, self.now) = (hosts, now)
     }
 
-    /// Retains the datagrams of these agents and times at full resolution, as far as they still have it and the budget allows.
+    /// Retains the datagrams of these agents and times at full resolution, as far as they still have it and the budget
+    /// allows.
     package func pin(_ pins: [IPAddress: Intervals]) async {
         await withDiscardingTaskGroup { group in
             // A host that cannot be reached only downsamples earlier.
@@ -41,7 +43,8 @@ package final class HistoryCoordinator: Sendable {
     }
 
     package func status() async throws -> HistoryStatus {
-        let request = SurveyRequest(agents: .all, interval: 0..<historyTimeMax, reading: .status), surveys = try await survey(request)
+        let request = SurveyRequest(agents: .all, interval: 0..<historyTimeMax, reading: .status)
+        let surveys = try await survey(request)
         let plan = ScanPlan(surveys, agents: .all, interval: past, outages: await outages(), costMax: nil)
         let payloadTiers = await withTaskGroup(of: [Int: Intervals].self) { group in
             // Earlier releases retain all datagrams with their payload.
@@ -104,7 +107,8 @@ package final class HistoryCoordinator: Sendable {
                     }
                 }
             }
-            var surveys = [Survey?](repeating: nil, count: hosts.count), disabled = 0
+            var surveys = [Survey?](repeating: nil, count: hosts.count)
+            var disabled = 0
             for try await (index, survey, isDisabled) in group {
                 surveys[index] = survey
                 if isDisabled { disabled += 1 }
@@ -119,5 +123,7 @@ package final class HistoryCoordinator: Sendable {
 package struct DisabledHistory: HistoryHost {
     package init() {}
 
-    package func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response { throw HistoryError.disabled }
+    package func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response {
+        throw HistoryError.disabled
+    }
 }

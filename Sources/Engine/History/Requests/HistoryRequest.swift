@@ -17,7 +17,8 @@ package protocol HistoryRequest: WireCodable, Sendable {
     /// The same for its contents, such as a flow definition.
     var contentVersion: Int { get }
 
-    /// Whether the response may take much memory. Other requests do not wait for scans, and are served at the memory limit.
+    /// Whether the response may take much memory. Other requests do not wait for scans, and are served at the memory
+    /// limit.
     static var needsMemory: Bool { get }
 
     /// The agents whose names must be current. Hosts otherwise update names only periodically.
@@ -57,8 +58,10 @@ package struct AnyHistoryRequest: WireCodable, Sendable {
     package let request: any HistoryRequest
 
     private static let types: [any HistoryRequest.Type] = [
-        SurveyRequest.self, FlowTotalsRequest.self, FlowSeriesRequest.self, PortsRequest.self, DatagramsRequest.self, PinRequest.self,
-        RoleEvidenceRequest.self, SamplingRequest.self, RestoredDatagramsRequest.self, PayloadTiersRequest.self, RDMARequest.self,
+        SurveyRequest.self, FlowTotalsRequest.self, FlowSeriesRequest.self, PortsRequest.self, DatagramsRequest.self,
+        PinRequest.self,
+        RoleEvidenceRequest.self, SamplingRequest.self, RestoredDatagramsRequest.self, PayloadTiersRequest.self,
+        RDMARequest.self,
     ]
 
     package init(_ request: any HistoryRequest) { self.request = request }
@@ -70,7 +73,9 @@ package struct AnyHistoryRequest: WireCodable, Sendable {
 
     package init(from reader: inout WireReader) throws(WireError) {
         let number = try reader.byte()
-        guard let type = AnyHistoryRequest.types.first(where: { $0.number == number }) else { throw reader.fault(.badValue) }
+        guard let type = AnyHistoryRequest.types.first(where: { $0.number == number }) else {
+            throw reader.fault(.badValue)
+        }
         request = try type.init(from: &reader)
     }
 }
@@ -125,7 +130,8 @@ struct PinRequest: HistoryRequest {
     func respond(_ context: ScanContext) -> Bool {
         context.store.state.withLock { state in
             let span = state.metadata.timeline.last
-            for (agent, times) in pins where state.pendingPins.count < PinRequest.agentsMax || state.pendingPins[agent] != nil {
+            for (agent, times) in pins
+            where state.pendingPins.count < PinRequest.agentsMax || state.pendingPins[agent] != nil {
                 for range in times.clamped(to: span.interval).ranges {
                     state.pendingPins[agent, default: Intervals()].insert(range.shifted(by: span.offset))
                 }

@@ -34,7 +34,9 @@ package struct HistoryStatus: Sendable {
         for part in snapshot.portParts(in: 0..<historyTimeMax, tier: 0) {
             portTiers[Int(Layer.portSteps[part.level]), default: Intervals()].insert(part.interval)
         }
-        for (agent, times) in DatagramForm.allCases.flatMap(snapshot.pins) { pins[agent, default: Intervals()].formUnion(times) }
+        for (agent, times) in DatagramForm.allCases.flatMap(snapshot.pins) {
+            pins[agent, default: Intervals()].formUnion(times)
+        }
     }
 
     /// Where hosts differ, the coarsest tier is reported.
@@ -50,8 +52,10 @@ package struct HistoryStatus: Sendable {
         self.interval = interval
         gaps = plan.gaps(in: interval)
         func merged(_ tiers: [[Int: Intervals]]) -> [Int: Intervals] {
-            var left = Intervals(interval), result: [Int: Intervals] = [:]
-            for (key, times) in tiers.joined().ordered(by: { $0.key > $1.key }) where !left.intersection(times).isEmpty {
+            var left = Intervals(interval)
+            var result: [Int: Intervals] = [:]
+            for (key, times) in tiers.joined().ordered(by: { $0.key > $1.key }) where !left.intersection(times).isEmpty
+            {
                 result[key, default: Intervals()].formUnion(left.intersection(times))
                 left = left.subtracting(times)
             }
@@ -84,7 +88,8 @@ struct PayloadTiersRequest: HistoryRequest {
 extension HistorySnapshot {
     func tiers(for use: DatagramUse) -> [Int: Intervals] {
         timeline.visible.flatMap { levels(in: $0.interval, for: use) }.reduce(into: [:]) { tiers, one in
-            tiers[one.level == 0 ? 1 : oneIn(level: one.level, in: one.interval), default: Intervals()].insert(one.interval)
+            tiers[one.level == 0 ? 1 : oneIn(level: one.level, in: one.interval), default: Intervals()].insert(
+                one.interval)
         }
     }
 }

@@ -24,7 +24,8 @@ struct Coverage {
     func limited(to times: Intervals, _ division: Steps) -> Coverage {
         func seconds(_ interval: Range<Int64>) -> Double { Double(times.clamped(to: interval).duration) / 1e9 }
         return Coverage(
-            gaps: gaps, seconds: seconds(division.interval), steps: steps.indices.map { (seconds(division[$0]), steps[$0].hasGap) })
+            gaps: gaps, seconds: seconds(division.interval),
+            steps: steps.indices.map { (seconds(division[$0]), steps[$0].hasGap) })
     }
 }
 
@@ -36,7 +37,8 @@ struct ScanPlan: Sendable {
     private var missing: [Int: Intervals] = [:]
     /// The times that are left out because scans could not read them, and the number of such scans.
     private(set) var excluded = Intervals(), exclusionCount = 0
-    /// The times at which datagrams of any shard may have been lost before they reached a host. Those that did arrive are read.
+    /// The times at which datagrams of any shard may have been lost before they reached a host. Those that did arrive
+    /// are read.
     private(set) var outages = Intervals()
     private let shardCount: Int
 
@@ -48,7 +50,8 @@ struct ScanPlan: Sendable {
     ///   - interval: ends at the present or earlier.
     ///   - costMax: nil to read the finest level.
     init(
-        _ surveys: [(host: any HistoryHost, survey: Survey)], agents: AgentSelector, interval: Range<Int64>, outages: [Range<Int64>],
+        _ surveys: [(host: any HistoryHost, survey: Survey)], agents: AgentSelector, interval: Range<Int64>,
+        outages: [Range<Int64>],
         costMax: Int?
     ) {
         // Hosts differ if some have recorded this interval with another number of shards.
@@ -57,7 +60,8 @@ struct ScanPlan: Sendable {
         let holdings = surveys.map { $0.survey.holdings.divided(from: $0.survey.shardCount, into: shardCount) }
         self.shardCount = shardCount
         for outage in outages { self.outages.insert(outage.clamped(to: interval)) }
-        var agents = agents, needed = Set(0..<shardCount)
+        var agents = agents
+        var needed = Set(0..<shardCount)
         if case .listed = agents {
             let addresses = Set(surveys.flatMap(\.survey.agents))
             agents = .listed(addresses: addresses, names: [])
@@ -77,7 +81,9 @@ struct ScanPlan: Sendable {
         }
         for shard in needed { missing[shard] = left[shard] }
         func cost(_ level: Int) -> Double {
-            zip(surveys, shares).reduce(0) { $0 + Double($1.0.survey.costs.prefix(level + 1).last ?? 0) * $1.1.read / max(1, $1.1.held) }
+            zip(surveys, shares).reduce(0) {
+                $0 + Double($1.0.survey.costs.prefix(level + 1).last ?? 0) * $1.1.read / max(1, $1.1.held)
+            }
         }
         let levels = 0..<min(max(1, surveys.map(\.survey.costs.count).max() ?? 1), Layer.ranks.count)
         let level = costMax.map { limit in levels.first { cost($0) <= Double(limit) } ?? levels.upperBound - 1 } ?? 0
@@ -86,30 +92,36 @@ struct ScanPlan: Sendable {
         }
     }
 
-    /// The primary comes first, because a replica may lag. Otherwise the holding that began last does: a worker knows exactly from
-    /// which datagram on it has a shard, but datagrams were still on their way when the previous one gave it up.
+    /// The primary comes first, because a replica may lag. Otherwise the holding that began last does: a worker knows
+    /// exactly from which datagram on it has a shard, but datagrams were still on their way when the previous one gave
+    /// it up.
     private static func byPreference(_ holdings: [[RecordedInterval]]) -> [(host: Int, holding: RecordedInterval)] {
         var all = holdings.enumerated().flatMap { host, holdings in holdings.map { (host: host, holding: $0) } }
         let starts = all.reduce(into: Intervals()) { if $1.holding.isOriginal { $0.insert($1.holding.interval) } }
         for index in all.indices where all[index].holding.isOriginal {
             let own = all[index].holding.interval
-            if let run = starts.ranges.first(where: { $0.overlaps(own) }) { all[index].holding.interval = run.lowerBound..<own.upperBound }
+            if let run = starts.ranges.first(where: { $0.overlaps(own) }) {
+                all[index].holding.interval = run.lowerBound..<own.upperBound
+            }
         }
         return all.ordered { a, b in
-            a.holding.isPrimary != b.holding.isPrimary ? a.holding.isPrimary : a.holding.interval.lowerBound > b.holding.interval.lowerBound
+            a.holding.isPrimary != b.holding.isPrimary
+                ? a.holding.isPrimary : a.holding.interval.lowerBound > b.holding.interval.lowerBound
         }
     }
 
     /// The plan for only those datagrams that arrived at these times.
     func restricted(to times: Intervals) -> ScanPlan {
         var plan = self
-        for index in parts.indices { plan.parts[index].selection.times = parts[index].selection.times.map { $0.intersection(times) } }
+        for index in parts.indices {
+            plan.parts[index].selection.times = parts[index].selection.times.map { $0.intersection(times) }
+        }
         plan.parts.removeAll { $0.selection.bounds == nil }
         return plan
     }
 
-    /// The plan with which to run a query again if a scan could not read some of its times. What is left of them is an unknown share
-    /// of the traffic, so they count as not recorded.
+    /// The plan with which to run a query again if a scan could not read some of its times. What is left of them is an
+    /// unknown share of the traffic, so they count as not recorded.
     /// - Returns: nil if everything was readable.
     func excluding(_ unreadable: Intervals) -> ScanPlan? {
         var lost = held.intersection(unreadable)
@@ -125,10 +137,12 @@ struct ScanPlan: Sendable {
     }
 
     /// The times at which an agent's shard is held.
-    func held(of agent: IPAddress) -> Intervals { held.subtracting(missing[Selection.shard(of: agent, count: shardCount)] ?? Intervals()) }
+    func held(of agent: IPAddress) -> Intervals {
+        held.subtracting(missing[Selection.shard(of: agent, count: shardCount)] ?? Intervals())
+    }
 
-    /// The times from which to combine several agents: those at which no needed shard is missing. If the interval has none, all
-    /// that are held, which gives lower bounds.
+    /// The times from which to combine several agents: those at which no needed shard is missing. If the interval has
+    /// none, all that are held, which gives lower bounds.
     func combinable(in interval: Range<Int64>) -> Intervals {
         let complete = missing.values.reduce(held) { $0.subtracting($1) }
         return complete.overlaps(interval) ? complete : held
@@ -161,7 +175,9 @@ struct ScanPlan: Sendable {
     }
 
     /// The same without the outages: the times for which the history cannot be read.
-    func unrecorded(in interval: Range<Int64>, unreadable: Intervals) -> [HistoryGap] { gaps(in: interval, ofAllShards: unreadable) }
+    func unrecorded(in interval: Range<Int64>, unreadable: Intervals) -> [HistoryGap] {
+        gaps(in: interval, ofAllShards: unreadable)
+    }
 
     private func gaps(in interval: Range<Int64>, ofAllShards common: Intervals) -> [HistoryGap] {
         var changes: [Int64: Int] = [:]
@@ -172,9 +188,13 @@ struct ScanPlan: Sendable {
                 changes[range.upperBound, default: 0] -= 1
             }
         }
-        var gaps: [HistoryGap] = [], count = 0, start: Int64 = 0
+        var gaps: [HistoryGap] = []
+        var count = 0
+        var start: Int64 = 0
         for (time, change) in changes.ordered(by: { $0.key < $1.key }) where change != 0 {
-            if count > 0 { gaps.append(HistoryGap(interval: start..<time, shardCount: count, neededCount: missing.count)) }
+            if count > 0 {
+                gaps.append(HistoryGap(interval: start..<time, shardCount: count, neededCount: missing.count))
+            }
             (start, count) = (time, count + change)
         }
         return gaps
@@ -185,7 +205,9 @@ struct ScanPlan: Sendable {
         let gaps = gaps(in: steps.interval, unreadable: unreadable)
         let partial = gaps.filter { held.overlaps($0.interval) || excluded.overlaps($0.interval) }
         let all = partial.reduce(into: Intervals()) { $0.insert($1.interval) }
-        Completeness.current?.note(answered: shardCount - (partial.map(\.shardCount).max() ?? 0), of: shardCount, warming: 0)
-        return Coverage(gaps: gaps, seconds: 0, steps: (0..<steps.count).map { (0, all.overlaps(steps[$0])) }).limited(to: held, steps)
+        Completeness.current?.note(
+            answered: shardCount - (partial.map(\.shardCount).max() ?? 0), of: shardCount, warming: 0)
+        return Coverage(gaps: gaps, seconds: 0, steps: (0..<steps.count).map { (0, all.overlaps(steps[$0])) }).limited(
+            to: held, steps)
     }
 }

@@ -21,7 +21,9 @@ struct SurveyRequest: HistoryRequest {
     }
 
     func respond(_ context: ScanContext) -> Survey {
-        let seen = context.store.seen, snapshot = HistorySnapshot(context.store), listed = context.addresses(agents)
+        let seen = context.store.seen
+        let snapshot = HistorySnapshot(context.store)
+        let listed = context.addresses(agents)
         let (shardCount, holdings) = holdings(in: snapshot, since: seen?.lowerBound)
         var survey = Survey(shardCount: shardCount, agents: listed?.ordered() ?? [], holdings: holdings)
         var costs = ScanCosts(snapshot, agents: listed)
@@ -30,32 +32,43 @@ struct SurveyRequest: HistoryRequest {
         case .datagrams:
             let levels = snapshot.levels(in: interval, for: listed == nil ? .frames : .datagrams)
             for level in Layer.ranks where survey.costs.last ?? .max > ScanPlan.costMax / 1024 {
-                let parts = snapshot.parts(of: levels, level: level), pinned = snapshot.pinned(of: levels, level: level).parts
+                let parts = snapshot.parts(of: levels, level: level)
+                let pinned = snapshot.pinned(of: levels, level: level).parts
                 survey.costs.append(costs.cost(of: parts) + costs.cost(of: pinned) >> level)
             }
         case .ports:
             // A byte of port counters takes about four times as long as a byte of a datagram.
-            survey.costs = Layer.portSteps.indices.map { 4 * costs.cost(of: snapshot.portParts(in: interval, tier: $0)) }
+            survey.costs = Layer.portSteps.indices.map {
+                4 * costs.cost(of: snapshot.portParts(in: interval, tier: $0))
+            }
         }
         return survey
     }
 
     /// - Parameter start: the first stored time of this process.
-    private func holdings(in snapshot: HistorySnapshot, since start: Int64?) -> (shardCount: Int, holdings: [RecordedInterval]) {
-        let coarsest = (reading == .ports ? [Layer.ports] : DatagramForm.allCases.map(\.layers)).map { $0.upperBound - 1 }
+    private func holdings(in snapshot: HistorySnapshot, since start: Int64?) -> (
+        shardCount: Int, holdings: [RecordedInterval]
+    ) {
+        let coarsest = (reading == .ports ? [Layer.ports] : DatagramForm.allCases.map(\.layers)).map {
+            $0.upperBound - 1
+        }
         var deleted = coarsest.reduce(Intervals(0..<historyTimeMax)) { $0.intersection(snapshot.missing(of: $1)) }
         deleted.formUnion(snapshot.expired)
         func times(_ stored: Range<Int64>) -> Intervals { snapshot.timeline.clockTimes(Intervals(stored)) }
-        let (shardCount, all) = snapshot.metadata.holdings.survey(seen: (start ?? historyTimeMax - 1)..<historyTimeMax) {
+        let (shardCount, all) = snapshot.metadata.holdings.survey(seen: (start ?? historyTimeMax - 1)..<historyTimeMax)
+        {
             times($0).subtracting(deleted).overlaps(interval)
         }
         let holdings = all.flatMap { holding in
             // A worker that has received nothing yet still holds its original shards.
-            if start == nil, holding.interval.upperBound == historyTimeMax { return holding.isOriginal ? [holding] : [] }
+            if start == nil, holding.interval.upperBound == historyTimeMax {
+                return holding.isOriginal ? [holding] : []
+            }
             let first = holding.interval.lowerBound - snapshot.timeline.span(at: holding.interval.lowerBound).offset
             return times(holding.interval).subtracting(deleted).ranges.map {
                 let isOriginal = holding.isOriginal && $0.lowerBound == first
-                return RecordedInterval(shard: holding.shard, interval: $0, isOriginal: isOriginal, isPrimary: holding.isPrimary)
+                return RecordedInterval(
+                    shard: holding.shard, interval: $0, isOriginal: isOriginal, isPrimary: holding.isPrimary)
             }
         }
         return (shardCount, holdings)
@@ -81,7 +94,9 @@ extension SurveyRequest {
     }
 
     init(from reader: inout WireReader) throws(WireError) {
-        self.init(agents: try reader.value(), interval: try reader.interval(), reading: try reader.value(), needsNames: try reader.value())
+        self.init(
+            agents: try reader.value(), interval: try reader.interval(), reading: try reader.value(),
+            needsNames: try reader.value())
     }
 }
 
@@ -96,7 +111,8 @@ extension Survey: WireCodable {
 
     init(from reader: inout WireReader) throws(WireError) {
         self.init(
-            shardCount: try reader.integer(in: 1...RecordedIntervals.shardsMax), agents: try reader.value(), holdings: try reader.value(),
+            shardCount: try reader.integer(in: 1...RecordedIntervals.shardsMax), agents: try reader.value(),
+            holdings: try reader.value(),
             costs: try reader.value(), status: try reader.value())
     }
 }

@@ -1,4 +1,5 @@
-// The evidence for port roles: which flows were sampled where, and with which TTL. Merging gives the same evidence in any order.
+// The evidence for port roles: which flows were sampled where, and with which TTL. Merging gives the same evidence in
+// any order.
 
 package import Bytes
 internal import Packets
@@ -17,7 +18,8 @@ package struct ObservationPoint: Hashable, Comparable, Sendable {
     }
 }
 
-/// A flow at an observation point. Addresses are those of the innermost IP header, which tunnels do not change, or else MAC addresses.
+/// A flow at an observation point. Addresses are those of the innermost IP header, which tunnels do not change, or else
+/// MAC addresses.
 struct FlowObservation: Hashable, Sendable, BitwiseCopyable {
     /// Index into the evidence's `points`.
     var point: UInt32 = 0
@@ -39,7 +41,8 @@ struct FlowObservation: Hashable, Sendable, BitwiseCopyable {
     /// Whether the packet has passed no router, if its source uses one of the usual initial TTLs.
     var hasInitialTTL: Bool { !isTunneled && [0, 64, 128, 255].contains(position / FlowObservation.hop) }
 
-    // Fewer calls than the synthesized one. Fields must not cancel each other, or a sender could make all observations collide.
+    // Fewer calls than the synthesized one. Fields must not cancel each other, or a sender could make all observations
+    // collide.
     func hash(into hasher: inout Hasher) {
         hasher.combine(UInt64(flow) << 32 | UInt64(point))
         hasher.combine(UInt64(mac) << 32 | UInt64(input))
@@ -49,7 +52,9 @@ struct FlowObservation: Hashable, Sendable, BitwiseCopyable {
 
 extension FlowObservation {
     mutating func identify(_ header: RawSpan, _ stack: LayerStack) throws(OutOfBounds) {
-        var inner: Packets.Layer?, ports: UInt32 = 0, tunnelTTL: UInt8?
+        var inner: Packets.Layer?
+        var ports: UInt32 = 0
+        var tunnelTTL: UInt8?
         func ttl(_ layer: Packets.Layer) throws(OutOfBounds) -> UInt8 {
             try header.uint8(at: Int(layer.offset) + (layer.kind == .ipv4 ? 8 : layer.kind == .ipv6 ? 7 : 3))
         }
@@ -68,10 +73,12 @@ extension FlowObservation {
         let isEthernet = stack.count > 0 && stack[0].kind == .ethernet
         if isEthernet { mac = FlowObservation.digest(try header.mac(at: 6).bits) }
         if let inner {
-            let offset = Int(inner.offset), hopLimit = UInt32(try ttl(inner))
+            let offset = Int(inner.offset)
+            let hopLimit = UInt32(try ttl(inner))
             let from = try inner.kind == .ipv4 ? header.ipv4(at: offset + 12) : header.ipv6(at: offset + 8)
             let to = try inner.kind == .ipv4 ? header.ipv4(at: offset + 16) : header.ipv6(at: offset + 24)
-            // A host may use several initial TTLs, such as 64 for TCP and 255 for ICMP. Only those of one kind are comparable.
+            // A host may use several initial TTLs, such as 64 for TCP and 255 for ICMP. Only those of one kind are
+            // comparable.
             source = FlowObservation.digest(from.stableHash &+ UInt64((max(hopLimit, 1) - 1) / 64))
             destination = FlowObservation.digest(to.stableHash)
             position = hopLimit * FlowObservation.hop + (tunnelTTL.map(UInt32.init) ?? FlowObservation.untunneled)
@@ -122,11 +129,16 @@ struct RoleEvidence: Sendable {
         return UInt32(index)
     }
 
-    mutating func add(_ observation: FlowObservation, count: UInt32 = 1) { observations[observation, default: 0] &+= count }
+    mutating func add(_ observation: FlowObservation, count: UInt32 = 1) {
+        observations[observation, default: 0] &+= count
+    }
 
     mutating func merge(_ other: RoleEvidence) {
         guard !isOverLimit else { return }
-        guard !points.isEmpty else { return self = other }
+        guard !points.isEmpty else {
+            self = other
+            return
+        }
         let indices = other.points.map { index(of: $0.id, scale: $0.scale, $0) }
         // A shard's former owner may no longer know the agent's host name.
         for (point, index) in zip(other.points, indices) where points[Int(index)].node == nil {
@@ -161,17 +173,24 @@ extension RoleEvidence: WireCodable {
 
     init(from reader: inout WireReader) throws(WireError) {
         for number in 0..<(try reader.count(minimumBytes: 6)) {
-            let id = ObservationPoint(agent: try reader.value(), source: try reader.value(), isIngress: try reader.value())
+            let id = ObservationPoint(
+                agent: try reader.value(), source: try reader.value(), isIngress: try reader.value())
             let point = Point(id: id, node: try reader.value(), peer: try reader.value())
-            guard index(of: id, scale: try reader.integer(in: 1...Int.max), point) == number else { throw reader.fault(.badValue) }
+            guard index(of: id, scale: try reader.integer(in: 1...Int.max), point) == number else {
+                throw reader.fault(.badValue)
+            }
         }
         for _ in 0..<(try reader.count(minimumBytes: 20)) {
-            let addresses = try reader.word(), others = try reader.word()
+            let addresses = try reader.word()
+            let others = try reader.word()
             let observation = FlowObservation(
-                point: try reader.value(), source: UInt32(addresses >> 32), destination: UInt32(truncatingIfNeeded: addresses),
+                point: try reader.value(), source: UInt32(addresses >> 32),
+                destination: UInt32(truncatingIfNeeded: addresses),
                 flow: UInt32(others >> 32), mac: UInt32(truncatingIfNeeded: others), position: try reader.value(),
                 input: try reader.value(), slot: try reader.value())
-            guard observation.point < points.count, observation.position < 256 * FlowObservation.hop else { throw reader.fault(.badValue) }
+            guard observation.point < points.count, observation.position < 256 * FlowObservation.hop else {
+                throw reader.fault(.badValue)
+            }
             add(observation, count: try reader.value())
         }
     }

@@ -20,7 +20,9 @@ struct RoleEvidenceRequest: HistoryRequest {
 
     func respond(_ context: ScanContext) -> Scanned<RoleEvidence> {
         var collector = EvidenceCollector(self, context.topology)
-        let report = DatagramScan(selection, context, for: .datagrams).run { collector.add($0.entry, $1, of: $0.agent, weight: $0.weight) }
+        let report = DatagramScan(selection, context, for: .datagrams).run {
+            collector.add($0.entry, $1, of: $0.agent, weight: $0.weight)
+        }
         return Scanned(report: report, result: collector.evidence)
     }
 }
@@ -33,7 +35,8 @@ extension RoleEvidenceRequest {
     }
 
     init(from reader: inout WireReader) throws(WireError) {
-        self.init(selection: try reader.value(), source: try reader.value(), slotLength: try reader.integer(in: 1...Int.max))
+        self.init(
+            selection: try reader.value(), source: try reader.value(), slotLength: try reader.integer(in: 1...Int.max))
     }
 }
 
@@ -67,27 +70,34 @@ private struct EvidenceCollector: DatagramVisitor {
     }
 
     mutating func beginFlowSample(_ sample: FlowSample) -> Bool {
-        let sample = inferred.completed(sample), source = sample.portOrDataSource, portClass = request.selection.agents.portClass
-        guard let agent, portClass == nil || agent.portClass(source) == portClass, request.source.map({ $0 == .numbered(source) }) ?? true
+        let sample = inferred.completed(sample)
+        let source = sample.portOrDataSource
+        let portClass = request.selection.agents.portClass
+        guard let agent, portClass == nil || agent.portClass(source) == portClass,
+            request.source.map({ $0 == .numbered(source) }) ?? true
         else { return false }
         let id = ObservationPoint(agent: agent.address, source: source, isIngress: sample.direction == .ingress)
         let scale = Int(sample.samplingRate).multipliedReportingOverflow(by: weight)
         // Where the query selects only some ports, the switch at the other end of a link may not count its packets.
-        let hasAllPorts = portClass == nil && request.source == nil, topology = topology
+        let hasAllPorts = portClass == nil && request.source == nil
+        let topology = topology
         func point() -> RoleEvidence.Point {
             guard hasAllPorts, let node = agent.naming.node else { return RoleEvidence.Point(id: id) }
             let link = source.isInterface ? agent.link(source.index).flatMap(topology.link(named:)) : nil
             // Both ends have the agent's address if they are bridges of one Open vSwitch host.
             return RoleEvidence.Point(id: id, node: node, peer: link.map { $0.end(oppositeTo: node)?.node ?? node })
         }
-        observation = FlowObservation(point: evidence.index(of: id, scale: scale.overflow ? .max : scale.partialValue, point()), slot: slot)
+        observation = FlowObservation(
+            point: evidence.index(of: id, scale: scale.overflow ? .max : scale.partialValue, point()), slot: slot)
         if !id.isIngress { observation.input = sample.input.ifIndex ?? 0 }
         return true
     }
 
     mutating func flowRecord(_ layout: FlowLayoutID, at body: Range<Int>, in datagram: RawSpan) {
         let record = datagram.extracting(body)
-        guard layout == .sampledHeader, observation.flow == 0, let header = try? SampledHeader.read(record) else { return }
+        guard layout == .sampledHeader, observation.flow == 0, let header = try? SampledHeader.read(record) else {
+            return
+        }
         let packet = record.extracting(header.headerRange)
         stack.dissect(packet, headerProtocol: header.protocolNumber, frameLength: header.frameLength)
         try? observation.identify(packet, stack)

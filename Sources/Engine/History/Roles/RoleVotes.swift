@@ -1,16 +1,21 @@
-// The votes of an observation point's samples on whether it is the first on their path, and the role that follows from them.
+// The votes of an observation point's samples on whether it is the first on their path, and the role that follows from
+// them.
 
 internal import Queries
 
 struct RoleVotes {
     enum Vote {
-        /// No earlier point has the source or the flow. `certainlyFirst` has so many samples that this is not by chance.
+        /// No earlier point has the source or the flow. `certainlyFirst` has so many samples that this is not by
+        /// chance.
         case first, certainlyFirst
-        /// An earlier point has the same packets. With `bridged` they have the same TTL there, so only the ranking makes it earlier.
+        /// An earlier point has the same packets. With `bridged` they have the same TTL there, so only the ranking
+        /// makes it earlier.
         case repeated, bridged
-        /// An earlier point has the source with a higher TTL, but not the flow. With `offPath` the source may enter here too.
+        /// An earlier point has the source with a higher TTL, but not the flow. With `offPath` the source may enter
+        /// here too.
         case downstream, offPath
-        /// Its source has the same TTL at an earlier point, of another agent or of the same one: a bridge before it, or a parallel link.
+        /// Its source has the same TTL at an earlier point, of another agent or of the same one: a bridge before it, or
+        /// a parallel link.
         case tie, localTie
         /// Its flow has the same TTL at an earlier point, from another MAC address.
         case flowTie
@@ -46,7 +51,8 @@ struct RoleVotes {
     /// The number of samples that either role would miscount, or might.
     var misfit: Int { min(first, transit) + ties }
 
-    /// Short flows that enter at two ports have the same 5-tuple now and then, and a source with few samples fits any path.
+    /// Short flows that enter at two ports have the same 5-tuple now and then, and a source with few samples fits any
+    /// path.
     var showsTransit: Bool { transit > 0 && 32 * direct + 2 * downstream >= offPath }
     var showsTransitDirectly: Bool { direct > 0 && 32 * direct >= downstream + offPath }
 
@@ -57,7 +63,9 @@ struct RoleVotes {
     var role: PortRole? {
         // A packet enters an agent twice only if that has several bridges, and then some flow shows it.
         let entersOnce = transit + offPath == 0
-        let edge = first + (entersOnce ? localTies : 0), ties = ties + (entersOnce ? 0 : localTies), cast = edge + transit
+        let edge = first + (entersOnce ? localTies : 0)
+        let ties = ties + (entersOnce ? 0 : localTies)
+        let cast = edge + transit
         guard cast > 0 else { return ties + offPath == 0 && hasOnlyInitialTTLs && rare < 8 ? .edge : nil }
         if isSignificant(certainlyFirst), isSignificant(direct) { return .unknown }
         if 10 * edge >= 9 * cast { return 8 * cast >= ties + rare && cast >= 9 * (offPath + flowTies) ? .edge : nil }

@@ -1,8 +1,8 @@
 // The statistical test of one port's samples against its counters.
 //
-// The polls are divided into three consecutive windows. A mismatch must show in each of them, which makes it lasting, and in their sum
-// with a high significance, which prevents false positives among many ports. It must also show in both packets and bytes: offloads
-// change the number of packets, and agents count different headers.
+// The polls are divided into three consecutive windows. A mismatch must show in each of them, which makes it lasting,
+// and in their sum with a high significance, which prevents false positives among many ports. It must also show in both
+// packets and bytes: offloads change the number of packets, and agents count different headers.
 
 internal import SFlow
 internal import ShardEngine
@@ -60,7 +60,8 @@ private struct Window {
 
     static func + (a: Window, b: Window) -> Window {
         Window(
-            start: min(a.start, b.start), end: max(a.end, b.end), seconds: a.seconds + b.seconds, input: a.input + b.input,
+            start: min(a.start, b.start), end: max(a.end, b.end), seconds: a.seconds + b.seconds,
+            input: a.input + b.input,
             output: a.output + b.output, ingress: a.ingress + b.ingress, egress: a.egress + b.egress,
             undirected: a.undirected + b.undirected)
     }
@@ -82,15 +83,20 @@ private struct DeviationTest {
     /// Unit: standard deviations.
     let significance: Double
 
-    /// For packets and for bytes: 1 if the samples stand for too many, -1 for too few, 0 if they agree, and nil without a counter.
+    /// For packets and for bytes: 1 if the samples stand for too many, -1 for too few, 0 if they agree, and nil without
+    /// a counter.
     func deviations(_ pairing: Pairing, in window: Window) -> [Int?] {
-        let own = pairing.samples(window), all = own + pairing.others(window), (low, high) = pairing.counters(window)
+        let own = pairing.samples(window)
+        let all = own + pairing.others(window)
+        let (low, high) = pairing.counters(window)
         // Agents report counters that are up to five seconds old.
         let factor = tolerance + 5 / window.seconds
         return (0..<2).map { unit in
             guard high[unit] > 0, all.total[unit] > 0 else { return nil }
             // The variance of a Poisson sum is proportional to its mean.
-            func margin(at mean: Double) -> Double { significance * (mean * all.variance[unit] / all.total[unit]).squareRoot() }
+            func margin(at mean: Double) -> Double {
+                significance * (mean * all.variance[unit] / all.total[unit]).squareRoot()
+            }
             if own.total[unit] - margin(at: own.total[unit]) > high[unit] * factor { return 1 }
             let least = low[unit] / factor / lossFactor
             return all.total[unit] < least - margin(at: least) ? -1 : 0
@@ -105,10 +111,13 @@ struct PortComparison {
 
     /// With fewer in any window, the direction is not sampled all the time, or too rarely to tell.
     private static let samplesMin = 20
-    /// With more loss, or after a restart of the agent, the tolerance is so wide that a mismatch would pass for agreement.
+    /// With more loss, or after a restart of the agent, the tolerance is so wide that a mismatch would pass for
+    /// agreement.
     private static let agreementLossFactorMax = 1.25
     private static let columns = ["in", "out"].map { direction in
-        ["pkts", "octets", "errors", "discards"].compactMap { PortReading.metrics.firstIndex(of: "if\(direction)\($0)") }
+        ["pkts", "octets", "errors", "discards"].compactMap {
+            PortReading.metrics.firstIndex(of: "if\(direction)\($0)")
+        }
     }
 
     /// All polls must be added before the samples.
@@ -116,16 +125,20 @@ struct PortComparison {
         let seconds = Double(poll.interval.count) / 1e9
         func count(_ columns: [Int]) -> Count {
             func amount(_ index: Int) -> Double { seconds * Double(poll.means[columns[index]]) }
-            return Count(total: [amount(0), amount(1)], dropped: Double.maximum(0, amount(2)) + Double.maximum(0, amount(3)))
+            return Count(
+                total: [amount(0), amount(1)], dropped: Double.maximum(0, amount(2)) + Double.maximum(0, amount(3)))
         }
-        let input = count(PortComparison.columns[0]), output = count(PortComparison.columns[1])
+        let input = count(PortComparison.columns[0])
+        let output = count(PortComparison.columns[1])
         // The first poll has no rates.
         guard input.total[1].isFinite || output.total[1].isFinite else { return }
         let middle = Double(poll.interval.lowerBound - bounds.lowerBound) + Double(poll.interval.count) / 2
         let index = min(max(0, Int(middle / Double(bounds.count) * Double(windows.count))), windows.count - 1)
         windows[index] =
             windows[index]
-            + Window(start: poll.interval.lowerBound, end: poll.interval.upperBound, seconds: seconds, input: input, output: output)
+            + Window(
+                start: poll.interval.lowerBound, end: poll.interval.upperBound, seconds: seconds, input: input,
+                output: output)
     }
 
     /// - Parameters:
@@ -135,7 +148,8 @@ struct PortComparison {
         guard let index = windows.firstIndex(where: { $0.start < arrival && arrival <= $0.end }) else { return }
         lowestDrops = min(lowestDrops, sample.drops)
         highestDrops = max(highestDrops, sample.drops)
-        let packets = Double(max(1, sample.samplingRate)) * Double(weight), amounts: Amounts = [packets, packets * Double(frameLength)]
+        let packets = Double(max(1, sample.samplingRate)) * Double(weight)
+        let amounts: Amounts = [packets, packets * Double(frameLength)]
         let datagram = weight > 1 ? datagram : 0
         if sample.omitsDataSource || sample.dataSource.isInterface && sample.input == sample.output {
             windows[index].undirected.add(amounts, datagram: datagram)
@@ -150,7 +164,8 @@ struct PortComparison {
     /// - Parameter lossFactor: the number of datagrams that the agent has sent for each one that was recorded.
     func verdict(for port: PortID, lossFactor: Double) -> SamplingVerdict? {
         guard windows.allSatisfy(\.isComplete) else { return nil }
-        let sum = windows.reduce(Window(), +), last = windows[windows.count - 1]
+        let sum = windows.reduce(Window(), +)
+        let last = windows[windows.count - 1]
         func test(tolerance: Double = 1.2, significance: Double) -> DeviationTest {
             DeviationTest(tolerance: tolerance, lossFactor: lossFactor, significance: significance)
         }
@@ -167,33 +182,47 @@ struct PortComparison {
         }
         let agrees = recent?.isEmpty == true && isSteady && lossFactor <= PortComparison.agreementLossFactorMax
         guard lasting?.isEmpty == false || agrees else { return nil }
-        return SamplingVerdict(agent: port.agent, ifIndex: port.ifIndex, start: sum.start, end: sum.end, mismatches: lasting ?? [])
+        return SamplingVerdict(
+            agent: port.agent, ifIndex: port.ifIndex, start: sum.start, end: sum.end, mismatches: lasting ?? [])
     }
 
     /// nil if nothing is sampled throughout the windows.
     private func mismatches(in windows: [Window], _ deviations: (Pairing) -> [Int?]) -> [SamplingMismatch]? {
         let sum = windows.reduce(Window(), +)
-        func isSampled(_ pairing: Pairing) -> Bool { windows.allSatisfy { pairing.samples($0).samples >= PortComparison.samplesMin } }
+        func isSampled(_ pairing: Pairing) -> Bool {
+            windows.allSatisfy { pairing.samples($0).samples >= PortComparison.samplesMin }
+        }
         func differs(_ pairing: Pairing) -> Bool {
             let found = deviations(pairing)
             return [1, -1].contains(found[1]) && found[0] ?? found[1] == found[1]
         }
         func mismatch(_ kind: SamplingMismatch.Kind, _ pairing: Pairing) -> SamplingMismatch {
-            let samples = pairing.samples(sum), (low, high) = pairing.counters(sum), counted = (low[1] + high[1]) / 2
+            let samples = pairing.samples(sum)
+            let (low, high) = pairing.counters(sum)
+            let counted = (low[1] + high[1]) / 2
             return SamplingMismatch(
-                kind, sampled: 8 * samples.total[1] / sum.seconds, counted: counted.isFinite ? max(0, 8 * counted / sum.seconds) : 0,
+                kind, sampled: 8 * samples.total[1] / sum.seconds,
+                counted: counted.isFinite ? max(0, 8 * counted / sum.seconds) : 0,
                 samples: samples.samples, isRateLimited: highestDrops > lowestDrops)
         }
         let directions: [(kind: SamplingMismatch.Kind, own: Pairing, opposite: Pairing)] = [
-            (.input, Pairing(samples: \.ingress, counters: \.input.range), Pairing(samples: \.ingress, counters: \.output.range)),
-            (.output, Pairing(samples: \.egress, counters: \.output.range), Pairing(samples: \.egress, counters: \.input.range)),
+            (
+                .input, Pairing(samples: \.ingress, counters: \.input.range),
+                Pairing(samples: \.ingress, counters: \.output.range)
+            ),
+            (
+                .output, Pairing(samples: \.egress, counters: \.output.range),
+                Pairing(samples: \.egress, counters: \.input.range)
+            ),
         ]
         var sampled = directions.filter { isSampled($0.own) }
         if sampled.isEmpty {
             // Samples without a direction may be those of either one, or of both.
             let either = Pairing(
                 samples: { $0.undirected + $0.ingress + $0.egress },
-                counters: { (pointwiseMin($0.input.range.low, $0.output.range.low), $0.input.range.high + $0.output.range.high) },
+                counters: {
+                    (pointwiseMin($0.input.range.low, $0.output.range.low), $0.input.range.high + $0.output.range.high)
+                },
                 others: { _ in Estimate() })
             guard windows.allSatisfy({ $0.undirected.samples >= PortComparison.samplesMin }) else { return nil }
             guard differs(either) else { return [] }
@@ -206,7 +235,9 @@ struct PortComparison {
             return found[1] == 0 && found[0] ?? 0 == 0
         }
         // Data and their acknowledgements have similar numbers of packets, so the bytes suffice here.
-        if sampled.allSatisfy({ matches($0.opposite) }), sampled.contains(where: { [1, -1].contains(deviations($0.own)[1]) }) {
+        if sampled.allSatisfy({ matches($0.opposite) }),
+            sampled.contains(where: { [1, -1].contains(deviations($0.own)[1]) })
+        {
             return [mismatch(.reversed, sampled[0].own)]
         }
         // An agent that samples one direction may also sample a few packets of the other, such as those of its own CPU.

@@ -15,7 +15,8 @@ extension HistoryCoordinator {
     package func samplingVerdicts(of agents: Set<IPAddress>, at now: Int64) async throws -> [SamplingVerdict] {
         let end = max(0, min(now, historyTimeMax - 1)) + 1
         let request = SurveyRequest(
-            agents: .listed(addresses: agents, names: []), interval: max(0, end - HistoryCoordinator.comparedLength)..<end,
+            agents: .listed(addresses: agents, names: []),
+            interval: max(0, end - HistoryCoordinator.comparedLength)..<end,
             reading: .datagrams)
         var verdicts: [SamplingVerdict] = []
         _ = try await plan(request, isExact: false, costMax: ScanPlan.costMax / 2).scan {
@@ -39,16 +40,21 @@ struct SamplingRequest: HistoryRequest {
         guard let bounds = selection.bounds else { return Scanned(report: ScanReport(), result: []) }
         var polls = selection
         polls.level = 0
-        let unreadable = context.scanPorts(polls, in: bounds, agents: context.addresses(selection.agents)) { port, point, tier in
-            // The samples of a poll's whole interval must be here. They may be on another host, or may never have been recorded.
+        let unreadable = context.scanPorts(polls, in: bounds, agents: context.addresses(selection.agents)) {
+            port, point, tier in
+            // The samples of a poll's whole interval must be here. They may be on another host, or may never have been
+            // recorded.
             let times = selection.times[Selection.shard(of: port.agent, count: selection.times.count)]
             guard tier == 0, times.ranges.contains(where: { point.interval.clamped(to: $0) == point.interval }),
                 collector.ports.count < SamplingRequest.portsMax || collector.ports[port] != nil
             else { return }
             collector.ports[port, default: PortComparison()].add(point, within: bounds)
         }
-        let report = DatagramScan(selection, context, for: .datagrams).run { collector.add($0.entry, $1, weight: $0.weight) }
-        return Scanned(report: report, result: unreadable.isEmpty && report.unreadable.isEmpty ? collector.verdicts : [])
+        let report = DatagramScan(selection, context, for: .datagrams).run {
+            collector.add($0.entry, $1, weight: $0.weight)
+        }
+        return Scanned(
+            report: report, result: unreadable.isEmpty && report.unreadable.isEmpty ? collector.verdicts : [])
     }
 }
 
@@ -83,13 +89,17 @@ private struct SampleCollector: DatagramVisitor {
 
     var verdicts: [SamplingVerdict] {
         let lossFactors = streams.mapValues { $0.values.map(\.lossFactor).max() ?? 1 }
-        return ports.compactMap { port, comparison in comparison.verdict(for: port, lossFactor: lossFactors[port.agent] ?? 1) }
+        return ports.compactMap { port, comparison in
+            comparison.verdict(for: port, lossFactor: lossFactors[port.agent] ?? 1)
+        }
     }
 
     mutating func add(_ entry: Entry, _ payload: RawSpan, weight: Int) {
         let bytes = payload.extracting(RecordedDatagram.datagram(in: payload))
         guard let header = try? DatagramHeader(bytes, udpSource: entry.agent) else { return }
-        if streams[entry.agent]?.count ?? 0 < SampleCollector.streamsPerAgentMax || streams[entry.agent]?[header.subAgent] != nil {
+        if streams[entry.agent]?.count ?? 0 < SampleCollector.streamsPerAgentMax
+            || streams[entry.agent]?[header.subAgent] != nil
+        {
             var stream = streams[entry.agent]?[header.subAgent] ?? DatagramStream()
             stream.lowest = min(stream.lowest, header.sequenceNumber)
             stream.highest = max(stream.highest, header.sequenceNumber)
@@ -117,7 +127,9 @@ private struct SampleCollector: DatagramVisitor {
 
     mutating func endFlowSample(in datagram: RawSpan) {
         // Samples without a header are events, such as the state of a TCP connection.
-        guard let sample = sample.take(), frameLength > 0, !sample.isACLTriggered, let ifIndex = sample.port else { return }
+        guard let sample = sample.take(), frameLength > 0, !sample.isACLTriggered, let ifIndex = sample.port else {
+            return
+        }
         ports[PortID(agent: agent, ifIndex: ifIndex)]?.add(
             sample, frameLength: frameLength, at: arrival, weight: weight, datagram: number)
     }

@@ -41,7 +41,9 @@ final class DatagramScan {
 
     /// Calls `body` with each datagram and its payload; see ``RecordedDatagram``. Can be called once.
     func run(frames: HistorySnapshot.FrameConsumer? = nil, _ body: (ScannedDatagram, RawSpan) -> Void) -> ScanReport {
-        let damaged = snapshot.read(parts + pinnedParts, agents: listed, isCancelled: context.isCancelled, frames: frames) {
+        let damaged = snapshot.read(
+            parts + pinnedParts, agents: listed, isCancelled: context.isCancelled, frames: frames
+        ) {
             if let datagram = select($0, of: $2) { body(datagram, $1) }
         }
         report.unreadable.formUnion(damaged)
@@ -50,11 +52,14 @@ final class DatagramScan {
         return report
     }
 
-    /// Whether downsampling may have removed all datagrams of a selected agent. Pins and quiet agents say nothing about the others.
+    /// Whether downsampling may have removed all datagrams of a selected agent. Pins and quiet agents say nothing about
+    /// the others.
     private func mayLackAgents() -> Bool {
         guard let listed else { return !hasSeenDownsampling }
         return listed.contains { address in
-            agents[address].map { agent in !agent.isSeen && parts.contains { $0.level > 0 && agent.times.overlaps($0.interval) } } ?? false
+            agents[address].map { agent in
+                !agent.isSeen && parts.contains { $0.level > 0 && agent.times.overlaps($0.interval) }
+            } ?? false
         }
     }
 
@@ -73,7 +78,8 @@ final class DatagramScan {
     @inline(__always)
     private func weight(of entry: Entry, _ agent: ScannedAgent, _ part: HistorySnapshot.Part) -> Int? {
         guard agent.times.contains(entry.arrival) else { return nil }
-        let isPinned = agent.pins.contains(entry.arrival), level = max(part.level, entry.level)
+        let isPinned = agent.pins.contains(entry.arrival)
+        let level = max(part.level, entry.level)
         guard isPinned == Layer.isPinned(part.layer), entry.rank >= level else { return nil }
         let weight = Int(entry.weight) * Layer.oneIn(level: level, rarity: entry.rarity)
         // Downsampling may have left none of the agent's datagrams in the coarsest interval.

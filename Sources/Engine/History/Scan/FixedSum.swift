@@ -1,5 +1,5 @@
-// A sum in fixed point, with 32 bits after the point. It does not depend on the order of its terms, so a cluster gets the result
-// of a single process. `ExactSum` would be too large for a table of flows.
+// A sum in fixed point, with 32 bits after the point. It does not depend on the order of its terms, so a cluster gets
+// the result of a single process. `ExactSum` would be too large for a table of flows.
 
 internal import Wire
 
@@ -15,7 +15,8 @@ struct FixedSum: Sendable, BitwiseCopyable {
     /// - Parameter term: not NaN.
     @inline(__always)
     mutating func add(_ term: Double, times factor: Int = 1) {
-        let bounded = min(max(term, -FixedSum.termMax), FixedSum.termMax), whole = Int64(bounded)
+        let bounded = min(max(term, -FixedSum.termMax), FixedSum.termMax)
+        let whole = Int64(bounded)
         if factor == 1, Double(whole) == bounded { return add(Int128(whole) << 32) }
         let fixed = Int128(whole) << 32 &+ Int128(Int64((bounded - Double(whole)) * 0x1p32))
         add(fixed &* Int128(factor))

@@ -25,14 +25,17 @@ extension HistorySnapshot {
         guard use != .payload else { return levels(of: .original, at: all) }
         // Directories of format 1 have only originals.
         var original = all.intersection(missing(of: DatagramForm.compact.layers.upperBound - 1))
-        if use == .datagrams { original.formUnion(DatagramForm.original.layers.reduce(all) { $0.intersection(timesInMemory(of: $1)) }) }
+        if use == .datagrams {
+            original.formUnion(DatagramForm.original.layers.reduce(all) { $0.intersection(timesInMemory(of: $1)) })
+        }
         return (levels(of: .original, at: original) + levels(of: .compact, at: all.subtracting(original))).ordered {
             $0.interval.lowerBound < $1.interval.lowerBound
         }
     }
 
     private func levels(of form: DatagramForm, at times: Intervals) -> [Level] {
-        var levels: [Level] = [], left = times
+        var levels: [Level] = []
+        var left = times
         for rank in Layer.ranks.reversed() {
             let missing = missing(of: form.layer(rank: rank))
             if rank + 1 < Layer.ranks.upperBound {
@@ -45,7 +48,8 @@ extension HistorySnapshot {
         }
     }
 
-    /// What has to be read for the datagrams of these times, at the wanted level or else at the finest one that is complete.
+    /// What has to be read for the datagrams of these times, at the wanted level or else at the finest one that is
+    /// complete.
     func parts(of levels: [Level], level wanted: Int) -> [Part] {
         levels.flatMap { one in
             let level = max(one.level, wanted)
@@ -57,13 +61,17 @@ extension HistorySnapshot {
         var times = Intervals(), levels = PinLevels()
     }
 
-    /// The parts of the pinned layers that have more datagrams than ``parts(of:level:)``, and the times of each agent in them.
+    /// The parts of the pinned layers that have more datagrams than ``parts(of:level:)``, and the times of each agent
+    /// in them.
     func pinned(of levels: [Level], level wanted: Int) -> (parts: [Part], agents: [IPAddress: AgentPins]) {
-        var parts: [Part] = [], agents: [IPAddress: AgentPins] = [:]
+        var parts: [Part] = []
+        var agents: [IPAddress: AgentPins] = [:]
         for form in DatagramForm.allCases where !metadata[pins: form].isEmpty {
             var coarser = Intervals()
             for one in levels where one.form == form && one.level > wanted { coarser.insert(one.interval) }
-            parts += coarser.subtracting(missing(of: form.pinned)).ranges.map { Part(layer: form.pinned, interval: $0, level: wanted) }
+            parts += coarser.subtracting(missing(of: form.pinned)).ranges.map {
+                Part(layer: form.pinned, interval: $0, level: wanted)
+            }
             for (agent, pinned) in pins(form) {
                 let times = pinned.intersection(coarser)
                 agents[agent, default: AgentPins()].times.formUnion(times)
@@ -75,7 +83,9 @@ extension HistorySnapshot {
     }
 
     func pins(_ form: DatagramForm) -> [IPAddress: Intervals] {
-        metadata[pins: form].mapValues { timeline.clockTimes($0).subtracting(missing(of: form.pinned)).subtracting(expired) }.filter {
+        metadata[pins: form].mapValues {
+            timeline.clockTimes($0).subtracting(missing(of: form.pinned)).subtracting(expired)
+        }.filter {
             !$0.value.isEmpty
         }
     }

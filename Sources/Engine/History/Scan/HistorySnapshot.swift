@@ -1,5 +1,5 @@
-// The blocks, chunks and segments at one moment, for one scan. Each layer is read from memory as far back as it is complete there,
-// and from disk before that. All times of this interface are the clock's; see `Timeline`.
+// The blocks, chunks and segments at one moment, for one scan. Each layer is read from memory as far back as it is
+// complete there, and from disk before that. All times of this interface are the clock's; see `Timeline`.
 
 internal import Bytes
 internal import SFlow
@@ -44,7 +44,8 @@ final class HistorySnapshot {
 
     /// - Parameter inStoredTime: whether to use stored times instead of the clock's.
     init(_ store: HistoryStore, inStoredTime: Bool = false) {
-        let state = store.state.withLock { $0 }, timeline = inStoredTime ? Timeline() : state.metadata.timeline
+        let state = store.state.withLock { $0 }
+        let timeline = inStoredTime ? Timeline() : state.metadata.timeline
         metadata = state.metadata
         self.timeline = timeline
         disk = state.disk
@@ -74,7 +75,9 @@ final class HistorySnapshot {
 
     /// Those that overlap an interval; their own are in stored time.
     func extents(of layer: Int, in interval: Range<Int64>) -> [Extent] {
-        let stored = pieces(of: [Part(layer: layer, interval: interval)]).map { $0.part.interval.shifted(by: $0.offset) }
+        let stored = pieces(of: [Part(layer: layer, interval: interval)]).map {
+            $0.part.interval.shifted(by: $0.offset)
+        }
         let all = (disk?.extents(of: layer) ?? []) + chunks[layer].map(\.extent) + slices[layer].compactMap(\.extent)
         return all.filter { extent in stored.contains { $0.overlaps(extent.interval) } }
     }
@@ -87,7 +90,8 @@ final class HistorySnapshot {
         timeline.clockTimes(Intervals(from: cuts[layer], to: .max)).subtracting(missing[layer])
     }
 
-    /// Removes the blocks of the parts' layers that certainly have no entry of any of these agents at that agent's stored times.
+    /// Removes the blocks of the parts' layers that certainly have no entry of any of these agents at that agent's
+    /// stored times.
     func removeBlocks(of parts: [Part], without times: [IPAddress: Intervals]) {
         let wanted = times.flatMap { agent, times in times.ranges.map { (agentHash: agent.stableHash, interval: $0) } }
             .ordered { $0.interval.lowerBound < $1.interval.lowerBound }
@@ -101,8 +105,9 @@ final class HistorySnapshot {
         }
     }
 
-    /// Calls `body` with the entries of the parts and their payloads, in no particular order. The snapshot cannot be used afterwards:
-    /// it releases its memory as soon as possible, so that a long scan retains little that has been evicted.
+    /// Calls `body` with the entries of the parts and their payloads, in no particular order. The snapshot cannot be
+    /// used afterwards: it releases its memory as soon as possible, so that a long scan retains little that has been
+    /// evicted.
     /// - Parameters:
     ///   - agents: nil for all.
     ///   - hashRange: selects a partition of all agents, by their `stableHash`.
@@ -111,8 +116,10 @@ final class HistorySnapshot {
         _ parts: [Part], agents: Set<IPAddress>?, hashRange: ClosedRange<UInt64>? = nil, isCancelled: () -> Bool,
         frames consumer: FrameConsumer? = nil, _ body: (Entry, RawSpan, Part) -> Void
     ) -> Intervals {
-        let hashes = agents.map { $0.map(\.stableHash) }, ranges = hashes?.map { $0...$0 } ?? hashRange.map { [$0] }
-        let pieces = pieces(of: parts), decoder = FrameDecoder()
+        let hashes = agents.map { $0.map(\.stableHash) }
+        let ranges = hashes?.map { $0...$0 } ?? hashRange.map { [$0] }
+        let pieces = pieces(of: parts)
+        let decoder = FrameDecoder()
         var unreadable = Intervals()
         func visit(_ frame: RawSpan, _ encoding: FrameEncoding, _ interval: Range<Int64>, _ piece: Piece) {
             guard !isCancelled() else { return }
@@ -133,10 +140,13 @@ final class HistorySnapshot {
             let described = stored.lowerBound - piece.part.reach..<stored.upperBound
             unreadable.insert(described.shifted(by: -piece.offset).clamped(to: piece.part.interval))
         }
-        var pendingSlices = Array(pieces.flatMap { piece in slices(of: piece, agentHashes: hashes).map { ($0, piece) } }.reversed())
+        var pendingSlices = Array(
+            pieces.flatMap { piece in slices(of: piece, agentHashes: hashes).map { ($0, piece) } }.reversed())
         var pendingChunks = Array(pieces.flatMap { piece in chunks(of: piece).map { ($0, piece) } }.reversed())
         (slices, chunks) = ([], [])
-        while let (slice, piece) = pendingSlices.popLast() { slice.withBytes { visit($0, .uncompressed, piece.newer, piece) } }
+        while let (slice, piece) = pendingSlices.popLast() {
+            slice.withBytes { visit($0, .uncompressed, piece.newer, piece) }
+        }
         while let (chunk, piece) = pendingChunks.popLast(), !isCancelled() {
             for (_, frame) in chunk.encoded(agentHashes: ranges).frames {
                 // Any bytes are valid values.
@@ -157,19 +167,25 @@ final class HistorySnapshot {
             timeline.visible.filter { $0.interval.overlaps(part.interval) }.map { span in
                 var part = part
                 part.interval = part.interval.clamped(to: span.interval)
-                let own = span.base..<timeline.span(at: span.base).end, times = part.interval.shifted(by: span.offset).clamped(to: own)
-                let stored = (times.lowerBound..<times.upperBound + part.reach).clamped(to: own), cut = cuts[part.layer]
+                let own = span.base..<timeline.span(at: span.base).end
+                let times = part.interval.shifted(by: span.offset).clamped(to: own)
+                let stored = (times.lowerBound..<times.upperBound + part.reach).clamped(to: own)
+                let cut = cuts[part.layer]
                 return Piece(
-                    part: part, offset: span.offset, older: stored.clamped(to: 0..<cut), newer: stored.clamped(to: cut..<Int64.max))
+                    part: part, offset: span.offset, older: stored.clamped(to: 0..<cut),
+                    newer: stored.clamped(to: cut..<Int64.max))
             }
         }
     }
 
-    func chunks(of piece: Piece) -> [Chunk] { chunks[piece.part.layer].filter { $0.extent.interval.overlaps(piece.newer) } }
+    func chunks(of piece: Piece) -> [Chunk] {
+        chunks[piece.part.layer].filter { $0.extent.interval.overlaps(piece.newer) }
+    }
 
     func slices(of piece: Piece, agentHashes: [UInt64]?) -> [BlockSlice] {
         slices[piece.part.layer].filter {
-            $0.extent?.interval.overlaps(piece.newer) == true && agentHashes?.contains(where: $0.block.mayContain) ?? true
+            $0.extent?.interval.overlaps(piece.newer) == true
+                && agentHashes?.contains(where: $0.block.mayContain) ?? true
         }
     }
 }

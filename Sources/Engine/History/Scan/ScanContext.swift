@@ -20,7 +20,8 @@ package struct ScanContext: Sendable {
     let isCancelled: @Sendable () -> Bool
 
     package init(
-        store: HistoryStore, environment: FlowEnvironment, topology: Topology, routes: AgentRoutes?, deviceNames: DeviceDirectory = [:],
+        store: HistoryStore, environment: FlowEnvironment, topology: Topology, routes: AgentRoutes?,
+        deviceNames: DeviceDirectory = [:],
         workloads: WorkloadTable? = WorkloadTable(), isCancelled: @escaping @Sendable () -> Bool
     ) {
         self.store = store

@@ -22,9 +22,13 @@ struct ScanCosts {
     mutating func cost(of parts: [HistorySnapshot.Part]) -> Int {
         var bytes = 0
         for piece in snapshot.pieces(of: parts) {
-            if !piece.older.isEmpty { bytes += snapshot.disk?.cost(of: piece.part.layer, in: piece.older, agentHashes: hashRanges) ?? 0 }
+            if !piece.older.isEmpty {
+                bytes += snapshot.disk?.cost(of: piece.part.layer, in: piece.older, agentHashes: hashRanges) ?? 0
+            }
             for chunk in snapshot.chunks(of: piece) {
-                let share = chunk.extent.share(in: piece.newer) * FrameSummary.share(of: hashRanges, in: chunk.frames, chunk.encoding)
+                let share =
+                    chunk.extent.share(in: piece.newer)
+                    * FrameSummary.share(of: hashRanges, in: chunk.frames, chunk.encoding)
                 bytes += Int(Double(chunk.extent.bytes) * share)
             }
             for slice in snapshot.slices(of: piece, agentHashes: hashes) { bytes += cost(of: slice, in: piece.newer) }
@@ -37,7 +41,9 @@ struct ScanCosts {
         let id = SliceID(block: ObjectIdentifier(slice.block), range: slice.range)
         if let known = sliceBytes[id] { return known }
         var bytes = 0
-        slice.withBytes { Entry.forEach(in: $0) { entry, _ in if agents.contains(entry.agent) { bytes += entry.byteCount } } }
+        slice.withBytes {
+            Entry.forEach(in: $0) { entry, _ in if agents.contains(entry.agent) { bytes += entry.byteCount } }
+        }
         sliceBytes[id] = bytes
         return bytes
     }

@@ -26,21 +26,29 @@ final class ScannedAgent {
         let profile = context.profiles[address]
         self.profile = profile
         naming = AgentNaming(address, hostName: profile?.hostName, in: context.topology).matching(
-            (profile?.interfaceNames.entries ?? []).map { NamedInterface($0.key, name: $0.value, polled: context.deviceNames[address]) })
+            (profile?.interfaceNames.entries ?? []).map {
+                NamedInterface($0.key, name: $0.value, polled: context.deviceNames[address])
+            })
     }
 
     /// The coarsest level at which any of the agent's times is read, from the layers or from its pins.
     func coarsestLevel(among parts: [HistorySnapshot.Part]) -> Int {
         if let coarsestLevel { return coarsestLevel }
         let unpinned = times.subtracting(pins)
-        let level = parts.reduce(pinLevels.coarsest(at: times)) { unpinned.overlaps($1.interval) ? max($0, $1.level) : $0 }
+        let level = parts.reduce(pinLevels.coarsest(at: times)) {
+            unpinned.overlaps($1.interval) ? max($0, $1.level) : $0
+        }
         coarsestLevel = level
         return level
     }
 
-    func interfaceName(_ ifIndex: UInt32) -> String? { naming.portName(ifIndex, reported: profile?.interfaceNames[ifIndex]) }
+    func interfaceName(_ ifIndex: UInt32) -> String? {
+        naming.portName(ifIndex, reported: profile?.interfaceNames[ifIndex])
+    }
 
-    func link(_ ifIndex: UInt32) -> String? { naming.link(ifIndex, reported: profile?.interfaceNames[ifIndex], linksOfLAGs: linksOfLAGs) }
+    func link(_ ifIndex: UInt32) -> String? {
+        naming.link(ifIndex, reported: profile?.interfaceNames[ifIndex], linksOfLAGs: linksOfLAGs)
+    }
 
     /// nil if the agent is not in the topology or the data source is not an interface.
     func portClass(_ source: DataSource) -> PortClass? {
@@ -86,7 +94,8 @@ struct ScannedAgents {
             if agents.count >= ScannedAgents.countMax { agents.removeAll(keepingCapacity: true) }
             let times = selection.times[Selection.shard(of: address, count: selection.times.count)]
             let agent = ScannedAgent(address, times: times, pins: pins[address] ?? HistorySnapshot.AgentPins(), context)
-            let isSelected = !times.isEmpty && (agent.naming.node != nil || ![.topology, .edge, .core].contains(selection.agents))
+            let isSelected =
+                !times.isEmpty && (agent.naming.node != nil || ![.topology, .edge, .core].contains(selection.agents))
             agents[address] = .some(isSelected ? agent : nil)
             return isSelected ? agent : nil
         }
@@ -106,7 +115,9 @@ final class ScannedNames: TopologyNames, HostDirectory, @unchecked Sendable {
 
     func linkName(agent address: IPAddress, ifIndex: UInt32) -> String? { agent(address)?.link(ifIndex) }
 
-    func nodeName(agent address: IPAddress) -> String? { agent(address)?.naming.node ?? topology.node(of: address, hostName: nil)?.name }
+    func nodeName(agent address: IPAddress) -> String? {
+        agent(address)?.naming.node ?? topology.node(of: address, hostName: nil)?.name
+    }
 
     func attribute(_ name: String, ofHostWith mac: MACAddress) -> String? { current?.profile?.host(with: mac)?[name] }
 

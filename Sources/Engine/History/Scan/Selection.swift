@@ -11,7 +11,9 @@ struct Selection: Sendable {
     /// The finest level of datagrams, or tier of port counters, that is read.
     var level = 0
 
-    var bounds: Range<Int64>? { times.reduce(into: Intervals()) { all, one in one.bounds.map { all.insert($0) } }.bounds }
+    var bounds: Range<Int64>? {
+        times.reduce(into: Intervals()) { all, one in one.bounds.map { all.insert($0) } }.bounds
+    }
 
     func clamped(to interval: Range<Int64>) -> Selection {
         Selection(agents: agents, times: times.map { $0.clamped(to: interval) }, level: level)
@@ -28,7 +30,9 @@ extension Selection: WireCodable {
     }
 
     init(from reader: inout WireReader) throws(WireError) {
-        self.init(agents: try reader.value(), times: try reader.value(), level: try reader.integer(in: 0...Layer.ranks.upperBound - 1))
+        self.init(
+            agents: try reader.value(), times: try reader.value(),
+            level: try reader.integer(in: 0...Layer.ranks.upperBound - 1))
         guard !times.isEmpty, bounds?.upperBound ?? 0 <= historyTimeMax else { throw reader.fault(.badValue) }
     }
 }

@@ -31,14 +31,19 @@ extension Steps {
         guard step ?? 1 > 0 else { throw QueryError("step must be positive") }
         self.init(interval: interval, length: min(step ?? .max, Int64(interval.count)))
         guard count <= Steps.countMax else {
-            throw QueryError("too many points (\(count)); the limit is \(Steps.countMax): use a larger step or a shorter interval")
+            throw QueryError(
+                "too many points (\(count)); the limit is \(Steps.countMax): use a larger step or a shorter interval")
         }
     }
 
     func check(seriesCount: Int, pointsMax: Int = Steps.pointsMax) throws(QueryError) {
         guard seriesCount * count <= pointsMax else {
             throw QueryError(
-                "too many points (\(seriesCount) series of \(count)); the limit is \(pointsMax): use a larger step or a smaller n")
+                """
+                too many points (\(seriesCount) series of \(count)); the limit is \(pointsMax): use a larger step or \
+                a smaller n
+                """
+            )
         }
     }
 }
@@ -50,7 +55,9 @@ extension Steps: WireCodable {
     }
 
     init(from reader: inout WireReader) throws(WireError) {
-        guard let steps = try? Steps(try reader.interval(), step: try reader.signed()) else { throw reader.fault(.badValue) }
+        guard let steps = try? Steps(try reader.interval(), step: try reader.signed()) else {
+            throw reader.fault(.badValue)
+        }
         self = steps
     }
 }

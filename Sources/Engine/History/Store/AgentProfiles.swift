@@ -28,7 +28,8 @@ package struct AgentProfiles: Sendable {
         version = version + 1
         byteCount = byteCount + completed.byteCount - (known?.byteCount ?? 0)
         guard byAgent.count > AgentProfiles.countMax else { return }
-        for old in byAgent.keys.ordered(by: { updated[$0] ?? 0 < updated[$1] ?? 0 }).prefix(AgentProfiles.countMax / 4) {
+        for old in byAgent.keys.ordered(by: { updated[$0] ?? 0 < updated[$1] ?? 0 }).prefix(AgentProfiles.countMax / 4)
+        {
             byteCount -= byAgent.removeValue(forKey: old)?.byteCount ?? 0
             updated[old] = nil
         }

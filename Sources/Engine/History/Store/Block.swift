@@ -1,4 +1,5 @@
-// Memory for the entries of one layer. One thread appends to a block; any thread may read what has been appended, without a lock.
+// Memory for the entries of one layer. One thread appends to a block; any thread may read what has been appended,
+// without a lock.
 
 internal import Bytes
 internal import CPrefetch
@@ -20,11 +21,14 @@ package struct Extent: Sendable {
     }
 
     /// The share of the extent's time that is in `range`.
-    package func share(in range: Range<Int64>) -> Double { Double(interval.clamped(to: range).count) / Double(max(1, interval.count)) }
+    package func share(in range: Range<Int64>) -> Double {
+        Double(interval.clamped(to: range).count) / Double(max(1, interval.count))
+    }
 
     package func adding(_ other: Extent) -> Extent {
         Extent(
-            interval: min(interval.lowerBound, other.interval.lowerBound)..<max(interval.upperBound, other.interval.upperBound),
+            interval: min(
+                interval.lowerBound, other.interval.lowerBound)..<max(interval.upperBound, other.interval.upperBound),
             bytes: bytes + other.bytes, rarity: min(rarity, other.rarity))
     }
 }
@@ -44,7 +48,9 @@ package struct BlockSlice: Sendable {
 
     /// Without the entries that are in a journal on disk.
     package var unjournaled: BlockSlice {
-        BlockSlice(block: block, range: range.clamped(to: min(block.journaledBytes.load(ordering: .relaxed), range.upperBound)..<Int.max))
+        BlockSlice(
+            block: block,
+            range: range.clamped(to: min(block.journaledBytes.load(ordering: .relaxed), range.upperBound)..<Int.max))
     }
 
     /// Including the earlier entries of the block.
@@ -64,7 +70,8 @@ package final class Block: @unchecked Sendable {
     private let byteCount = Atomic(0)
     private let first = Atomic(Int64.max), last = Atomic<Int64>(0), rarity = Atomic(Int.max)
     /// A Bloom filter of the agents: the index with which a scan for some agents skips most blocks.
-    private let agents0 = Atomic<UInt64>(0), agents1 = Atomic<UInt64>(0), agents2 = Atomic<UInt64>(0), agents3 = Atomic<UInt64>(0)
+    private let agents0 = Atomic<UInt64>(0), agents1 = Atomic<UInt64>(0), agents2 = Atomic<UInt64>(0),
+        agents3 = Atomic<UInt64>(0)
     /// Number of bytes that are on disk as they are, and in compact form in a journal.
     package let persistedBytes = Atomic(0), journaledBytes = Atomic(0)
     /// Number of bytes that `PinCopier` has checked for late datagrams.
@@ -108,19 +115,26 @@ package final class Block: @unchecked Sendable {
         if entry.arrival < first.load(ordering: .relaxed) { first.store(entry.arrival, ordering: .relaxed) }
         if entry.arrival > last.load(ordering: .relaxed) { last.store(entry.arrival, ordering: .relaxed) }
         if entry.rarity < rarity.load(ordering: .relaxed) { rarity.store(entry.rarity, ordering: .relaxed) }
-        withFilter(of: entry.agent.stableHash) { word, bits in word.store(word.load(ordering: .relaxed) | bits, ordering: .relaxed) }
+        withFilter(of: entry.agent.stableHash) { word, bits in
+            word.store(word.load(ordering: .relaxed) | bits, ordering: .relaxed)
+        }
         byteCount.store(used + entry.byteCount, ordering: .releasing)
-        // The memory of the next entry has not been used for a long time. Fetch it while the next datagram is being processed.
+        // The memory of the next entry has not been used for a long time. Fetch it while the next datagram is being
+        // processed.
         for offset in stride(from: used + entry.byteCount, to: min(used + 2 * entry.byteCount, capacity), by: 64) {
             unsafe prefetch_line(base + offset)
         }
     }
 
-    func mayContain(agentHash: UInt64) -> Bool { withFilter(of: agentHash) { word, bits in word.load(ordering: .relaxed) & bits == bits } }
+    func mayContain(agentHash: UInt64) -> Bool {
+        withFilter(of: agentHash) { word, bits in word.load(ordering: .relaxed) & bits == bits }
+    }
 
     /// The lowest bits of the hash select the shard, so they are the same for many agents of a block.
     @inline(__always)
-    private func withFilter<Result>(of hash: UInt64, _ body: (borrowing Atomic<UInt64>, _ bits: UInt64) -> Result) -> Result {
+    private func withFilter<Result>(of hash: UInt64, _ body: (borrowing Atomic<UInt64>, _ bits: UInt64) -> Result)
+        -> Result
+    {
         let bits: UInt64 = 1 &<< (hash >> 56) | 1 &<< (hash >> 50) | 1 &<< (hash >> 44)
         return switch hash >> 62 {
         case 0: body(agents0, bits)
@@ -152,7 +166,9 @@ struct BlockOutput {
     @inline(__always)
     mutating func put(_ bytes: RawSpan) {
         let target = unsafe take(bytes.byteCount)
-        unsafe bytes.withUnsafeBytes { if let source = $0.baseAddress { unsafe target.copyMemory(from: source, byteCount: $0.count) } }
+        unsafe bytes.withUnsafeBytes {
+            if let source = $0.baseAddress { unsafe target.copyMemory(from: source, byteCount: $0.count) }
+        }
     }
 
     @inline(__always)

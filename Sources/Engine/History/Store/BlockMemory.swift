@@ -1,5 +1,6 @@
-// The memory of blocks. The allocator would keep evicted blocks resident in the arena of whichever thread allocated them, and
-// return others to the kernel only to fault them in again. So blocks are cut from one region and reused directly.
+// The memory of blocks. The allocator would keep evicted blocks resident in the arena of whichever thread allocated
+// them, and return others to the kernel only to fault them in again. So blocks are cut from one region and reused
+// directly.
 
 internal import CPrefetch
 internal import Synchronization
@@ -24,9 +25,13 @@ final class BlockMemory: @unchecked Sendable {
     init(blockBytes: Int, bytesMax: Int) {
         self.blockBytes = max(1, blockBytes / BlockMemory.pageBytes) * BlockMemory.pageBytes
         regionBytes = bytesMax
-        guard let mapped = unsafe mmap(nil, bytesMax, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0),
+        guard
+            let mapped = unsafe mmap(
+                nil, bytesMax, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0),
             Int(bitPattern: mapped) != -1
-        else { fatalError("Failed to reserve \(bytesMax) bytes of address space for the history; reduce --history-memory") }
+        else {
+            fatalError("Failed to reserve \(bytesMax) bytes of address space for the history; reduce --history-memory")
+        }
         unsafe region = mapped
         unsafe prefer_large_pages(region, bytesMax)
     }

@@ -1,4 +1,5 @@
-// The frames of one compaction, in memory. Their bytes fill whole blocks as far as possible, so that all layers share one pool.
+// The frames of one compaction, in memory. Their bytes fill whole blocks as far as possible, so that all layers share
+// one pool.
 
 package import Synchronization
 
@@ -14,7 +15,8 @@ package final class Chunk: Sendable {
     init(_ chunk: EncodedChunk, generation: Int, in memory: BlockMemory) {
         (encoding, extent, frames) = (chunk.encoding, chunk.extent, chunk.frames.map(\.summary))
         self.generation = generation
-        let bytes = chunk.frames.reduce(into: [UInt8]()) { $0 += $1.bytes }, size = memory.blockBytes
+        let bytes = chunk.frames.reduce(into: [UInt8]()) { $0 += $1.bytes }
+        let size = memory.blockBytes
         // Any bytes are valid values.
         blocks = (0..<bytes.count / size).map {
             Block(copying: unsafe bytes.span.bytes.extracting($0 * size..<($0 + 1) * size), in: memory)
@@ -30,7 +32,8 @@ package final class Chunk: Sendable {
 
     /// A copy of the frames that may have these agents.
     func encoded(agentHashes: [ClosedRange<UInt64>]?) -> EncodedChunk {
-        var chunk = EncodedChunk(encoding: encoding, extent: extent), start = 0
+        var chunk = EncodedChunk(encoding: encoding, extent: extent)
+        var start = 0
         for frame in frames {
             if frame.mayContain(agentHashes) { chunk.frames.append((frame, bytes(start..<start + frame.encodedBytes))) }
             start += frame.encodedBytes
@@ -39,11 +42,14 @@ package final class Chunk: Sendable {
     }
 
     private func bytes(_ range: Range<Int>) -> [UInt8] {
-        var bytes: [UInt8] = [], range = range
+        var bytes: [UInt8] = []
+        var range = range
         bytes.reserveCapacity(range.count)
         for block in blocks {
             // The buffer is only read during the call.
-            block.withBytes { unsafe $0.extracting(range.clamped(to: 0..<block.capacity)).withUnsafeBytes { unsafe bytes += $0 } }
+            block.withBytes {
+                unsafe $0.extracting(range.clamped(to: 0..<block.capacity)).withUnsafeBytes { unsafe bytes += $0 }
+            }
             range = range.lowerBound - block.capacity..<range.upperBound - block.capacity
         }
         bytes += rest[range.clamped(to: rest.indices)]

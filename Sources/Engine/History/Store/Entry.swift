@@ -2,7 +2,8 @@
 //
 //     0   arrival
 //     8   agent address, 16 bytes
-//     24  unused (8 bits), IPv6 flag, level, rank, rarity (4 bits each), weight (8 bits), length of the payload (32 bits)
+//     24  unused (8 bits), IPv6 flag, level, rank, rarity (4 bits each), weight (8 bits), length of the payload (32
+//         bits)
 
 package import Bytes
 

@@ -56,7 +56,9 @@ extension HistoryMetadata {
             expiredUntil = try reader.value()
         }
         if format > 2 { (originalPinLevels, compactPinLevels) = (try reader.value(), try reader.value()) }
-        guard rolledUntil.count == Layer.ports.count, (rolledUntil + [expiredUntil]).allSatisfy((0...historyTimeMax).contains) else {
+        guard rolledUntil.count == Layer.ports.count,
+            (rolledUntil + [expiredUntil]).allSatisfy((0...historyTimeMax).contains)
+        else {
             throw reader.fault(.badValue)
         }
     }

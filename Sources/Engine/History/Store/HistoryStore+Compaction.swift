@@ -1,5 +1,6 @@
-// Compacts pending blocks, and evicts what exceeds the budget. A thread of its own does the work, so that events are not delayed. If it
-// falls behind, the executors wait or take over: the backlog is bounded, and nothing is evicted before it has been compacted.
+// Compacts pending blocks, and evicts what exceeds the budget. A thread of its own does the work, so that events are
+// not delayed. If it falls behind, the executors wait or take over: the backlog is bounded, and nothing is evicted
+// before it has been compacted.
 
 internal import Synchronization
 
@@ -36,18 +37,25 @@ extension HistoryStore {
     package func compactIfFull() {
         encoder.withLock { encoder in
             let staged = state.withLock { $0.layers.map(\.stagedBytes) }
-            guard staged.reduce(0, +) > stagingBytes, let layer = staged.indices.max(by: { staged[$0] < staged[$1] }) else { return }
+            guard staged.reduce(0, +) > stagingBytes, let layer = staged.indices.max(by: { staged[$0] < staged[$1] })
+            else { return }
             compact(layer, with: encoder)
         }
     }
 
     /// The chunk gets all pending entries, also those of open blocks: on disk it replaces the layer's journal.
     private func compact(_ layer: Int, with encoder: ChunkEncoder) {
-        let (slices, generation) = state.withLock { ($0.layers[layer].pending.map(\.slice), $0.layers[layer].generation) }
-        let chunk = encoder.encode(slices, as: Layer.encoding(of: layer)).map { Chunk($0, generation: generation, in: memory) }
+        let (slices, generation) = state.withLock {
+            ($0.layers[layer].pending.map(\.slice), $0.layers[layer].generation)
+        }
+        let chunk = encoder.encode(slices, as: Layer.encoding(of: layer)).map {
+            Chunk($0, generation: generation, in: memory)
+        }
         state.withLock { state in
             // Meanwhile, blocks have only been added.
-            for (index, slice) in slices.enumerated() { state.layers[layer].pending[index].start = slice.range.upperBound }
+            for (index, slice) in slices.enumerated() {
+                state.layers[layer].pending[index].start = slice.range.upperBound
+            }
             state.releaseCompacted(in: layer)
             guard let chunk else { return }
             makeRoom(for: chunk.byteCount, in: &state)
@@ -68,11 +76,16 @@ extension HistoryStore {
 extension HistoryStore.State {
     fileprivate var stagedBytes: Int { layers.reduce(0) { $0 + $1.stagedBytes } }
 
-    /// The size of a layer's port counters that exist nowhere else: neither as rollups nor on a disk with much more room.
+    /// The size of a layer's port counters that exist nowhere else: neither as rollups nor on a disk with much more
+    /// room.
     func unrolledBytes(of layer: Int) -> Int {
-        guard Layer.ports.dropLast().contains(layer), (disk?.bytesMax ?? 0) / 4 < bytesMax || disk?.error != nil else { return 0 }
+        guard Layer.ports.dropLast().contains(layer), (disk?.bytesMax ?? 0) / 4 < bytesMax || disk?.error != nil else {
+            return 0
+        }
         let rolledUntil = metadata.rolledUntil[layer + 1 - Layer.ports.lowerBound]
-        return layers[layer].chunks.reversed().prefix { $0.extent.interval.upperBound > rolledUntil }.reduce(0) { $0 + $1.byteCount }
+        return layers[layer].chunks.reversed().prefix { $0.extent.interval.upperBound > rolledUntil }.reduce(0) {
+            $0 + $1.byteCount
+        }
     }
 
     fileprivate var layerToShrink: Int? {
@@ -100,7 +113,9 @@ extension HistoryStore.State {
     }
 
     fileprivate mutating func releaseCompacted(in layer: Int) {
-        func isDone(_ pending: LayerContents.Pending) -> Bool { pending.isFull && pending.start == pending.block.usedBytes }
+        func isDone(_ pending: LayerContents.Pending) -> Bool {
+            pending.isFull && pending.start == pending.block.usedBytes
+        }
         for pending in layers[layer].pending where isDone(pending) {
             layers[layer].stagedBytes -= pending.block.capacity
             if let rank = DatagramForm.compact.rank(of: layer) {
@@ -115,9 +130,12 @@ extension HistoryStore.State {
     var pendingSlices: [[BlockSlice]] { layers.map { $0.pending.map(\.slice) } }
 
     /// The entries of a layer that are not in chunks.
-    /// - Parameter pending: `pendingSlices`, read once, so that both forms have the same datagrams while an executor appends.
+    /// - Parameter pending: `pendingSlices`, read once, so that both forms have the same datagrams while an executor
+    ///   appends.
     func slices(of layer: Int, pending: [[BlockSlice]]) -> [BlockSlice] {
-        let shared = DatagramForm.original.rank(of: layer).map { pending[DatagramForm.compact.layer(rank: $0)].map(\.fromStart) } ?? []
+        let shared =
+            DatagramForm.original.rank(of: layer).map { pending[DatagramForm.compact.layer(rank: $0)].map(\.fromStart) }
+            ?? []
         return layers[layer].blocks.map { BlockSlice($0, from: 0) } + shared + pending[layer]
     }
 }

@@ -19,7 +19,8 @@ package protocol DiskSnapshot: Sendable {
     /// - Parameter agentHashes: nil for all agents.
     func cost(of layer: Int, in interval: Range<Int64>, agentHashes: [ClosedRange<UInt64>]?) -> Int
 
-    /// Calls `body` with the frames that may have these agents, and with the part of the interval for which each is to be read.
+    /// Calls `body` with the frames that may have these agents, and with the part of the interval for which each is to
+    /// be read.
     /// - Parameter agentHashes: nil for all agents.
     /// - Returns: the times whose entries could not be read.
     func read(
@@ -28,7 +29,8 @@ package protocol DiskSnapshot: Sendable {
     ) -> Intervals
 }
 
-/// A block or chunk with bytes that are not on disk. The reference is weak, so that a slow disk does not keep evicted data in memory.
+/// A block or chunk with bytes that are not on disk. The reference is weak, so that a slow disk does not keep evicted
+/// data in memory.
 package struct Unsaved<Content: AnyObject> {
     package fileprivate(set) weak var content: Content?
     package let interval: Range<Int64>
@@ -53,13 +55,16 @@ package struct UnsavedHistory {
     package let until: Int64
 
     /// The size of what eviction could lose.
-    package var evictableBytes: Int { layers.flatMap { $0.blocks.map(\.byteCount) + $0.chunks.map(\.byteCount) }.reduce(0, +) }
+    package var evictableBytes: Int {
+        layers.flatMap { $0.blocks.map(\.byteCount) + $0.chunks.map(\.byteCount) }.reduce(0, +)
+    }
     package var isEmpty: Bool { evictableBytes == 0 && layers.allSatisfy(\.pending.isEmpty) }
 }
 
 extension HistoryStore {
     /// Continues the history on disk, which was recorded up to `until`. Must be called before anything is recorded.
-    package func restore(_ disk: any DiskSnapshot, until: Int64, _ metadata: HistoryMetadata, _ profiles: AgentProfiles) {
+    package func restore(_ disk: any DiskSnapshot, until: Int64, _ metadata: HistoryMetadata, _ profiles: AgentProfiles)
+    {
         state.withLock { state in
             state.disk = disk
             state.floor = until
@@ -91,7 +96,9 @@ extension HistoryStore {
                 unsaved.blocks = state.slices(of: layer, pending: pending).compactMap { slice in
                     let byteCount = slice.range.count - slice.block.persistedBytes.load(ordering: .relaxed)
                     return byteCount > 0
-                        ? slice.extent.map { Unsaved(content: slice.block, interval: $0.interval, byteCount: byteCount) } : nil
+                        ? slice.extent.map {
+                            Unsaved(content: slice.block, interval: $0.interval, byteCount: byteCount)
+                        } : nil
                 }
             }
             return unsaved
@@ -103,7 +110,9 @@ extension HistoryStore {
     package func publish(_ disk: any DiskSnapshot, including lost: [Intervals] = []) {
         state.withLock { state in
             state.disk = disk
-            for layer in lost.indices where state.layers[layer].lost == lost[layer] { state.layers[layer].lost = Intervals() }
+            for layer in lost.indices where state.layers[layer].lost == lost[layer] {
+                state.layers[layer].lost = Intervals()
+            }
         }
     }
 }

@@ -1,6 +1,6 @@
-// The history of one process: the blocks in memory, within their budget, and what is known about them. Shared by the recorders,
-// the scans and the maintenance thread; the lock is never held while entries are read or written. Times are stored times; see
-// `Timeline`.
+// The history of one process: the blocks in memory, within their budget, and what is known about them. Shared by the
+// recorders, the scans and the maintenance thread; the lock is never held while entries are read or written. Times are
+// stored times; see `Timeline`.
 
 package import Bytes
 package import ShardEngine
@@ -81,7 +81,8 @@ package final class HistoryStore: Sendable {
         if time < historyTimeMax { _ = progress[writer].time.max(time, ordering: .releasing) }
     }
 
-    /// The times that all executors have processed; nil before the first datagram. There may be fewer executors than writers.
+    /// The times that all executors have processed; nil before the first datagram. There may be fewer executors than
+    /// writers.
     package var seen: Range<Int64>? {
         var through = Int64.max
         for one in progress {

@@ -66,7 +66,9 @@ extension Intervals: WireCodable {
     package init(from reader: inout WireReader) throws(WireError) {
         for _ in 0..<(try reader.count(minimumBytes: 2)) {
             let range = try reader.interval()
-            guard !range.isEmpty, range.lowerBound > ranges.last?.upperBound ?? -1 else { throw reader.fault(.badValue) }
+            guard !range.isEmpty, range.lowerBound > ranges.last?.upperBound ?? -1 else {
+                throw reader.fault(.badValue)
+            }
             ranges.append(range)
         }
     }
@@ -81,7 +83,8 @@ extension WireWriter {
 
 extension WireReader {
     package mutating func interval() throws(WireError) -> Range<Int64> {
-        let from = try signed(), to = try signed()
+        let from = try signed()
+        let to = try signed()
         guard from >= 0, from <= to else { throw fault(.badValue) }
         return from..<to
     }
@@ -93,7 +96,8 @@ extension WireReader {
     }
 }
 
-/// Later times are not recorded or queried, so that sums of a time and a duration cannot overflow. It is in the year 2116.
+/// Later times are not recorded or queried, so that sums of a time and a duration cannot overflow. It is in the year
+/// 2116.
 package let historyTimeMax: Int64 = 1 << 62
 
 let second: Int64 = 1_000_000_000

@@ -1,8 +1,9 @@
 // The history is stored in layers, each of which loses its oldest data first.
 //
-// A hash gives each datagram a rank: 0 for three of four datagrams, 1 for three of sixteen, and so on. Rank k has a layer in each form.
-// The layers from rank k on therefore hold a random sample of 1 in 4^k, called level k, and downsampling copies nothing: it deletes
-// old blocks of the lowest layers. A datagram's rarity (`AgentActivity`) is added to its rank.
+// A hash gives each datagram a rank: 0 for three of four datagrams, 1 for three of sixteen, and so on. Rank k has a
+// layer in each form. The layers from rank k on therefore hold a random sample of 1 in 4^k, called level k, and
+// downsampling copies nothing: it deletes old blocks of the lowest layers. A datagram's rarity (`AgentActivity`) is
+// added to its rank.
 
 internal import Bytes
 internal import SFlow
@@ -29,7 +30,9 @@ package enum Layer {
     package static let count = 25
 
     package static func isOriginal(_ layer: Int) -> Bool { layer <= DatagramForm.original.pinned }
-    package static func isPinned(_ layer: Int) -> Bool { layer == DatagramForm.original.pinned || layer == DatagramForm.compact.pinned }
+    package static func isPinned(_ layer: Int) -> Bool {
+        layer == DatagramForm.original.pinned || layer == DatagramForm.compact.pinned
+    }
 
     package static func encoding(of layer: Int) -> FrameEncoding {
         isOriginal(layer) ? .entries : layer == ports.lowerBound ? .polls : ports.contains(layer) ? .rollups : .samples
@@ -52,8 +55,9 @@ package enum Layer {
     /// Compact datagrams are not evicted while they take less than this percentage of the evictable bytes.
     static let compactShare = 36
 
-    /// The shares of the budget in percent, and the relative sizes of the layers within each. A share that is not used goes to the
-    /// others. A compact layer gets two thirds as much as the one below it, and so reaches up to 2.7 times as far back.
+    /// The shares of the budget in percent, and the relative sizes of the layers within each. A share that is not used
+    /// goes to the others. A compact layer gets two thirds as much as the one below it, and so reaches up to 2.7 times
+    /// as far back.
     private static let groups: [(share: Int, layers: [(layer: Int, size: Double)])] = [
         (compactShare, Array(zip(DatagramForm.compact.layers, sequence(first: 1) { $0 / 1.5 }))),
         (14, Array(zip(DatagramForm.original.layers, sequence(first: 1) { $0 / 2 }))),

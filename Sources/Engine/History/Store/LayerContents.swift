@@ -1,5 +1,5 @@
-// What one layer has in memory. Entries are appended to pending blocks, and compaction turns those into chunks. A block of datagrams
-// then stays in the layer of their original form.
+// What one layer has in memory. Entries are appended to pending blocks, and compaction turns those into chunks. A block
+// of datagrams then stays in the layer of their original form.
 
 internal import Synchronization
 
@@ -49,7 +49,8 @@ struct LayerContents {
     /// - Returns: the number of bytes freed.
     mutating func evictOldest(hasDisk: Bool) -> Int {
         let extent = chunks.first?.extent ?? blocks.first?.extent
-        let bytes: Int, isPersisted: Bool
+        let bytes: Int
+        let isPersisted: Bool
         if chunks.isEmpty {
             let block = blocks.removeFirst()
             (bytes, isPersisted) = (block.capacity, block.persistedBytes.load(ordering: .relaxed) == block.usedBytes)
@@ -62,7 +63,9 @@ struct LayerContents {
         guard let interval = extent?.interval else { return bytes }
         horizon = max(horizon, interval.upperBound)
         // One interval until the disk accepts writes again, however long that takes.
-        if hasDisk, !isPersisted { lost = Intervals(from: min(lost.bounds?.lowerBound ?? .max, interval.lowerBound), to: horizon) }
+        if hasDisk, !isPersisted {
+            lost = Intervals(from: min(lost.bounds?.lowerBound ?? .max, interval.lowerBound), to: horizon)
+        }
         return bytes
     }
 }

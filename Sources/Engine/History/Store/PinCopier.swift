@@ -1,7 +1,8 @@
-// Copies the datagrams of pinned agents and times to the pinned layers, where scans read them instead of the downsampled ones.
+// Copies the datagrams of pinned agents and times to the pinned layers, where scans read them instead of the
+// downsampled ones.
 //
-// Each run copies the times that have become due. For the other pinned times it copies what has been recorded since the previous run's
-// snapshot: late datagrams, which it finds among the originals in memory.
+// Each run copies the times that have become due. For the other pinned times it copies what has been recorded since the
+// previous run's snapshot: late datagrams, which it finds among the originals in memory.
 
 internal import Bytes
 internal import Synchronization
@@ -32,7 +33,8 @@ final class PinCopier {
         // Only very busy agents have rank 0. Their originals may be evicted before they have settled.
         let end = max(floor, settled, horizon > floor ? min(now, horizon / 2 + now / 2) : 0)
         pinnedUntil = max(pinnedUntil, end)
-        // A snapshot retains evicted blocks until it is read, so none may wait for the compact form, whose decoding takes long.
+        // A snapshot retains evicted blocks until it is read, so none may wait for the compact form, whose decoding
+        // takes long.
         copy(pending, as: .original, in: floor..<end, from: HistorySnapshot(snapshot))
         guard isLast || lastDecoding.map({ now - $0 >= decodingPause(settled: settled) }) ?? true else { return }
         lastDecoding = copy(pending, as: .compact, in: floor..<max(floor, settled), from: snapshot) ? now : nil
@@ -48,7 +50,8 @@ final class PinCopier {
     /// Short enough to copy pins before they leave the complete tier.
     private func decodingPause(settled: Int64) -> Int64 {
         let (evicted, isShareHalfUsed) = store.state.withLock { state in
-            let layers = state.layers[DatagramForm.compact.layers], bytes = layers.reduce(0) { $0 + $1.sealedBytes }
+            let layers = state.layers[DatagramForm.compact.layers]
+            let bytes = layers.reduce(0) { $0 + $1.sealedBytes }
             // Any rank can end the complete tier: the lowest one is empty unless some agent is very busy.
             return (layers.reduce(0) { max($0, $1.horizon) }, bytes > state.bytesMax / 100 * Layer.compactShare / 2)
         }
@@ -61,11 +64,14 @@ final class PinCopier {
     private func copyLateDatagrams(from snapshot: HistorySnapshot) {
         for slice in snapshot.originalSlices {
             let examined = slice.block.pinCheckedBytes.exchange(slice.range.upperBound, ordering: .relaxed)
-            guard examined < slice.range.upperBound, slice.extent?.interval.lowerBound ?? .max < pinnedUntil else { continue }
+            guard examined < slice.range.upperBound, slice.extent?.interval.lowerBound ?? .max < pinnedUntil else {
+                continue
+            }
             slice.withBytes { bytes in
                 let filter = EntryFilter(interval: 0..<pinnedUntil)
                 filter.forEach(in: bytes.extracting(droppingFirst: examined)) { entry, payload in
-                    for form in DatagramForm.allCases where snapshot.metadata[pins: form][entry.agent]?.contains(entry.arrival) == true {
+                    for form in DatagramForm.allCases
+                    where snapshot.metadata[pins: form][entry.agent]?.contains(entry.arrival) == true {
                         recorder.append(entry, to: form.pinned) { $0.put(payload) }
                     }
                 }
@@ -76,11 +82,14 @@ final class PinCopier {
     /// - Returns: whether compact frames were read.
     @discardableResult
     private func copy(
-        _ pending: [IPAddress: Intervals], as form: DatagramForm, in interval: Range<Int64>, from snapshot: HistorySnapshot
+        _ pending: [IPAddress: Intervals], as form: DatagramForm, in interval: Range<Int64>,
+        from snapshot: HistorySnapshot
     ) -> Bool {
         // Scans would not find copies of earlier times before they are on disk.
         let readable = snapshot.timesInMemory(of: form.pinned).subtracting(snapshot.expired).clamped(to: interval)
-        var pins = snapshot.pins(form), due: [IPAddress: Intervals] = [:], all = Intervals()
+        var pins = snapshot.pins(form)
+        var due: [IPAddress: Intervals] = [:]
+        var all = Intervals()
         for (agent, wanted) in pending {
             let times = wanted.intersection(readable).subtracting(pins[agent] ?? Intervals())
             if !times.isEmpty { due[agent] = times }

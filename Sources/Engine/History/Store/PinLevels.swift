@@ -1,5 +1,5 @@
-// The times of an agent's pins that were copied from a downsampled level. The copies have their level too, but downsampling may have
-// left none, and that must not look like an agent that sent nothing.
+// The times of an agent's pins that were copied from a downsampled level. The copies have their level too, but
+// downsampling may have left none, and that must not look like an agent that sent nothing.
 
 internal import Wire
 
@@ -15,12 +15,16 @@ struct PinLevels: Sendable {
         times[level - 1].formUnion(added)
     }
 
-    mutating func formUnion(_ other: PinLevels) { for (index, added) in other.times.enumerated() { insert(added, level: index + 1) } }
+    mutating func formUnion(_ other: PinLevels) {
+        for (index, added) in other.times.enumerated() { insert(added, level: index + 1) }
+    }
 
     func map(_ transform: (Intervals) -> Intervals) -> PinLevels { PinLevels(times: times.map(transform)) }
 
     /// 0 if none of these times was downsampled.
-    func coarsest(at wanted: Intervals) -> Int { times.lastIndex { $0.ranges.contains(where: wanted.overlaps) }.map { $0 + 1 } ?? 0 }
+    func coarsest(at wanted: Intervals) -> Int {
+        times.lastIndex { $0.ranges.contains(where: wanted.overlaps) }.map { $0 + 1 } ?? 0
+    }
 }
 
 extension PinLevels: WireCodable {

@@ -2,8 +2,8 @@
 //
 //     0   UDP source address, 16 bytes
 //     16  1 if that is an IPv6 address (32 bits), number of inferred samples (32 bits)
-//     24  for each inferred sample, five words: class and index of its data source, sequence number, sampling rate, 1 for egress
-//         the datagram
+//     24  for each inferred sample, five words: class and index of its data source, sequence number, sampling rate, 1
+//         for egress the datagram
 
 internal import Bytes
 internal import SFlow
@@ -41,10 +41,13 @@ enum RecordedDatagram {
     /// The inferred samples, in the order of the datagram.
     static func readInferred(in payload: RawSpan, into samples: inout [FlowSample]) {
         if !samples.isEmpty { samples.removeAll(keepingCapacity: true) }
-        for offset in stride(from: fixedBytes, through: datagram(in: payload).lowerBound - inferredBytes, by: inferredBytes) {
+        for offset in stride(
+            from: fixedBytes, through: datagram(in: payload).lowerBound - inferredBytes, by: inferredBytes)
+        {
             func word(_ index: Int) -> UInt32 { (try? payload.uint32(at: offset + 4 * index)) ?? 0 }
             var sample = FlowSample(
-                sequenceNumber: word(2), dataSource: DataSource(classNumber: word(0), index: word(1)), samplingRate: word(3),
+                sequenceNumber: word(2), dataSource: DataSource(classNumber: word(0), index: word(1)),
+                samplingRate: word(3),
                 samplePool: 0, drops: 0, input: .unknown, output: .unknown, isACLTriggered: false)
             sample.isInferredEgress = word(4) == 1
             samples.append(sample)
@@ -66,7 +69,8 @@ struct InferredSamples {
 
     /// Must be called for each flow sample, in order.
     mutating func completed(_ sample: FlowSample) -> FlowSample {
-        guard next < samples.count, samples[next].dataSource == sample.dataSource, samples[next].sequenceNumber == sample.sequenceNumber,
+        guard next < samples.count, samples[next].dataSource == sample.dataSource,
+            samples[next].sequenceNumber == sample.sequenceNumber,
             sample.samplingRate == 0 || sample.omitsDataSource
         else { return sample }
         var sample = sample

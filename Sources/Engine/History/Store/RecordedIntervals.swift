@@ -1,5 +1,5 @@
-// The intervals for which a process has received all datagrams of each shard. History does not move with a shard, so the
-// coordinator needs these to read each interval from exactly one worker, and to report gaps.
+// The intervals for which a process has received all datagrams of each shard. History does not move with a shard, so
+// the coordinator needs these to read each interval from exactly one worker, and to report gaps.
 
 internal import Bytes
 package import Wire
@@ -8,8 +8,8 @@ package struct RecordedInterval: Hashable, Sendable {
     let shard: Int
     /// Ends at `historyTimeMax` while the process is recording the shard.
     var interval: Range<Int64>
-    /// Whether the process has had the shard since the cluster started. The interval then begins with the first datagram that this
-    /// process received, but it is complete from the first one that any worker received.
+    /// Whether the process has had the shard since the cluster started. The interval then begins with the first
+    /// datagram that this process received, but it is complete from the first one that any worker received.
     var isOriginal = false
     /// Whether the process is the shard's primary, whose copy is the most recent.
     var isPrimary = false
@@ -52,8 +52,10 @@ package struct RecordedIntervals: Sendable {
     }
 
     /// All holdings, in a number of shards that is a multiple of each number with which the wanted ones were recorded.
-    func survey(seen: Range<Int64>, isWanted: (Range<Int64>) -> Bool) -> (shardCount: Int, holdings: [RecordedInterval]) {
-        var groups = [(count: shardCount, holdings: all(seen: seen))], common = shardCount
+    func survey(seen: Range<Int64>, isWanted: (Range<Int64>) -> Bool) -> (shardCount: Int, holdings: [RecordedInterval])
+    {
+        var groups = [(count: shardCount, holdings: all(seen: seen))]
+        var common = shardCount
         for (count, holdings) in earlier.ordered(by: { $0.key < $1.key }) {
             let wanted = holdings.filter { isWanted($0.interval) }
             guard !wanted.isEmpty, let multiple = RecordedIntervals.commonShardCount(common, count) else { continue }
@@ -64,23 +66,31 @@ package struct RecordedIntervals: Sendable {
     }
 
     /// The least common multiple; nil if it exceeds what messages allow.
-    static func commonShardCount(_ a: Int, _ b: Int) -> Int? { stride(from: a, through: shardsMax, by: a).first { $0.isMultiple(of: b) } }
+    static func commonShardCount(_ a: Int, _ b: Int) -> Int? {
+        stride(from: a, through: shardsMax, by: a).first { $0.isMultiple(of: b) }
+    }
 
     /// Converts the starts that were given before the timeline had a span for them.
-    mutating func shiftStarts(by offset: Int64, floor: Int64) { open = open.mapValues { $0.shifted(by: offset, floor: floor) } }
+    mutating func shiftStarts(by offset: Int64, floor: Int64) {
+        open = open.mapValues { $0.shifted(by: offset, floor: floor) }
+    }
 
     private func byShard() -> [Intervals] {
         closed.reduce(into: Array(repeating: Intervals(), count: shardCount)) { $0[$1.shard].insert($1.interval) }
     }
 
-    mutating func begin(_ shard: Int, _ start: Start) { if open[shard] == nil, shard < shardCount { open[shard] = start } }
+    mutating func begin(_ shard: Int, _ start: Start) {
+        if open[shard] == nil, shard < shardCount { open[shard] = start }
+    }
 
     /// Called with the time of the next datagram.
     mutating func resolve(_ time: Int64) { open = open.mapValues { $0 == .next ? .at(time) : $0 } }
 
     /// - Parameter seen: the times that the process has seen so far.
     mutating func end(_ shard: Int, seen: Range<Int64>?) {
-        guard let start = open.removeValue(forKey: shard), let seen, let holding = holding(shard, start, seen) else { return }
+        guard let start = open.removeValue(forKey: shard), let seen, let holding = holding(shard, start, seen) else {
+            return
+        }
         closed.append(holding)
         if closed.count > RecordedIntervals.closedMax { closed.removeFirst(RecordedIntervals.closedMax / 4) }
     }
@@ -113,18 +123,20 @@ package struct RecordedIntervals: Sendable {
         }
         guard from < seen.upperBound else { return nil }
         let isPrimary = seen.upperBound == historyTimeMax && primaries.contains(shard)
-        return RecordedInterval(shard: shard, interval: from..<seen.upperBound, isOriginal: start == .original, isPrimary: isPrimary)
+        return RecordedInterval(
+            shard: shard, interval: from..<seen.upperBound, isOriginal: start == .original, isPrimary: isPrimary)
     }
 }
 
 extension [RecordedInterval] {
-    /// The same holdings for a multiple of their number of shards. An agent's shard is its hash modulo that number. The oldest are
-    /// left out if there would be too many.
+    /// The same holdings for a multiple of their number of shards. An agent's shard is its hash modulo that number. The
+    /// oldest are left out if there would be too many.
     func divided(from count: Int, into multiple: Int) -> [RecordedInterval] {
         guard multiple > count else { return self }
         return suffix((1 << 18) / (multiple / count)).flatMap { holding in
             stride(from: holding.shard, to: multiple, by: count).map {
-                RecordedInterval(shard: $0, interval: holding.interval, isOriginal: holding.isOriginal, isPrimary: holding.isPrimary)
+                RecordedInterval(
+                    shard: $0, interval: holding.interval, isOriginal: holding.isOriginal, isPrimary: holding.isPrimary)
             }
         }
     }
@@ -140,7 +152,8 @@ extension RecordedInterval: WireCodable {
 
     package init(from reader: inout WireReader) throws(WireError) {
         self.init(
-            shard: try reader.integer(in: 0...RecordedIntervals.shardsMax), interval: try reader.interval(), isOriginal: try reader.value(),
+            shard: try reader.integer(in: 0...RecordedIntervals.shardsMax), interval: try reader.interval(),
+            isOriginal: try reader.value(),
             isPrimary: try reader.value())
     }
 }

@@ -1,5 +1,5 @@
-// Appends entries to the history. Each executor has its own recorder and its own open blocks, so it takes the store's lock only
-// when a block is full.
+// Appends entries to the history. Each executor has its own recorder and its own open blocks, so it takes the store's
+// lock only when a block is full.
 
 internal import Bytes
 internal import SFlow
@@ -11,12 +11,17 @@ package final class Recorder: DatagramRecorder {
     private var open = [Block?](repeating: nil, count: Layer.count)
 
     /// - Parameter writer: the index of the executor.
-    package init(_ store: HistoryStore, writer: Int = 0) { (self.store, clock) = (store, RecordingClock(store, writer: writer)) }
+    package init(_ store: HistoryStore, writer: Int = 0) {
+        (self.store, clock) = (store, RecordingClock(store, writer: writer))
+    }
 
-    /// See ``RecordingClock/isStep(to:)``. From another module, that call would copy the clock and retain the shared store.
+    /// See ``RecordingClock/isStep(to:)``. From another module, that call would copy the clock and retain the shared
+    /// store.
     package func isStep(to arrival: Int64) -> Bool { clock.isStep(to: arrival) }
 
-    package func record(_ bytes: RawSpan, _ datagram: AcceptedDatagram, inferred: [InferredSample], ports: [PortReading]) {
+    package func record(
+        _ bytes: RawSpan, _ datagram: AcceptedDatagram, inferred: [InferredSample], ports: [PortReading]
+    ) {
         guard let arrival = clock.storedTime(datagram.arrival) else { return }
         let entry = Entry(
             arrival: arrival, agent: datagram.header.agent, weight: datagram.weight, rarity: Int(datagram.rarity),
@@ -32,13 +37,17 @@ package final class Recorder: DatagramRecorder {
     private func record(_ ports: [PortReading], of agent: IPAddress, at arrival: Int64) {
         let bytes = ports.reduce(0) { $0 + PortPoint(poll: $1, at: arrival).byteCount(isRollup: false) }
         append(Entry(arrival: arrival, agent: agent, payloadBytes: bytes), to: Layer.ports.lowerBound) { output in
-            for port in ports { PortPoint(poll: port, at: arrival).write(to: &output, arrival: arrival, isRollup: false) }
+            for port in ports {
+                PortPoint(poll: port, at: arrival).write(to: &output, arrival: arrival, isRollup: false)
+            }
         }
     }
 
     @inline(__always)
     func append(_ entry: Entry, to layer: Int, payload: (inout BlockOutput) -> Void) {
-        if let block = open[layer], entry.byteCount <= block.capacity - block.usedBytes { return block.append(entry, payload: payload) }
+        if let block = open[layer], entry.byteCount <= block.capacity - block.usedBytes {
+            return block.append(entry, payload: payload)
+        }
         renew(layer, for: entry).append(entry, payload: payload)
     }
 

@@ -43,7 +43,8 @@ package struct RecordingClock {
     package mutating func note(announced time: Int64) {
         guard (1..<historyTimeMax).contains(time) else { return }
         let before = base
-        // A stalled source falls behind too, but its time does not change. Another executor may have seen a step that this one missed.
+        // A stalled source falls behind too, but its time does not change. Another executor may have seen a step that
+        // this one missed.
         if time != announced && newest - time >= Timeline.stepMin || hasOutlastedSpan { step(to: time) }
         note(arrival: time)
         // An announcement may lag by minutes, which must not count as recorded.
@@ -81,8 +82,12 @@ package struct RecordingClock {
     private mutating func step(to time: Int64) {
         guard let base else { return }
         note(processed: newest)
-        let end = newest + 1, recorded = store.newest + 1
-        enter(store.state.withLock { $0.metadata.timeline.step(from: base, at: end, to: time, newest: max(recorded, $0.floor)) }, at: time)
+        let end = newest + 1
+        let recorded = store.newest + 1
+        enter(
+            store.state.withLock {
+                $0.metadata.timeline.step(from: base, at: end, to: time, newest: max(recorded, $0.floor))
+            }, at: time)
     }
 
     private mutating func enter(_ span: Timeline.Span, at time: Int64) {

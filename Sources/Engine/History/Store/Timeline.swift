@@ -1,8 +1,9 @@
-// Maps the clock's time to stored time, which never steps. Blocks, segments and metadata use stored time, so whatever is newer is
-// also later, and a wrong clock cannot block or displace them. Both times are equal until the clock steps for the first time.
+// Maps the clock's time to stored time, which never steps. Blocks, segments and metadata use stored time, so whatever
+// is newer is also later, and a wrong clock cannot block or displace them. Both times are equal until the clock steps
+// for the first time.
 //
-// Each step begins a new span. Times that the clock skipped are in no span, and are a gap. Where it passes the same times again, the
-// newer span hides the older one.
+// Each step begins a new span. Times that the clock skipped are in no span, and are a gap. Where it passes the same
+// times again, the newer span hides the older one.
 
 internal import Wire
 
@@ -18,7 +19,8 @@ struct Timeline: Sendable {
         var stored: Range<Int64> { interval.shifted(by: offset) }
     }
 
-    /// A difference of this size is a step. The clock itself steps by ten minutes or more, and datagrams wait at most five.
+    /// A difference of this size is a step. The clock itself steps by ten minutes or more, and datagrams wait at most
+    /// five.
     static let stepMin = 450 * second
     /// The stored time between two spans, for executors that are still in the earlier one.
     private static let margin = 60 * second
@@ -44,15 +46,20 @@ struct Timeline: Sendable {
 
     func clockTimes(_ stored: Intervals) -> Intervals {
         var times = Intervals()
-        for span in visible { for range in stored.clamped(to: span.stored).ranges { times.insert(range.shifted(by: -span.offset)) } }
+        for span in visible {
+            for range in stored.clamped(to: span.stored).ranges { times.insert(range.shifted(by: -span.offset)) }
+        }
         return times
     }
 
     /// The stored time before which everything is older than a time of the clock.
     func storedTime(before time: Int64) -> Int64 {
         for (index, span) in spans.enumerated() where span.interval.upperBound > time {
-            // A span is older than those after it, whatever its clock showed. The longer of two is more likely to be right.
-            if spans[(index + 1)...].contains(where: { $0.interval.lowerBound <= time && $0.interval.count > span.interval.count }) {
+            // A span is older than those after it, whatever its clock showed. The longer of two is more likely to be
+            // right.
+            if spans[(index + 1)...].contains(where: {
+                $0.interval.lowerBound <= time && $0.interval.count > span.interval.count
+            }) {
                 continue
             }
             return max(span.base, time + span.offset)
@@ -65,16 +72,20 @@ struct Timeline: Sendable {
     /// Continues a history after a restart.
     /// - Parameter until: the stored time up to which it has been recorded.
     mutating func resume(at time: Int64, until: Int64) {
-        let end = last.interval.upperBound, downtime = min(end, time)..<time
+        let end = last.interval.upperBound
+        let downtime = min(end, time)..<time
         // The first datagrams may have waited since before the stop.
-        let isContinued = (-Timeline.margin...86_400 * second).contains(time - end) && !spans.contains { $0.interval.overlaps(downtime) }
+        let isContinued =
+            (-Timeline.margin...86_400 * second).contains(time - end)
+            && !spans.contains { $0.interval.overlaps(downtime) }
         guard until == 0 || isContinued else { return begin(at: time, after: until) }
-        spans[spans.count - 1].interval = max(last.interval.lowerBound, until == 0 ? time - Timeline.stepMin : 0)..<historyTimeMax
+        spans[spans.count - 1].interval =
+            max(last.interval.lowerBound, until == 0 ? time - Timeline.stepMin : 0)..<historyTimeMax
         updateVisible()
     }
 
-    /// Moves an executor to the span of a time, which the first one to see the step begins. A span has only the times at which all
-    /// executors were in it.
+    /// Moves an executor to the span of a time, which the first one to see the step begins. A span has only the times
+    /// at which all executors were in it.
     /// - Parameters:
     ///   - base: that of the span that the executor leaves, at `end` by the clock.
     ///   - newest: the stored time up to which any executor has recorded.
@@ -95,7 +106,9 @@ struct Timeline: Sendable {
         end(at: newest)
         let base = min(max(newest, last.base) + Timeline.margin, historyTimeMax - 1)
         // A clock that keeps stepping must not displace the long spans.
-        if spans.count >= Timeline.spansMax, let index = spans.indices.min(by: { spans[$0].interval.count < spans[$1].interval.count }) {
+        if spans.count >= Timeline.spansMax,
+            let index = spans.indices.min(by: { spans[$0].interval.count < spans[$1].interval.count })
+        {
             spans.remove(at: index)
         }
         spans.append(Span(interval: time..<historyTimeMax, offset: base - time, base: base))
@@ -112,7 +125,9 @@ struct Timeline: Sendable {
         var hidden = Intervals()
         visible = []
         for span in spans.reversed() {
-            visible += Intervals(span.interval).subtracting(hidden).ranges.map { Span(interval: $0, offset: span.offset, base: span.base) }
+            visible += Intervals(span.interval).subtracting(hidden).ranges.map {
+                Span(interval: $0, offset: span.offset, base: span.base)
+            }
             hidden.insert(span.base - span.offset..<span.interval.upperBound)
         }
     }
@@ -130,7 +145,8 @@ extension Timeline: WireCodable {
 
     init(from reader: inout WireReader) throws(WireError) {
         for _ in 0..<(try reader.integer(in: 1...Timeline.spansMax)) {
-            let interval = try reader.interval(), base = Int64(try reader.integer(in: 0...Int(historyTimeMax) - 1))
+            let interval = try reader.interval()
+            let base = Int64(try reader.integer(in: 0...Int(historyTimeMax) - 1))
             let start = Int64(try reader.integer(in: 0...Int(interval.lowerBound)))
             guard interval.upperBound <= historyTimeMax, start < historyTimeMax, base >= spans.last?.base ?? 0 else {
                 throw reader.fault(.badValue)

@@ -13,7 +13,8 @@ extension JSONWriter {
 
     /// Writes a value with its data source, in the format of `/table` and `/dump`.
     package mutating func value(
-        _ agent: String, _ source: String, _ metric: String, _ reading: Reading, _ topKeys: [TopKey]?, at instant: Instant
+        _ agent: String, _ source: String, _ metric: String, _ reading: Reading, _ topKeys: [TopKey]?,
+        at instant: Instant
     ) {
         object { json in
             json.member("agent", agent)

@@ -13,7 +13,8 @@ package struct TextCursor: Sendable {
     /// Number of agents that are done in this section.
     private var doneCount = 0
 
-    /// Size from which a page is complete. A thread writes about as much in a millisecond, and its datagrams wait meanwhile.
+    /// Size from which a page is complete. A thread writes about as much in a millisecond, and its datagrams wait
+    /// meanwhile.
     private static let pageBytes = 64 << 10
     /// Number of agents after which a page is complete, whatever they have: few may match the filter.
     private static let pageAgents = 2_048
@@ -30,7 +31,8 @@ package struct TextCursor: Sendable {
     package mutating func next(in shards: [Shard]) -> TextPage? {
         switch query.form {
         case .lines(let families): next(in: shards, LineWriter(query, families))
-        case .objects(let metrics, let indent): next(in: shards, ObjectWriter(query, metrics, indent: indent, at: instant))
+        case .objects(let metrics, let indent):
+            next(in: shards, ObjectWriter(query, metrics, indent: indent, at: instant))
         }
     }
 
@@ -38,7 +40,9 @@ package struct TextCursor: Sendable {
         guard section < query.sectionCount else { return nil }
         let agents = agents ?? selectAgents(in: shards)
         self.agents = agents
-        var writer = empty, blocks: [TextPage.Block] = [], seenCount = 0
+        var writer = empty
+        var blocks: [TextPage.Block] = []
+        var seenCount = 0
         // Below 128 KB, from where the allocator gives pages back to the system each time.
         writer.reserve(TextCursor.pageBytes * 3 / 2)
         while section < query.sectionCount, writer.byteCount < TextCursor.pageBytes, seenCount < TextCursor.pageAgents {
@@ -47,7 +51,9 @@ package struct TextCursor: Sendable {
                 continue
             }
             if doneCount % TextCursor.agentsAhead == 0, case .lines(let families) = query.form {
-                let next = agents[doneCount...].prefix(TextCursor.agentsAhead).compactMap { shards[$0.shard].agents[$0.place] }
+                let next = agents[doneCount...].prefix(TextCursor.agentsAhead).compactMap {
+                    shards[$0.shard].agents[$0.place]
+                }
                 for reference in families[section].metrics { next.prefetchValues(of: reference.metric) }
             }
             let (shard, address, text) = agents[doneCount]

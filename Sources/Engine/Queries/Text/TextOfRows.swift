@@ -30,12 +30,14 @@ package struct TextOfRows: Sendable {
     package func page(of rows: [Row]) -> TextPage {
         switch query.form {
         case .lines(let families): page(of: rows, LineWriter(query, families))
-        case .objects(let metrics, let indent): page(of: rows, ObjectWriter(query, metrics, indent: indent, at: instant))
+        case .objects(let metrics, let indent):
+            page(of: rows, ObjectWriter(query, metrics, indent: indent, at: instant))
         }
     }
 
     private func page(of rows: [Row], _ empty: some TextWriter) -> TextPage {
-        var writer = empty, blocks: [TextPage.Block] = []
+        var writer = empty
+        var blocks: [TextPage.Block] = []
         for row in rows where query.part?.contains(row.place.agent) != false {
             let text = AgentText(address: row.place.agent.description, hostName: row.labels?.hostName)
             var begin = writer.byteCount

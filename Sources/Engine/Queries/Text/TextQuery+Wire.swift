@@ -57,7 +57,9 @@ extension AgentPart: WireCodable {
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
-        guard let part = AgentPart(try reader.quantity(), of: try reader.quantity()) else { throw reader.fault(.badValue) }
+        guard let part = AgentPart(try reader.quantity(), of: try reader.quantity()) else {
+            throw reader.fault(.badValue)
+        }
         self = part
     }
 }

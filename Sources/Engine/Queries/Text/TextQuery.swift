@@ -1,5 +1,5 @@
-// Queries whose answers are long texts: scrapes and dumps of a whole data centre have millions of lines. Whoever has the values
-// writes their text, so that merging the answers is only copying.
+// Queries whose answers are long texts: scrapes and dumps of a whole data centre have millions of lines. Whoever has
+// the values writes their text, so that merging the answers is only copying.
 
 package import Bytes
 package import ShardEngine
@@ -37,9 +37,10 @@ package struct TextQuery: Hashable, Sendable {
     }
 }
 
-/// All metrics with the same name in a scrape. Several metrics may have the same name there: one requested with and without its
-/// data source, or custom metrics that differ only in a character that Prometheus does not allow. Prometheus rejects a scrape
-/// with a repeated series as a whole, so each data source gets the first of them that it has.
+/// All metrics with the same name in a scrape. Several metrics may have the same name there: one requested with and
+/// without its data source, or custom metrics that differ only in a character that Prometheus does not allow.
+/// Prometheus rejects a scrape with a repeated series as a whole, so each data source gets the first of them that it
+/// has.
 package struct MetricFamily: Hashable, Sendable {
     package let name: String
     package private(set) var metrics: [MetricReference]
@@ -74,7 +75,9 @@ package struct TextPage: Hashable, Sendable {
         package let agent: IPAddress
         package let byteCount: Int
 
-        static func < (a: Block, b: Block) -> Bool { a.section != b.section ? a.section < b.section : a.agent < b.agent }
+        static func < (a: Block, b: Block) -> Bool {
+            a.section != b.section ? a.section < b.section : a.agent < b.agent
+        }
     }
 
     /// In ascending order; together they are as long as `bytes`.

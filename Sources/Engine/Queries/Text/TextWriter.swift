@@ -53,19 +53,23 @@ struct LineWriter: TextWriter {
 
     mutating func write(_ view: AgentView, _ text: AgentText, section: Int) {
         guard readNumbers(of: families[section], view) else { return }
-        let sources = view.agent.sources, start = families[section].name.utf8 + text.labels
+        let sources = view.agent.sources
+        let start = families[section].name.utf8 + text.labels
         let selectsAll = query.agents == .all && query.filter.conditions.isEmpty
         let hasAliases = view.polledNames != nil
         view.readInterfaceNames(into: &interfaceNames)
         for source in view.agent.sortedSources where !numbers[source].isNaN {
-            guard selectsAll || query.agents.selects(view, source: source) && query.filter.selects(view, source: source) else { continue }
+            guard selectsAll || query.agents.selects(view, source: source) && query.filter.selects(view, source: source)
+            else { continue }
             let name = sources[source]
             var labels = RowLabels()
             if case .numbered(let number) = name {
                 if number.classNumber == 0, !interfaceNames.isEmpty { labels.interfaceName = interfaceNames[source] }
                 if number.classNumber == 3 { labels.guestName = view.guestName(ofSource: source) }
             }
-            writeLine(start, text, name, labels, alias: hasAliases ? view.interfaceAlias(ofSource: source) : nil, numbers[source])
+            writeLine(
+                start, text, name, labels, alias: hasAliases ? view.interfaceAlias(ofSource: source) : nil,
+                numbers[source])
         }
     }
 
@@ -75,7 +79,8 @@ struct LineWriter: TextWriter {
         for reference in family.metrics {
             let wanted = reference.source.map { view.agent.source(named: $0) ?? -1 }
             view.forEachReading(of: reference.metric) { source, reading in
-                guard case .number(let number) = reading.value, number.isFinite, wanted == nil || wanted == source else { return }
+                guard case .number(let number) = reading.value, number.isFinite, wanted == nil || wanted == source
+                else { return }
                 if !hasAny {
                     numbers.removeAll(keepingCapacity: true)
                     numbers += repeatElement(.nan, count: view.agent.sources.count)
@@ -90,13 +95,15 @@ struct LineWriter: TextWriter {
     mutating func write(_ row: Row, _ text: AgentText, section: Int) {
         for case let cell? in row.cells {
             guard case .number(let number) = cell.reading.value, number.isFinite else { continue }
-            return writeLine(families[section].name.utf8 + text.labels, text, row.place.source, row.labels ?? RowLabels(), number)
+            return writeLine(
+                families[section].name.utf8 + text.labels, text, row.place.source, row.labels ?? RowLabels(), number)
         }
     }
 
     /// - Parameter start: the line up to the name of the data source.
     private mutating func writeLine(
-        _ start: [UInt8], _ text: AgentText, _ source: SourceName, _ labels: RowLabels, alias: String? = nil, _ number: Double
+        _ start: [UInt8], _ text: AgentText, _ source: SourceName, _ labels: RowLabels, alias: String? = nil,
+        _ number: Double
     ) {
         var more: [(String, String)] = alias.map { [("ifalias", $0)] } ?? []
         if case .numbered(let source) = source, source.classNumber == 3, let name = labels.guestName {
@@ -116,7 +123,11 @@ struct LineWriter: TextWriter {
         }
         for (name, value) in more { bytes += "\",\(name)=\"\(PrometheusText.escaped(value))".utf8 }
         for byte in "\"} ".utf8 { bytes.append(byte) }
-        if let whole = UInt32(exactly: number) { bytes.append(decimal: whole) } else { bytes += number.decimalText.utf8 }
+        if let whole = UInt32(exactly: number) {
+            bytes.append(decimal: whole)
+        } else {
+            bytes += number.decimalText.utf8
+        }
         bytes.append(UInt8(ascii: "\n"))
     }
 }
@@ -149,8 +160,11 @@ struct ObjectWriter: TextWriter {
 
     mutating func write(_ view: AgentView, _ text: AgentText, section: Int) {
         for source in view.agent.sortedSources {
-            guard query.agents.selects(view, source: source), query.filter.selects(view, source: source) else { continue }
-            let name = view.agent.sources[source], sourceText = name.description
+            guard query.agents.selects(view, source: source), query.filter.selects(view, source: source) else {
+                continue
+            }
+            let name = view.agent.sources[source]
+            let sourceText = name.description
             guard let metrics else {
                 view.forEachMetric(source: source) { metric, reading in
                     let topKeys = view.topKeys(ofFlow: metric, source: source)
@@ -161,14 +175,18 @@ struct ObjectWriter: TextWriter {
             for reference in metrics where reference.source == nil || reference.source == name {
                 guard let reading = view.reading(of: reference.metric, source: source) else { continue }
                 let topKeys = view.topKeys(ofFlow: reference.metric.name, source: source)
-                json.element { $0.value(text.address, sourceText, reference.metric.name, reading, topKeys, at: instant) }
+                json.element {
+                    $0.value(text.address, sourceText, reference.metric.name, reading, topKeys, at: instant)
+                }
             }
         }
     }
 
     mutating func write(_ row: Row, _ text: AgentText, section: Int) {
         for case let cell? in row.cells {
-            json.element { $0.value(text.address, cell.source.description, cell.name, cell.reading, cell.topKeys, at: instant) }
+            json.element {
+                $0.value(text.address, cell.source.description, cell.name, cell.reading, cell.topKeys, at: instant)
+            }
         }
     }
 }

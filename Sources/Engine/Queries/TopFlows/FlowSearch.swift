@@ -9,7 +9,9 @@ extension [Shard] {
         var counts = [Int](repeating: 0, count: wanted.count)
         guard let shard = first, let flow = shard.flow(named: query.flow), !wanted.isEmpty else { return counts }
         let filter = FlowKeyFilter(wanted, of: shard.flows[flow])
-        var index = FlowKeyIndex(), keys = FlowKeyStore(), found = Slab<FilteredFlow>()
+        var index = FlowKeyIndex()
+        var keys = FlowKeyStore()
+        var found = Slab<FilteredFlow>()
         for bytes in wanted {
             let key = keys.add(bytes)
             _ = index.insert(key, of: keys)

@@ -1,6 +1,6 @@
-// A copy of all flows that some agents show, one record per flow and data source. This is for queries that need every data source
-// (`LargestFlows` is for those that need only the largest). A million ports have five million records, so an executor only copies them,
-// in the order of its tables, and `GroupedFlows` combines them on another thread.
+// A copy of all flows that some agents show, one record per flow and data source. This is for queries that need every
+// data source (`LargestFlows` is for those that need only the largest). A million ports have five million records, so
+// an executor only copies them, in the order of its tables, and `GroupedFlows` combines them on another thread.
 
 internal import Bytes
 package import ShardEngine
@@ -9,7 +9,8 @@ package import ShardEngine
 package struct FlowRate: Sendable, BitwiseCopyable {
     /// Rate per second, in the unit of the definition's value.
     package let value: Double
-    /// Share of it that comes from ingress samples, 0 to 1. In mode `dedup`, from samples whose role is `edge` and not unknown.
+    /// Share of it that comes from ingress samples, 0 to 1. In mode `dedup`, from samples whose role is `edge` and not
+    /// unknown.
     package let ingressShare: Double
 }
 
@@ -82,7 +83,9 @@ extension [Shard] {
         forEachView(of: query.agents, at: instant) { capacity += FlowTableReader($0, flow: flow)?.countMax ?? 0 }
         let gathered = GatheredFlows(capacity: capacity)
         forEachView(of: query.agents, at: instant, reading: AgentParts(flow: flow)) { view in
-            gathered.add(view, flow: flow, roles: query.mode == .dedup ? query.roles : nil) { query.selects(view, source: $0) }
+            gathered.add(view, flow: flow, roles: query.mode == .dedup ? query.roles : nil) {
+                query.selects(view, source: $0)
+            }
         }
         return gathered
     }

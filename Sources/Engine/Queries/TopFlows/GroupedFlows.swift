@@ -1,5 +1,6 @@
-// Combines the records of `GatheredFlows` by key. One hash table of all keys would be larger than the records, and would miss the cache
-// for each of them. So references to the records are partitioned by hash, and one small partition is grouped at a time.
+// Combines the records of `GatheredFlows` by key. One hash table of all keys would be larger than the records, and
+// would miss the cache for each of them. So references to the records are partitioned by hash, and one small partition
+// is grouped at a time.
 
 internal import Bytes
 internal import ShardEngine
@@ -31,15 +32,19 @@ final class GroupedFlows: @unchecked Sendable {
     /// Partition `n` is `references[starts[n]..<starts[n + 1]]`.
     private var starts: [Int]
 
-    /// - Parameter prefersSmallest: whether the data source with the smallest rate represents a flow, instead of that with the largest.
+    /// - Parameter prefersSmallest: whether the data source with the smallest rate represents a flow, instead of that
+    ///   with the largest.
     init(_ parts: [GatheredFlows], prefersSmallest: Bool) {
         self.parts = parts
         self.prefersSmallest = prefersSmallest
-        let count = parts.reduce(0) { $0 + $1.count }, partitions = 1 + count / GroupedFlows.recordsPerPartition
+        let count = parts.reduce(0) { $0 + $1.count }
+        let partitions = 1 + count / GroupedFlows.recordsPerPartition
         var next = Slab(repeating: 0, count: partitions + 1)
         for part in parts {
             uncountedParts.append(Uncounted(part))
-            for record in part.hashes.indices { next[GroupedFlows.partition(part.hashes[record], of: partitions) + 1] += 1 }
+            for record in part.hashes.indices {
+                next[GroupedFlows.partition(part.hashes[record], of: partitions) + 1] += 1
+            }
         }
         for partition in 0..<partitions { next[partition + 1] += next[partition] }
         starts = next.indices.map { next[$0] }
@@ -47,7 +52,8 @@ final class GroupedFlows: @unchecked Sendable {
         references.append(repeating: Reference(), count: count)
         for (number, part) in parts.enumerated() {
             for record in part.hashes.indices {
-                let hash = part.hashes[record], partition = GroupedFlows.partition(hash, of: partitions)
+                let hash = part.hashes[record]
+                let partition = GroupedFlows.partition(hash, of: partitions)
                 references[next[partition]] = Reference(
                     record: UInt32(record), part: UInt16(number), hash: UInt16(truncatingIfNeeded: hash))
                 next[partition] += 1
@@ -67,7 +73,8 @@ final class GroupedFlows: @unchecked Sendable {
     func largest(
         _ count: Int, by value: ([FlowRate]) -> Double, isWanted: (([UInt8]) -> Bool)?
     ) -> (flows: [(flow: Reference, value: Double)], isAll: Bool) {
-        var found: [(flow: Reference, value: Double)] = [], rates: [FlowRate] = []
+        var found: [(flow: Reference, value: Double)] = []
+        var rates: [FlowRate] = []
         /// The last of the `count` largest flows so far, once others have been dropped.
         var last: (flow: Reference, value: Double)?
         func precedes(_ a: (flow: Reference, value: Double), _ b: (flow: Reference, value: Double)) -> Bool {
@@ -93,7 +100,9 @@ final class GroupedFlows: @unchecked Sendable {
                     member = groups.previous[Int(member)]
                 }
                 let candidate = (flow: group.first, value: value(rates))
-                guard last.map({ precedes(candidate, $0) }) ?? true, isWanted?(key(of: group.first)) ?? true else { continue }
+                guard last.map({ precedes(candidate, $0) }) ?? true, isWanted?(key(of: group.first)) ?? true else {
+                    continue
+                }
                 found.append(candidate)
                 if found.count >= 2 * count { truncate() }
             }
@@ -106,18 +115,23 @@ final class GroupedFlows: @unchecked Sendable {
 
     /// Complexity: linear in the size of a partition.
     func flow(_ key: [UInt8]) -> Flow? {
-        let hash = FlowKeyHasher.shared.hash(key), partition = GroupedFlows.partition(hash, of: starts.count - 1)
-        var rates: [FlowRate] = [], best: Reference?
-        for index in starts[partition]..<starts[partition + 1] where references[index].hash == UInt16(truncatingIfNeeded: hash) {
+        let hash = FlowKeyHasher.shared.hash(key)
+        let partition = GroupedFlows.partition(hash, of: starts.count - 1)
+        var rates: [FlowRate] = []
+        var best: Reference?
+        for index in starts[partition]..<starts[partition + 1]
+        where references[index].hash == UInt16(truncatingIfNeeded: hash) {
             let reference = references[index]
             guard best.map({ order($0, reference) == 0 }) ?? (self.key(of: reference) == key) else { continue }
             rates.append(record(reference).rate)
             if best.map({ represents(reference, ratherThan: $0) }) ?? true { best = reference }
         }
         guard let best else { return nil }
-        let part = parts[Int(best.part)], record = record(best)
+        let part = parts[Int(best.part)]
+        let record = record(best)
         return Flow(
-            key: key, rates: rates, place: part.place(of: Int(best.record)), value: record.value, arrival: record.arrival,
+            key: key, rates: rates, place: part.place(of: Int(best.record)), value: record.value,
+            arrival: record.arrival,
             values: part.furtherValues(of: Int(best.record)))
     }
 
@@ -155,9 +169,12 @@ final class GroupedFlows: @unchecked Sendable {
             if let ahead = references[ifThere: index + 16] {
                 uncountedParts[Int(ahead.part)].with { $0.records.prefetch(Int(ahead.record)) }
             }
-            let reference = references[index], slot = Int(reference.hash) % GroupedFlows.slots
+            let reference = references[index]
+            let slot = Int(reference.hash) % GroupedFlows.slots
             var number = Int(groups.slots[slot])
-            while number >= 0, groups.all[number].first.hash != reference.hash || order(groups.all[number].first, reference) != 0 {
+            while number >= 0,
+                groups.all[number].first.hash != reference.hash || order(groups.all[number].first, reference) != 0
+            {
                 number = Int(groups.all[number].next)
             }
             if number < 0 {

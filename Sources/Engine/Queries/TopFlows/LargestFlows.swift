@@ -1,13 +1,14 @@
-// Finds the largest flows over many agents without looking at the many that are small everywhere. A data source stores the
-// weight of its largest flow, and is skipped when that is below the smallest of the largest flows found so far.
+// Finds the largest flows over many agents without looking at the many that are small everywhere. A data source stores
+// the weight of its largest flow, and is skipped when that is below the smallest of the largest flows found so far.
 
 internal import Bytes
 internal import ShardEngine
 
-/// The largest flows of the agents seen so far, each at the data source where it is largest. The agents must not change during
-/// the search.
+/// The largest flows of the agents seen so far, each at the data source where it is largest. The agents must not change
+/// during the search.
 struct LargestFlows: ~Copyable {
-    /// Most flows that are found are displaced by larger ones, so their keys and further values are read only at the end.
+    /// Most flows that are found are displaced by larger ones, so their keys and further values are read only at the
+    /// end.
     private struct Sighting: BitwiseCopyable {
         let agent: Uncounted<Agent>
         let flow: FlowCandidate
@@ -15,7 +16,8 @@ struct LargestFlows: ~Copyable {
         var place: Place { agent.with { Place(agent: $0.address, source: $0.sources[Int(flow.source)]) } }
 
         func isBefore(_ other: Sighting) -> Bool {
-            let address = agent.with { $0.address }, otherAddress = other.agent.with { $0.address }
+            let address = agent.with { $0.address }
+            let otherAddress = other.agent.with { $0.address }
             return address != otherAddress ? address < otherAddress : place < other.place
         }
     }
@@ -40,8 +42,8 @@ struct LargestFlows: ~Copyable {
     private var candidates = Slab<FlowCandidate>()
     private var keys = FlowKeyStore()
 
-    /// Raising the floor costs a sort, so it waits until at least this many flows are live, and then until their number has
-    /// doubled.
+    /// Raising the floor costs a sort, so it waits until at least this many flows are live, and then until their number
+    /// has doubled.
     private static let liveCountMin = 64
 
     /// - Parameters:
@@ -59,8 +61,8 @@ struct LargestFlows: ~Copyable {
     /// Whether the result has all flows that exist. Valid after `take`.
     var isAll: Bool { !leftOut }
 
-    /// The largest flows in no particular order: `limit` of them, and more if values are equal. Each is at the data source where it is
-    /// largest; among equal rates the first.
+    /// The largest flows in no particular order: `limit` of them, and more if values are equal. Each is at the data
+    /// source where it is largest; among equal rates the first.
     mutating func take(at instant: Instant) -> [FlowLocation] {
         raiseFloor()
         return live.compactMap { flows[$0] }.compactMap { sighting in
@@ -90,13 +92,14 @@ struct LargestFlows: ~Copyable {
         if reader.hasSkipped { leftOut = true }
     }
 
-    /// Whether a data source has a flow that is large enough, and not known to be larger elsewhere. Most have none, even where there are
-    /// too few keys to raise the floor, and then their flows need not be ranked.
+    /// Whether a data source has a flow that is large enough, and not known to be larger elsewhere. Most have none,
+    /// even where there are too few keys to raise the floor, and then their flows need not be ranked.
     private mutating func mayImprove(_ source: Int, _ reader: inout FlowTableReader) -> Bool {
         clearBuffers()
         guard reader.copyUnranked(of: source, atLeast: floor, to: &candidates, keys: &keys) else { return true }
         for next in candidates.indices {
-            guard let known = index.number(of: candidates[next].key, in: keys), candidates[next].value < values[known] else { return true }
+            guard let known = index.number(of: candidates[next].key, in: keys), candidates[next].value < values[known]
+            else { return true }
         }
         return false
     }
@@ -108,7 +111,10 @@ struct LargestFlows: ~Copyable {
 
     private mutating func offer(_ sighting: Sighting) {
         let value = sighting.flow.value
-        guard value >= floor else { return leftOut = true }
+        guard value >= floor else {
+            leftOut = true
+            return
+        }
         let known = index.number(of: sighting.flow.key, in: keys)
         if let known, value < values[known] { return }
         let number = known ?? insert(sighting.flow.key)

@@ -1,8 +1,8 @@
-// Sequence numbers of a sub-agent's datagrams. A number that goes back means a late datagram, a duplicate, or a restarted
-// agent, and no single sign tells them apart: the uptime may be the device's, which goes on when only the agent restarts, or
-// always 0. So several signs decide together. A late datagram was sent before the newest one and not long ago; a duplicate has
-// the same bytes. Anything else is a restart. In doubt a datagram is accepted: counting a duplicate does less harm than
-// ignoring a device.
+// Sequence numbers of a sub-agent's datagrams. A number that goes back means a late datagram, a duplicate, or a
+// restarted agent, and no single sign tells them apart: the uptime may be the device's, which goes on when only the
+// agent restarts, or always 0. So several signs decide together. A late datagram was sent before the newest one and not
+// long ago; a duplicate has the same bytes. Anything else is a restart. In doubt a datagram is accepted: counting a
+// duplicate does less harm than ignoring a device.
 
 /// The properties that distinguish a datagram from others of its sub-agent.
 struct DatagramStamp: Sendable, BitwiseCopyable {
@@ -19,14 +19,15 @@ struct DatagramStamp: Sendable, BitwiseCopyable {
 
 /// State of the sequence numbers of one sub-agent.
 struct DatagramSequence: Sendable {
-    /// Longest delay of a late datagram. What seems to be later belongs to another run of the agent. Unit: milliseconds.
+    /// Longest delay of a late datagram. What seems to be later belongs to another run of the agent. Unit:
+    /// milliseconds.
     private static let latenessMilliseconds: UInt32 = 5_000
     private static let latenessNanoseconds = Int64(latenessMilliseconds) * 1_000_000
-    /// Agents that work on several processors may give a datagram a later uptime than the next one, by up to this much. Unit:
-    /// milliseconds.
+    /// Agents that work on several processors may give a datagram a later uptime than the next one, by up to this much.
+    /// Unit: milliseconds.
     private static let disorderMilliseconds: Int32 = 1_000
-    /// The uptime wraps after 49.7 days: a fall from the last minutes before the wrap to the first minutes after it is no
-    /// restart.
+    /// The uptime wraps after 49.7 days: a fall from the last minutes before the wrap to the first minutes after it is
+    /// no restart.
     private static let wrapMarginMilliseconds: UInt32 = 600_000
 
     /// A sequence number and its arrival.
@@ -40,11 +41,13 @@ struct DatagramSequence: Sendable {
     var uptimeMilliseconds: UInt32 = 0
     var isRunning = false
     var recent = RecentNumbers()
-    /// Two earlier numbers, more than the longest delay apart: a number at or before them that arrives now cannot be late.
+    /// Two earlier numbers, more than the longest delay apart: a number at or before them that arrives now cannot be
+    /// late.
     var older = Mark(), newer = Mark()
     /// The last number before the latest restart, and the time of that restart; nil before the first.
     var former: Mark?
-    /// Digests of the last 16 datagrams, by number modulo 16; kept only once numbers and uptimes have proved insufficient.
+    /// Digests of the last 16 datagrams, by number modulo 16; kept only once numbers and uptimes have proved
+    /// insufficient.
     var contents = InlineArray<16, UInt32>(repeating: 0)
     var needsContents = false
 
@@ -93,14 +96,18 @@ struct DatagramSequence: Sendable {
     private func isOfNewRun(_ datagram: DatagramStamp) -> Bool {
         if DatagramSequence.uptimeFell(from: uptimeMilliseconds, to: datagram.uptimeMilliseconds) { return true }
         if wasLongAgo(datagram, older) || wasLongAgo(datagram, newer) { return true }
-        let lead = lead(of: datagram), isSeen = recent.contains(datagram.number, newest: last)
+        let lead = lead(of: datagram)
+        let isSeen = recent.contains(datagram.number, newest: last)
         if lead > 0 { return isSeen || lead > DatagramSequence.disorderMilliseconds }
         return isSeen && isOther(datagram)
     }
 
-    /// Whether the datagram differs from the earlier one with the same number. Only checked where the uptime cannot tell.
+    /// Whether the datagram differs from the earlier one with the same number. Only checked where the uptime cannot
+    /// tell.
     private func isOther(_ datagram: DatagramStamp) -> Bool {
-        guard datagram.isFromElsewhere || datagram.uptimeMilliseconds == 0, last &- datagram.number < 16 else { return false }
+        guard datagram.isFromElsewhere || datagram.uptimeMilliseconds == 0, last &- datagram.number < 16 else {
+            return false
+        }
         let known = contents[Int(datagram.number % 16)]
         return known != 0 && datagram.contents != 0 && known != datagram.contents
     }
@@ -113,7 +120,9 @@ struct DatagramSequence: Sendable {
 
     /// Whether the datagram was sent before the latest restart and arrives after it: it continues the old numbers.
     private func isOfFormerRun(_ datagram: DatagramStamp, _ step: UInt32) -> Bool {
-        guard let former, datagram.arrival - former.arrival <= DatagramSequence.latenessNanoseconds, lead(of: datagram) <= 0 else {
+        guard let former, datagram.arrival - former.arrival <= DatagramSequence.latenessNanoseconds,
+            lead(of: datagram) <= 0
+        else {
             return false
         }
         let distance = Int32(bitPattern: datagram.number &- former.number).magnitude
@@ -122,7 +131,9 @@ struct DatagramSequence: Sendable {
 
     /// Whether the agent numbers all datagrams alike: this one is from the same device and no duplicate.
     private func isUnnumbered(_ datagram: DatagramStamp) -> Bool {
-        guard !datagram.isFromElsewhere, !DatagramSequence.uptimeFell(from: uptimeMilliseconds, to: datagram.uptimeMilliseconds) else {
+        guard !datagram.isFromElsewhere,
+            !DatagramSequence.uptimeFell(from: uptimeMilliseconds, to: datagram.uptimeMilliseconds)
+        else {
             return false
         }
         return lead(of: datagram) > 0 || wasLongAgo(datagram, newer) || isOther(datagram)

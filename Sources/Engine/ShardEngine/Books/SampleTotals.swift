@@ -15,8 +15,10 @@ extension Agent {
         // For each data source, the kinds that it has been counted for: sub-agents may share one.
         var counted = Slab<UInt8>(repeating: 0, count: sources.count)
         for index in instanceTable.series.indices {
-            let series = instanceTable.series[index], losses = instanceTable.losses(of: index)
-            let source = Int(series.source), kind = Int(series.key.kind.rawValue)
+            let series = instanceTable.series[index]
+            let losses = instanceTable.losses(of: index)
+            let source = Int(series.source)
+            let kind = Int(series.key.kind.rawValue)
             totals[kind].dataSources += counted[source] & 1 << kind == 0 ? 1 : 0
             counted[source] |= 1 << kind
             totals[kind].samples &+= series.samples
@@ -26,7 +28,8 @@ extension Agent {
             totals[kind].drops &+= losses.drops
         }
         return (
-            totals[Int(SampleKind.flow.rawValue)], totals[Int(SampleKind.counter.rawValue)], totals[Int(SampleKind.notification.rawValue)]
+            totals[Int(SampleKind.flow.rawValue)], totals[Int(SampleKind.counter.rawValue)],
+            totals[Int(SampleKind.notification.rawValue)]
         )
     }
 }

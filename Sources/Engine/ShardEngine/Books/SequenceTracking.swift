@@ -1,6 +1,6 @@
-// Sequence numbers reveal loss, reordering, duplicates and restarts. Datagrams of one sub-agent (`DatagramSequence`) and
-// samples of one data source are numbered separately, by 32-bit numbers that wrap (sFlow version 5, section 5). Pure state
-// machines: number in, verdict out.
+// Sequence numbers reveal loss, reordering, duplicates and restarts. Datagrams of one sub-agent (`DatagramSequence`)
+// and samples of one data source are numbered separately, by 32-bit numbers that wrap (sFlow version 5, section 5).
+// Pure state machines: number in, verdict out.
 
 /// What a sequence number says about its place in the stream.
 package enum SequenceVerdict: Hashable, Sendable {
@@ -18,8 +18,8 @@ package enum SequenceVerdict: Hashable, Sendable {
 /// The largest gap, and the largest step back, that are not taken for a restart.
 let windowNumbers: UInt32 = 1 << 15
 
-/// Which of the last 1024 numbers were received: this tells late datagrams from duplicates. Older numbers count as late, not as
-/// duplicates: a network that delays so much is unlikely to duplicate as well.
+/// Which of the last 1024 numbers were received: this tells late datagrams from duplicates. Older numbers count as
+/// late, not as duplicates: a network that delays so much is unlikely to duplicate as well.
 struct RecentNumbers: Sendable {
     static let capacity: UInt32 = 1024
     var seen = InlineArray<16, UInt64>(repeating: 0)
@@ -55,8 +55,8 @@ struct RecentNumbers: Sendable {
 
 /// State of the sequence numbers of one series of samples.
 struct SampleSequence: Sendable, BitwiseCopyable {
-    /// After this many unexplained steps back the numbers are not one series (some agents number per thread), and gaps between
-    /// them mean nothing.
+    /// After this many unexplained steps back the numbers are not one series (some agents number per thread), and gaps
+    /// between them mean nothing.
     static let backstepsMax: UInt8 = 16
 
     var last: UInt32 = 0

@@ -7,7 +7,8 @@ extension Agent {
     func writeSubAgents(into writer: inout WireWriter, _ form: SnapshotForm) {
         let written =
             form == .first
-            ? subAgents.indices.filter { place in !subAgents[..<place].contains { $0.number == subAgents[place].number } }
+            ? subAgents.indices.filter { place in !subAgents[..<place].contains { $0.number == subAgents[place].number }
+            }
             : Array(subAgents.indices)
         writer.write(unsigned: UInt64(written.count))
         for place in written { subAgents[place].write(into: &writer, form) }
@@ -18,7 +19,8 @@ extension Agent {
         let count = try reader.count(minimumBytes: 130, limit: Limits.subAgentsPerAgent)
         for _ in 0..<count {
             let new = try SubAgent(from: &reader, form, firstArrival: firstArrival, lastArrival: lastArrival)
-            guard !subAgents.contains(where: { $0.number == new.number && (form == .first || $0.source == new.source) }) else {
+            guard !subAgents.contains(where: { $0.number == new.number && (form == .first || $0.source == new.source) })
+            else {
                 throw reader.fault(.badValue)
             }
             subAgents.append(new)

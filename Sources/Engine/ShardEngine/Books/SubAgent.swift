@@ -1,7 +1,7 @@
-// Assigns datagrams to streams. Usually a stream is a sub-agent. But some devices are shipped with the same agent address, and
-// only the source addresses of their datagrams tell them apart. One device may change its source address, too (several uplinks,
-// address translation). So the sequence numbers decide: only a datagram that does not fit any stream of its sub-agent starts a
-// new one.
+// Assigns datagrams to streams. Usually a stream is a sub-agent. But some devices are shipped with the same agent
+// address, and only the source addresses of their datagrams tell them apart. One device may change its source address,
+// too (several uplinks, address translation). So the sequence numbers decide: only a datagram that does not fit any
+// stream of its sub-agent starts a new one.
 
 package import Bytes
 internal import SFlow
@@ -34,7 +34,8 @@ extension DatagramStamp {
 
     /// A digest of the first 256 bytes, which include counters or a packet; never 0.
     static func digest(_ bytes: RawSpan) -> UInt32 {
-        var sum = UInt64(truncatingIfNeeded: bytes.byteCount), offset = 0
+        var sum = UInt64(truncatingIfNeeded: bytes.byteCount)
+        var offset = 0
         while offset < 256, let word = try? bytes.uint64(at: offset) {
             sum = (sum ^ word) &* 0x9E37_79B9_7F4A_7C15
             sum ^= sum >> 32
@@ -62,7 +63,8 @@ extension Agent {
     private func observe(_ stamp: DatagramStamp, of number: UInt32, fromElsewhere source: IPAddress) -> SequenceCheck {
         let devices = subAgents.indices.filter { subAgents[$0].number == number }
         for place in devices {
-            var stamp = stamp, sequence = subAgents[place].sequence
+            var stamp = stamp
+            var sequence = subAgents[place].sequence
             stamp.isFromElsewhere = subAgents[place].source != nil
             let verdict = sequence.observe(stamp)
             if verdict == .restart, stamp.isFromElsewhere { continue }
@@ -107,11 +109,12 @@ extension Agent {
 
     /// Whether two streams are from two devices: each was heard after both had begun.
     private static func areApart(_ a: SubAgent, _ b: SubAgent) -> Bool {
-        a.number == b.number && a.source != b.source && min(a.lastArrival, b.lastArrival) > max(a.firstArrival, b.firstArrival)
+        a.number == b.number && a.source != b.source
+            && min(a.lastArrival, b.lastArrival) > max(a.firstArrival, b.firstArrival)
     }
 
-    /// Whether the counters of a data source come from another device with the same address. Two ports of the same number
-    /// cannot be kept apart, so the first device keeps the data source: that is better than a mixture of both.
+    /// Whether the counters of a data source come from another device with the same address. Two ports of the same
+    /// number cannot be kept apart, so the first device keeps the data source: that is better than a mixture of both.
     func isCountedElsewhere(_ series: SampleSeries, than device: Int, at arrival: Int64) -> Bool {
         guard series.samples > 0, series.run != subAgents[device].run else { return false }
         return subAgents.contains { other in

@@ -55,17 +55,22 @@ extension CounterStructure {
 
     private func describe(_ formula: Formula) -> String {
         func grouped(_ text: String, terms: Int) -> String { terms > 1 ? "(\(text))" : text }
-        var text = formula.plus.map(operand).joined(separator: " + ") + formula.minus.map { " − " + operand($0) }.joined()
+        var text =
+            formula.plus.map(operand).joined(separator: " + ") + formula.minus.map { " − " + operand($0) }.joined()
         if formula.constant != 0 { text = number(formula.constant) + (formula.plus.isEmpty ? "" : " + ") + text }
         guard !formula.over.isEmpty || formula.scale != 1 else { return text }
         text = grouped(text, terms: formula.plus.count + formula.minus.count)
-        if !formula.over.isEmpty { text += " / " + grouped(formula.over.map(operand).joined(separator: " + "), terms: formula.over.count) }
+        if !formula.over.isEmpty {
+            text += " / " + grouped(formula.over.map(operand).joined(separator: " + "), terms: formula.over.count)
+        }
         return scaled(text, by: formula.scale)
     }
 
     /// Internal columns cannot be queried, so a formula shows their source instead.
     private func operand(_ name: String) -> String {
-        guard name.hasPrefix("-"), let column = columns.first(where: { $0.name == name }) else { return withInstance(name) }
+        guard name.hasPrefix("-"), let column = columns.first(where: { $0.name == name }) else {
+            return withInstance(name)
+        }
         let (type, source) = describe(column.origin)
         return type == "rate" ? "rate(\(source))" : source.utf8.contains(0x20) ? "(\(source))" : source
     }

@@ -21,7 +21,8 @@ package struct DeviceState: Sendable {
     package var series: [PacketSeries] = []
 
     package init(
-        agent: IPAddress, firstArrival: Int64, lastArrival: Int64, pollingInterval: Int64, hostName: String? = nil, node: String? = nil
+        agent: IPAddress, firstArrival: Int64, lastArrival: Int64, pollingInterval: Int64, hostName: String? = nil,
+        node: String? = nil
     ) {
         self.agent = agent
         self.firstArrival = firstArrival
@@ -36,7 +37,8 @@ package struct DeviceState: Sendable {
         for index in ports.indices {
             guard let old = ports[index].details, let faults = old.faults else { continue }
             ports[index].details = PortState.Details(
-                link: old.link, node: old.node, aggregation: old.aggregation, faults: faults.withPausesReversed, lldp: old.lldp,
+                link: old.link, node: old.node, aggregation: old.aggregation, faults: faults.withPausesReversed,
+                lldp: old.lldp,
                 lacp: old.lacp)
         }
     }
@@ -61,7 +63,10 @@ package struct PortState: Sendable {
         /// At most one of each. Arrays are smaller than optionals, and nearly always empty.
         let lldp: [LLDPNeighbor], lacp: [LACPNeighbor]
 
-        init(link: String?, node: String?, aggregation: Aggregation?, faults: PortFaults?, lldp: [LLDPNeighbor], lacp: [LACPNeighbor]) {
+        init(
+            link: String?, node: String?, aggregation: Aggregation?, faults: PortFaults?, lldp: [LLDPNeighbor],
+            lacp: [LACPNeighbor]
+        ) {
             self.link = link
             self.node = node
             self.aggregation = aggregation
@@ -92,7 +97,8 @@ package struct PortState: Sendable {
 }
 
 extension AgentView {
-    /// - Parameter allPorts: false for only the ports with faults; an agent without any then has only its address and times.
+    /// - Parameter allPorts: false for only the ports with faults; an agent without any then has only its address and
+    ///   times.
     package func deviceState(allPorts: Bool) -> DeviceState {
         var state = DeviceState(
             agent: agent.address, firstArrival: agent.firstArrival, lastArrival: agent.lastArrival,
@@ -101,7 +107,8 @@ extension AgentView {
         (state.hostName, state.node) = (hostName, nodeName)
         state.isHost = isServer
         let hasLAGs = agent.reports(.aggregate)
-        let sources = allPorts ? agent.sortedSources : agent.fabric.faults.keys.ordered { agent.sources[$0] < agent.sources[$1] }
+        let sources =
+            allPorts ? agent.sortedSources : agent.fabric.faults.keys.ordered { agent.sources[$0] < agent.sources[$1] }
         let table = agent.table(MetricName.speed.columns[0].table)
         var names: [String?] = []
         readInterfaceNames(into: &names)
@@ -110,7 +117,10 @@ extension AgentView {
         for source in sources {
             guard let ifIndex = ifIndex(ofSource: source) else { continue }
             var port = PortState(name: names.isEmpty ? nil : names[source], ifIndex: ifIndex)
-            var link: String?, node: String?, faults: PortFaults?, series = PacketSeries()
+            var link: String?
+            var node: String?
+            var faults: PortFaults?
+            var series = PacketSeries()
             if state.node != nil {
                 let named = self.port(source)
                 port.name = named.name
@@ -125,7 +135,8 @@ extension AgentView {
                 if agent.fabric.counters[source].hasFaults { faults = agent.fabric.faults[source] }
             }
             let aggregation = hasLAGs ? aggregation(ofSource: source) : nil
-            let lldp = allPorts ? agent.fabric.lldp[source] : nil, lacp = allPorts ? agent.fabric.lacp[source] : nil
+            let lldp = allPorts ? agent.fabric.lldp[source] : nil
+            let lacp = allPorts ? agent.fabric.lacp[source] : nil
             if link != nil || node != nil || aggregation != nil || faults != nil || lldp != nil || lacp != nil {
                 port.details = PortState.Details(
                     link: link, node: node, aggregation: aggregation, faults: faults, lldp: lldp.map { [$0] } ?? [],
@@ -164,9 +175,12 @@ extension AgentView {
         // Open vSwitch reports an LACP key instead of an ifIndex.
         guard reading(of: .datapath, source: source) == nil, let lag = aggregate(ofSource: source) else { return nil }
         var state: UInt8 = 0
-        if case .number(let number)? = reading(of: .actorState, source: source)?.value { state = UInt8(exactly: number) ?? 0 }
+        if case .number(let number)? = reading(of: .actorState, source: source)?.value {
+            state = UInt8(exactly: number) ?? 0
+        }
         // Collecting and Distributing (IEEE 802.1AX, Actor_State).
-        return PortState.Aggregation(ifIndex: lag, actor: system(.actor), partner: system(.partner), isDistributing: state & 0x30 == 0x30)
+        return PortState.Aggregation(
+            ifIndex: lag, actor: system(.actor), partner: system(.partner), isDistributing: state & 0x30 == 0x30)
     }
 }
 
@@ -176,7 +190,8 @@ extension Agent {
 }
 
 extension MetricName {
-    fileprivate static let speed = MetricName("ifspeed"), load = MetricName("load_one"), datapath = MetricName("of_dpid")
+    fileprivate static let speed = MetricName("ifspeed"), load = MetricName("load_one"),
+        datapath = MetricName("of_dpid")
     fileprivate static let guestName = MetricName("vir_host_name")
     fileprivate static let actor = MetricName("agg_actorsystemid"), partner = MetricName("agg_partneropersystemid")
     fileprivate static let actorState = MetricName("agg_portactoroper")

@@ -1,4 +1,5 @@
-// Checks each counter record of a port for faults. Rates come from the metric tables, which have already validated them.
+// Checks each counter record of a port for faults. Rates come from the metric tables, which have already validated
+// them.
 
 internal import Bytes
 internal import SFlow
@@ -50,7 +51,8 @@ extension FabricInspection {
     // MARK: if_counters
 
     private mutating func readInterface(_ body: RawSpan) throws(OutOfBounds) {
-        let ifIndex = try body.uint32(at: 0), columns = InterfaceColumns.standard
+        let ifIndex = try body.uint32(at: 0)
+        let columns = InterfaceColumns.standard
         if dataSource.classNumber == 0, ifIndex != 0 { dataSource = DataSource(classNumber: 0, index: ifIndex) }
         guard let source, let (table, offset) = updatedRow(columns.table, source: source) else { return }
         agent.fabric.counters.open(source, of: agent.sources.count, with: PortCounters())
@@ -58,12 +60,16 @@ extension FabricInspection {
         guard arrival - last >= FabricInspection.intervalMin else { return }
         // It falls gradually, because agents also send counters out of turn when a port changes its status.
         if last > 0 {
-            agent.fabric.pollingInterval = max(min(arrival - last, Expiry.slowRhythms.upperBound), agent.fabric.pollingInterval / 8 * 7)
+            agent.fabric.pollingInterval = max(
+                min(arrival - last, Expiry.slowRhythms.upperBound), agent.fabric.pollingInterval / 8 * 7)
         }
 
         func number(_ column: Int) -> Double { agent.tables[table].numbers[offset + column] }
-        let speed = number(columns.speed), input = 8 * number(columns.input.octets), output = 8 * number(columns.output.octets)
-        let bits = try body.uint32(at: 20), status: PortPoll.Status = bits & 2 != 0 ? .up : bits & 1 != 0 ? .down : .disabled
+        let speed = number(columns.speed)
+        let input = 8 * number(columns.input.octets)
+        let output = 8 * number(columns.output.octets)
+        let bits = try body.uint32(at: 20)
+        let status: PortPoll.Status = bits & 2 != 0 ? .up : bits & 1 != 0 ? .down : .disabled
         let uptime = Int64(agent.uptimeMilliseconds) * 1_000_000
         let totals = try totals(body)
         if agent.fabric.counters[source].update(
@@ -72,10 +78,14 @@ extension FabricInspection {
             agent.fabric.faults[source, default: PortFaults()].noteTransition(at: arrival)
         }
         func check(_ direction: InterfaceColumns.Direction, errors: PortFault.Kind, discards: PortFault.Kind) {
-            let errorRate = number(direction.errors), discardRate = number(direction.discards)
+            let errorRate = number(direction.errors)
+            let discardRate = number(direction.discards)
             guard errorRate > 0 || discardRate > 0 else { return }
-            // The packet counters omit these packets. RFC 2863 includes them on output, but Linux and switch ASICs do not.
-            let all = Double.maximum(0, number(direction.packets)) + Double.maximum(0, errorRate) + Double.maximum(0, discardRate)
+            // The packet counters omit these packets. RFC 2863 includes them on output, but Linux and switch ASICs do
+            // not.
+            let all =
+                Double.maximum(0, number(direction.packets)) + Double.maximum(0, errorRate)
+                + Double.maximum(0, discardRate)
             func check(_ kind: PortFault.Kind, _ rate: Double, _ limit: (perSecond: Double, share: Double)) {
                 if rate >= limit.perSecond, rate >= limit.share * all { note(kind, rate, of: all, source: source) }
             }
@@ -84,8 +94,12 @@ extension FabricInspection {
         }
         check(columns.input, errors: .inputErrors, discards: .inputDiscards)
         check(columns.output, errors: .outputErrors, discards: .outputDiscards)
-        if FabricInspection.saturation.contains(input / speed) { note(.inputSaturation, input, of: speed, source: source) }
-        if FabricInspection.saturation.contains(output / speed) { note(.outputSaturation, output, of: speed, source: source) }
+        if FabricInspection.saturation.contains(input / speed) {
+            note(.inputSaturation, input, of: speed, source: source)
+        }
+        if FabricInspection.saturation.contains(output / speed) {
+            note(.outputSaturation, output, of: speed, source: source)
+        }
         if agent.fabric.counters[source].hasFaults { expireFaults(source: source, isDown: status == .down) }
     }
 
@@ -98,12 +112,18 @@ extension FabricInspection {
         agent.fabric.counters[source].hasFaults = false
     }
 
-    /// Only unicasts: devices differ in whether they count pause frames and other link-local multicasts. nil if they are not counted.
+    /// Only unicasts: devices differ in whether they count pause frames and other link-local multicasts. nil if they
+    /// are not counted.
     private func totals(_ body: RawSpan) throws(OutOfBounds) -> PortCounters.Totals? {
-        let received = try body.uint32(at: 32), sent = try body.uint32(at: 64)
-        let receivedOctets = try body.uint64(at: 24), sentOctets = try body.uint64(at: 56)
-        guard received != .max, sent != .max, received != 0 || sent != 0 || receivedOctets | sentOctets == 0 else { return nil }
-        // RFC 2863: ifOutUcastPkts includes packets that were not sent, and ifInUcastPkts excludes those that were not delivered.
+        let received = try body.uint32(at: 32)
+        let sent = try body.uint32(at: 64)
+        let receivedOctets = try body.uint64(at: 24)
+        let sentOctets = try body.uint64(at: 56)
+        guard received != .max, sent != .max, received != 0 || sent != 0 || receivedOctets | sentOctets == 0 else {
+            return nil
+        }
+        // RFC 2863: ifOutUcastPkts includes packets that were not sent, and ifInUcastPkts excludes those that were not
+        // delivered.
         return PortCounters.Totals(
             sentPackets: try sent &- body.uint32(at: 76) &- body.uint32(at: 80),
             receivedPackets: try received &+ body.uint32(at: 44) &+ body.uint32(at: 48) &+ body.uint32(at: 52),
@@ -117,11 +137,18 @@ extension FabricInspection {
         guard let source, let (table, offset) = updatedRow(columns.table, source: source) else { return }
         func rate(_ column: Int) -> Double { Double.maximum(0, agent.tables[table].numbers[offset + column]) }
         // pause_duration is in microseconds.
-        let paused = min(1, rate(columns.duration) / 1e6), isStorm = rate(columns.storms) > 0
-        if rate(columns.received) >= FabricInspection.pauseFramesPerSecond || paused >= FabricInspection.pausedShare || isStorm {
-            note(.pauseReceived, rate(columns.received), of: paused, detail: .init(isPauseStorm: isStorm), source: source)
+        let paused = min(1, rate(columns.duration) / 1e6)
+        let isStorm = rate(columns.storms) > 0
+        if rate(columns.received) >= FabricInspection.pauseFramesPerSecond || paused >= FabricInspection.pausedShare
+            || isStorm
+        {
+            note(
+                .pauseReceived, rate(columns.received), of: paused, detail: .init(isPauseStorm: isStorm), source: source
+            )
         }
-        if rate(columns.sent) >= FabricInspection.pauseFramesPerSecond { note(.pauseSent, rate(columns.sent), of: 0, source: source) }
+        if rate(columns.sent) >= FabricInspection.pauseFramesPerSecond {
+            note(.pauseSent, rate(columns.sent), of: 0, source: source)
+        }
     }
 
     private func readAdapters(_ body: RawSpan) throws(OutOfBounds) {
@@ -130,7 +157,8 @@ extension FabricInspection {
         for _ in 0..<min(Int(try body.uint32(at: 0)), FabricObservations.adaptersMax) {
             let count = try body.uint32(at: offset + 4)
             if count > 0, try body.mac(at: offset + 8).bits != 0 {
-                agent.fabric.adapters.append(NetworkAdapter(ifIndex: try body.uint32(at: offset), mac: try body.mac(at: offset + 8)))
+                agent.fabric.adapters.append(
+                    NetworkAdapter(ifIndex: try body.uint32(at: offset), mac: try body.mac(at: offset + 8)))
             }
             offset += 8 + 8 * Int(count)
         }
@@ -144,13 +172,15 @@ extension PortCounters {
     /// - Parameter uptime: of the agent; 0 if it reports none. Unit: nanoseconds.
     /// - Returns: whether the port went up or down.
     fileprivate mutating func update(
-        _ new: PortPoll.Status, _ totals: Totals?, speed: Double, input: Double, output: Double, uptime: Int64, at arrival: Int64
+        _ new: PortPoll.Status, _ totals: Totals?, speed: Double, input: Double, output: Double, uptime: Int64,
+        at arrival: Int64
     ) -> Bool {
         let isTransition = last.status != .unknown && (last.status == .up) != (new == .up)
         if new != last.status { (last.status, last.statusSince) = (new, arrival) }
         if isTransition { (last.hasChanged, hasFaults) = (true, true) }
         // The metric tables retain their last rates when counters begin again, as after a reboot.
-        let hasFallen = totals?.sentOctets ?? 0 < self.totals.sentOctets && totals?.receivedOctets ?? 0 < self.totals.receivedOctets
+        let hasFallen =
+            totals?.sentOctets ?? 0 < self.totals.sentOctets && totals?.receivedOctets ?? 0 < self.totals.receivedOctets
         let countersRestarted = series.start > 0 && hasFallen
         // Operators, drivers and line cards also clear counters, but the uptime then continues.
         let mayHaveBooted = uptime - PortCounters.bootTime < arrival - last.polled
@@ -171,7 +201,9 @@ extension PortCounters {
 
 /// The index of a counter metric among the numbers of its row.
 private func column(_ name: String) -> Int {
-    guard case let number?? = MetricName(name).numbers.first else { preconditionFailure("BUG: \(name) is not a number in the catalogue") }
+    guard case let number?? = MetricName(name).numbers.first else {
+        preconditionFailure("BUG: \(name) is not a number in the catalogue")
+    }
     return number
 }
 

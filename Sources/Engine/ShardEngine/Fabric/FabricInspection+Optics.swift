@@ -9,9 +9,11 @@ extension FabricInspection {
     func readOptics(_ body: RawSpan) throws(OutOfBounds) {
         let count = min(Int(try body.uint32(at: 16)), (body.byteCount - 20) / OpticalLane.byteCount)
         // Whether the port is a leg of a breakout depends on its speed.
-        guard count > 0, let source, source < agent.fabric.counters.count, agent.fabric.counters[source].last.polled > 0 else { return }
+        guard count > 0, let source, source < agent.fabric.counters.count, agent.fabric.counters[source].last.polled > 0
+        else { return }
         for kind in [PortFault.Kind.receivePower, .transmitPower] {
-            var dimmest = try OpticalLane(body, 0, kind), brightest: UInt32 = 0
+            var dimmest = try OpticalLane(body, 0, kind)
+            var brightest: UInt32 = 0
             for position in 0..<count {
                 let lane = try OpticalLane(body, position, kind)
                 if lane.power != .max { brightest = max(brightest, lane.power) }
@@ -22,9 +24,10 @@ extension FabricInspection {
             guard brightest > 0, isDim || dimmest.isBelowMinimum else { continue }
             if try isBreakoutLeg(source, body, laneCount: count) {
                 // The legs lead to different devices, so their power differs. Those of a port that is up are not dark.
-                let lit = try (0..<count).map { position throws(OutOfBounds) in try OpticalLane(body, position, kind) }.filter {
-                    !$0.isDark || $0.power == brightest
-                }
+                let lit = try (0..<count).map { position throws(OutOfBounds) in try OpticalLane(body, position, kind) }
+                    .filter {
+                        !$0.isDark || $0.power == brightest
+                    }
                 guard let weakest = lit.min(by: { $0.power < $1.power }), weakest.isBelowMinimum else { continue }
                 dimmest = weakest
             }
@@ -34,13 +37,14 @@ extension FabricInspection {
         }
     }
 
-    /// Whether the record also has the lanes of other ports. Host sFlow reports the whole module for each leg, and no agent says which
-    /// lanes are whose.
+    /// Whether the record also has the lanes of other ports. Host sFlow reports the whole module for each leg, and no
+    /// agent says which lanes are whose.
     private func isBreakoutLeg(_ source: Int, _ body: RawSpan, laneCount: Int) throws(OutOfBounds) -> Bool {
         let lanesOfModule = try body.uint32(at: 4)
         guard laneCount > 1, laneCount >= lanesOfModule || lanesOfModule == .max else { return false }
         // Lanes of different wavelengths share one fibre. Nominally equal ones differ by a few nanometres at most.
-        let first = try OpticalLane(body, 0, .transmitPower), second = try OpticalLane(body, 1, .transmitPower)
+        let first = try OpticalLane(body, 0, .transmitPower)
+        let second = try OpticalLane(body, 1, .transmitPower)
         guard abs(Int(first.wavelength) - Int(second.wavelength)) < 4 else { return false }
         // Ethernet's optical lanes carry 10, 25 or a multiple of 50 Gb/s.
         let laneSpeed = Double(agent.fabric.counters[source].last.speed) / Double(laneCount) / 1e9
@@ -63,7 +67,8 @@ private struct OpticalLane {
     let wavelength: UInt32
 
     init(_ body: RawSpan, _ position: Int, _ direction: PortFault.Kind) throws(OutOfBounds) {
-        let start = 20 + OpticalLane.byteCount * position, offset = start + (direction == .receivePower ? 24 : 8)
+        let start = 20 + OpticalLane.byteCount * position
+        let offset = start + (direction == .receivePower ? 24 : 8)
         let index = try body.uint32(at: start)
         number = index == 0 ? UInt32(position + 1) : index
         power = try body.uint32(at: offset)

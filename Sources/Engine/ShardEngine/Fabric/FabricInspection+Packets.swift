@@ -14,10 +14,13 @@ extension FabricInspection {
         let record = datagram.extracting(body)
         if layout == .sampledHeader {
             // Protocol 1 is Ethernet.
-            guard packet.isEmpty, let header = try? SampledHeader.read(record), header.protocolNumber == 1 else { return }
+            guard packet.isEmpty, let header = try? SampledHeader.read(record), header.protocolNumber == 1 else {
+                return
+            }
             packet = body.lowerBound + header.headerRange.lowerBound..<body.lowerBound + header.headerRange.upperBound
         } else if layout == .extendedSwitch {
-            guard let vlan = try? record.uint32(at: 0), (1...4094).contains(vlan), vlan == (try? record.uint32(at: 8)) else { return }
+            guard let vlan = try? record.uint32(at: 0), (1...4094).contains(vlan), vlan == (try? record.uint32(at: 8))
+            else { return }
             traits.insert(.sameVLAN)
         } else if layout == .extendedRouter {
             // An address type, and the start of a next hop that is not all zeros.
@@ -33,8 +36,8 @@ extension FabricInspection {
             agent.fabric.forwarding = .absent
         }
         if sample.input.kind == .single, sample.output.kind != .internal { agent.fabric.forwarding = .reported }
-        // A sample that names a subinterface or a LAG instead of its port may be an egress sample. Its addresses then alternate
-        // with those of ingress samples, which prevents a link instead of causing a false one.
+        // A sample that names a subinterface or a LAG instead of its port may be an egress sample. Its addresses then
+        // alternate with those of ingress samples, which prevents a link instead of causing a false one.
         guard let port = port(of: sample) else { return }
         try? read(datagram.extracting(packet), port: port, isIngress: sample.direction == .ingress)
     }
@@ -62,14 +65,17 @@ extension FabricInspection {
     private func source(ofPort ifIndex: UInt32?) -> Int? {
         guard let ifIndex else { return nil }
         // The port's series of flow samples is probably cached, unlike that of its counters.
-        let dataSource = DataSource(classNumber: 0, index: ifIndex), hint = agent.instanceTable.hint(.flow, dataSource)
+        let dataSource = DataSource(classNumber: 0, index: ifIndex)
+        let hint = agent.instanceTable.hint(.flow, dataSource)
         let isHinted = agent.instanceTable.series[ifThere: hint.place]?.key.dataSource == dataSource
         return isHinted ? hint.source : agent.source(ofInterface: ifIndex)
     }
 
     private mutating func read(_ frame: RawSpan, port: Int, isIngress: Bool) throws(OutOfBounds) {
-        let destination = try frame.mac(at: 0), source = try frame.mac(at: 6)
-        var offset = 14, type = try frame.uint16(at: 12)
+        let destination = try frame.mac(at: 0)
+        let source = try frame.mac(at: 6)
+        var offset = 14
+        var type = try frame.uint16(at: 12)
         while type == 0x8100 || type == 0x88A8 {
             type = try frame.uint16(at: offset + 2)
             offset += 4
@@ -102,18 +108,24 @@ extension FabricInspection {
             let actor = try frame.mac(at: offset + 6).bits << 16 | UInt64(frame.uint16(at: offset + 16))
             let partner = try frame.mac(at: offset + 26).bits << 16 | UInt64(frame.uint16(at: offset + 36))
             guard partner >> 16 != 0 else { return }
-            agent.fabric.lacp[port] = LACPNeighbor(remote: isIngress ? actor : partner, local: isIngress ? partner : actor, seen: arrival)
+            agent.fabric.lacp[port] = LACPNeighbor(
+                remote: isIngress ? actor : partner, local: isIngress ? partner : actor, seen: arrival)
         }
     }
 
-    private func findTransit(_ frame: RawSpan, type: UInt16, at offset: Int, port: Int, isIngress: Bool, isOriginated: Bool)
+    private func findTransit(
+        _ frame: RawSpan, type: UInt16, at offset: Int, port: Int, isIngress: Bool, isOriginated: Bool
+    )
         throws(OutOfBounds)
     {
         let isIPv4 = type == 0x0800
         // Link-local addresses may repeat on every link.
-        guard isIPv4 || type == 0x86DD, try frame.uint16(at: offset + (isIPv4 ? 12 : 8)) != (isIPv4 ? 0xA9FE : 0xFE80) else { return }
+        guard isIPv4 || type == 0x86DD, try frame.uint16(at: offset + (isIPv4 ? 12 : 8)) != (isIPv4 ? 0xA9FE : 0xFE80)
+        else { return }
         let source = try (ip: isIPv4 ? frame.ipv4(at: offset + 12) : frame.ipv6(at: offset + 8), mac: frame.mac(at: 6))
-        let destination = try (ip: isIPv4 ? frame.ipv4(at: offset + 16) : frame.ipv6(at: offset + 24), mac: frame.mac(at: 0))
+        let destination = try (
+            ip: isIPv4 ? frame.ipv4(at: offset + 16) : frame.ipv6(at: offset + 24), mac: frame.mac(at: 0)
+        )
         guard !agent.hasGuests,
             agent.fabric.transit.note(
                 source: source, destination: destination, port: port, isIngress: isIngress, isOriginated: isOriginated)
@@ -124,12 +136,16 @@ extension FabricInspection {
 }
 
 extension LLDPNeighbor {
-    /// Reads the TLVs that the sampled header includes completely; nil without a port ID. Source: IEEE 802.1AB, section 8.5.
+    /// Reads the TLVs that the sampled header includes completely; nil without a port ID. Source: IEEE 802.1AB, section
+    /// 8.5.
     fileprivate init?(_ frame: RawSpan, at start: Int, seen: Int64) {
         self.init(seen: seen)
         var offset = start
-        while let head = try? frame.uint16(at: offset), head >> 9 != 0, Int(head & 0x1FF) <= frame.byteCount - offset - 2 {
-            let value = frame.extracting(offset + 2..<offset + 2 + Int(head & 0x1FF)), subtype = try? value.uint8(at: 0)
+        while let head = try? frame.uint16(at: offset), head >> 9 != 0,
+            Int(head & 0x1FF) <= frame.byteCount - offset - 2
+        {
+            let value = frame.extracting(offset + 2..<offset + 2 + Int(head & 0x1FF))
+            let subtype = try? value.uint8(at: 0)
             offset += 2 + value.byteCount
             switch head >> 9 {
             case 1 where subtype == 4: chassisMAC = try? value.mac(at: 1)

@@ -1,5 +1,5 @@
-// A second look at a datagram, for topology discovery and port health. It covers every counter sample, but only the few packet
-// samples that `InspectionSchedule` selects, so its cost does not grow with the sampling rate.
+// A second look at a datagram, for topology discovery and port health. It covers every counter sample, but only the few
+// packet samples that `InspectionSchedule` selects, so its cost does not grow with the sampling rate.
 
 internal import Bytes
 internal import SFlow
@@ -7,11 +7,13 @@ internal import SFlow
 extension Shard {
     /// Called after the datagram's samples have been processed. Reads only their first words unless they are selected.
     func inspectFabric(_ bytes: RawSpan, _ header: DatagramHeader, of agent: Agent, arrival: Int64) {
-        var offset = header.firstSampleOffset, left = header.sampleCount
+        var offset = header.firstSampleOffset
+        var left = header.sampleCount
         agent.inspectionSchedule.advance(to: agent.lastArrival)
         while left > 0, let head = try? bytes.uint64(at: offset) {
             // Formats 1 and 3 are flow samples, 2 and 4 counter samples; compact and expanded.
-            let format = head >> 32, isExpanded = format == 3
+            let format = head >> 32
+            let isExpanded = format == 3
             var isSelected = format == 2 || format == 4
             if format == 1 || isExpanded {
                 let (source, input, output) = bytes.interfaces(ofFlowSampleAt: offset, isExpanded: isExpanded)
@@ -32,7 +34,8 @@ extension Shard {
         decodeSample(bytes, at: offset, into: &inspection)
     }
 
-    /// A port settles after a few frames, so those are free. Other samples, such as multicasts, could be selected forever.
+    /// A port settles after a few frames, so those are free. Other samples, such as multicasts, could be selected
+    /// forever.
     @inline(never)
     private func inspectOutOfTurn(_ bytes: RawSpan, at offset: Int, of agent: Agent, arrival: Int64) {
         var inspection = FabricInspection(shard: self, agent: agent, arrival: arrival)
@@ -44,14 +47,18 @@ extension Shard {
 extension Agent {
     /// Ends the preference for a port whose frames have settled.
     func scheduleInspection(ofSource source: Int) {
-        guard fabric.frames[source].isSettled, case .numbered(let name) = sources[source], name.isInterface else { return }
+        guard fabric.frames[source].isSettled, case .numbered(let name) = sources[source], name.isInterface else {
+            return
+        }
         inspectionSchedule.settled.insert(name.index)
     }
 }
 
 extension RawSpan {
     @inline(__always)
-    fileprivate func interfaces(ofFlowSampleAt offset: Int, isExpanded: Bool) -> (source: UInt32, input: UInt32, output: UInt32) {
+    fileprivate func interfaces(ofFlowSampleAt offset: Int, isExpanded: Bool) -> (
+        source: UInt32, input: UInt32, output: UInt32
+    ) {
         guard let words = try? eightWords(at: offset &+ (isExpanded ? 16 : 4)) else { return (0, 0, 0) }
         return isExpanded ? (words.0, words.5, words.7) : (words.2, words.6, words.7)
     }
@@ -68,8 +75,9 @@ struct PortSet: BitwiseCopyable {
     func contains(_ ifIndex: UInt32) -> Bool { words[Int((ifIndex % 251) >> 6)] &>> UInt64(ifIndex % 251) & 1 == 1 }
 }
 
-/// Selects one packet sample of each port per round, so that a quiet port is not crowded out by busy ones. The next round begins
-/// when the samples of this one are paid for, at about one per second. The first samples of a port do not wait for their turn.
+/// Selects one packet sample of each port per round, so that a quiet port is not crowded out by busy ones. The next
+/// round begins when the samples of this one are paid for, at about one per second. The first samples of a port do not
+/// wait for their turn.
 struct InspectionSchedule: BitwiseCopyable {
     /// The ports of this round, as hashed bits.
     var ports: UInt64 = 0
@@ -87,7 +95,8 @@ struct InspectionSchedule: BitwiseCopyable {
     /// - Parameter time: never decreases. Unit: nanoseconds.
     @inline(__always)
     mutating func advance(to time: Int64) {
-        let now = UInt32(truncatingIfNeeded: time >> 24), unpaid = debt - min(debt, now &- roundStart)
+        let now = UInt32(truncatingIfNeeded: time >> 24)
+        let unpaid = debt - min(debt, now &- roundStart)
         if unpaid <= InspectionSchedule.allowance {
             ports = 0
             roundStart = now
@@ -100,16 +109,20 @@ struct InspectionSchedule: BitwiseCopyable {
         // Larger values stand for discards, several ports, or the device itself.
         if output &- 1 < 0x3FFF_FFFE { outputs.insert(output) }
         // The hash differs between rounds, so that no two ports always collide.
-        let factor = (roundStart &* 0x85EB_CA6B ^ 0x9E37_79B9) | 1, bit: UInt64 = 1 &<< UInt64(((source &+ input &* 30) &* factor) >> 26)
+        let factor = (roundStart &* 0x85EB_CA6B ^ 0x9E37_79B9) | 1
+        let bit: UInt64 = 1 &<< UInt64(((source &+ input &* 30) &* factor) >> 26)
         guard ports & bit == 0 || debt < InspectionSchedule.allowance else { return false }
         (ports, debt) = (ports | bit, debt &+ InspectionSchedule.cost)
         return true
     }
 
-    /// Whether to inspect a sample out of turn. Its port is the data source, or the input if that is a bridge or the whole device.
+    /// Whether to inspect a sample out of turn. Its port is the data source, or the input if that is a bridge or the
+    /// whole device.
     @inline(__always)
     func prefers(source: UInt32, input: UInt32) -> Bool {
-        if source >> 24 == 0 && settled.contains(source) || input < 0x3FFF_FFFF && settled.contains(input) { return false }
+        if source >> 24 == 0 && settled.contains(source) || input < 0x3FFF_FFFF && settled.contains(input) {
+            return false
+        }
         // What exceeds the cost of the round's own samples was charged for samples out of turn.
         return debt < InspectionSchedule.allowance &+ UInt32(ports.nonzeroBitCount &+ 4) &* InspectionSchedule.cost
     }

@@ -10,7 +10,8 @@ extension WireWriter {
 
 extension WireReader {
     fileprivate mutating func float() throws(WireError) -> Float {
-        // Not the generic `integer`, which is several times slower from another module: a survey has 80 of these per port.
+        // Not the generic `integer`, which is several times slower from another module: a survey has 80 of these per
+        // port.
         guard let bits = UInt32(exactly: try unsigned()) else { throw fault(.badValue) }
         let value = Float(bitPattern: bits)
         guard !value.isNaN || value.bitPattern == Float.nan.bitPattern else { throw fault(.badValue) }
@@ -211,7 +212,9 @@ extension NetworkAdapter: WireCodable {
         writer.write(mac: mac)
     }
 
-    package init(from reader: inout WireReader) throws(WireError) { (ifIndex, mac) = (try reader.value(), try reader.mac()) }
+    package init(from reader: inout WireReader) throws(WireError) {
+        (ifIndex, mac) = (try reader.value(), try reader.mac())
+    }
 }
 
 extension PortState.Aggregation: WireCodable {
@@ -242,7 +245,8 @@ extension PortState.Details: WireCodable {
 
     convenience init(from reader: inout WireReader) throws(WireError) {
         self.init(
-            link: try reader.value(), node: try reader.value(), aggregation: try reader.value(), faults: try reader.value(),
+            link: try reader.value(), node: try reader.value(), aggregation: try reader.value(),
+            faults: try reader.value(),
             lldp: try reader.value(), lacp: try reader.value())
     }
 }
@@ -259,7 +263,8 @@ extension PortState: WireCodable {
 
     package init(from reader: inout WireReader) throws(WireError) {
         self.init(
-            name: try reader.value(), details: try reader.value(), frames: try reader.value(), counters: try reader.value(),
+            name: try reader.value(), details: try reader.value(), frames: try reader.value(),
+            counters: try reader.value(),
             isOutput: try reader.value(), ifIndex: try reader.value())
     }
 }

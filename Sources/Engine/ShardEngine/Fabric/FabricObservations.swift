@@ -1,6 +1,6 @@
-// What an agent's own datagrams show about its ports and their neighbors. The coordinator combines these observations into links
-// and problems (module `FabricHealth`). They are stored here, so that the result depends only on the datagrams: not on when a
-// coordinator started or polled.
+// What an agent's own datagrams show about its ports and their neighbors. The coordinator combines these observations
+// into links and problems (module `FabricHealth`). They are stored here, so that the result depends only on the
+// datagrams: not on when a coordinator started or polled.
 
 package import Bytes
 
@@ -48,7 +48,9 @@ package struct PortFrames: Sendable, BitwiseCopyable {
         private let remoteHigh: UInt32, localHigh: UInt32, low: UInt32
 
         init(remote: MACAddress, local: MACAddress) {
-            (remoteHigh, localHigh) = (UInt32(truncatingIfNeeded: remote.bits >> 16), UInt32(truncatingIfNeeded: local.bits >> 16))
+            (remoteHigh, localHigh) = (
+                UInt32(truncatingIfNeeded: remote.bits >> 16), UInt32(truncatingIfNeeded: local.bits >> 16)
+            )
             low = UInt32(truncatingIfNeeded: remote.bits << 16 | local.bits & 0xFFFF)
         }
 
@@ -80,7 +82,8 @@ package struct PortFrames: Sendable, BitwiseCopyable {
     /// Number of samples since `pair` changed.
     package internal(set) var samples: UInt32 = 0
     package internal(set) var traits: Traits = []
-    /// Whether the last change followed another within `memory`: a sign of several neighbors rather than of a moved cable.
+    /// Whether the last change followed another within `memory`: a sign of several neighbors rather than of a moved
+    /// cable.
     var isAlternating = false
     /// Rises with each received packet that has an initial TTL, and falls with any other.
     var initialTTLScore: UInt8 = 0
@@ -138,7 +141,8 @@ package struct LLDPNeighbor: Hashable, Sendable {
     package init(seen: Int64) { self.seen = seen }
 }
 
-/// The two ends of a LAG member as an LACPDU names them (IEEE 802.1AX): system ID in the upper 48 bits, port number below.
+/// The two ends of a LAG member as an LACPDU names them (IEEE 802.1AX): system ID in the upper 48 bits, port number
+/// below.
 package struct LACPNeighbor: Hashable, Sendable {
     package let remote: UInt64, local: UInt64
     /// Unit: nanoseconds since the Unix epoch.

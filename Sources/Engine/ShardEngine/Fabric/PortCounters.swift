@@ -7,19 +7,21 @@ package struct PortPoll: Sendable, BitwiseCopyable {
     /// The last poll, and the first one with this status. Unit: nanoseconds since the Unix epoch.
     package internal(set) var polled: Int64 = 0, statusSince: Int64 = 0
     /// NaN if unknown. Unit: bits per second.
-    package internal(set) var speed = Float.nan, inputRate = Float.nan, outputRate = Float.nan, previousOutputRate = Float.nan
+    package internal(set) var speed = Float.nan, inputRate = Float.nan, outputRate = Float.nan,
+        previousOutputRate = Float.nan
     package internal(set) var status = Status.unknown
     /// Whether the status has changed since the first poll.
     package internal(set) var hasChanged = false
 
     package static var unknown: PortPoll { PortPoll() }
 
-    /// Whether the counters began again, as after a reboot: before the last poll, or before the port was first seen down.
+    /// Whether the counters began again, as after a reboot: before the last poll, or before the port was first seen
+    /// down.
     package internal(set) var wasReset = false
 }
 
-/// The two ends of a link are polled at different times, so their counters cannot be compared directly. Each end therefore
-/// distributes its packets over the same slots of wall-clock time, by linear interpolation.
+/// The two ends of a link are polled at different times, so their counters cannot be compared directly. Each end
+/// therefore distributes its packets over the same slots of wall-clock time, by linear interpolation.
 package struct PacketSeries: Sendable {
     /// Unicast packets in one slot.
     package struct Packets: Sendable, BitwiseCopyable {
@@ -28,7 +30,8 @@ package struct PacketSeries: Sendable {
 
     /// One ring per slot length; empty while the port has been idle.
     var slots: [Packets] = []
-    /// The first poll of the uninterrupted series; 0 if the port does not count packets. Unit: nanoseconds since the Unix epoch.
+    /// The first poll of the uninterrupted series; 0 if the port does not count packets. Unit: nanoseconds since the
+    /// Unix epoch.
     package internal(set) var start: Int64 = 0
     /// The longest recent time between two polls; 0 until the port has counted a packet. Unit: seconds.
     package internal(set) var longestInterval: Float = 0
@@ -43,8 +46,10 @@ package struct PacketSeries: Sendable {
     /// The complete slots that are retained, as multiples of their length since the Unix epoch.
     /// - Parameter polled: the port's last poll.
     package func slotNumbers(level: Int, polled: Int64) -> Range<Int64> {
-        let length = PacketSeries.slotLength(level: level), current = polled / length
-        return start == 0 ? 0..<0 : min(current, max(start / length + 1, current - Int64(PacketSeries.ringCount - 1)))..<current
+        let length = PacketSeries.slotLength(level: level)
+        let current = polled / length
+        return start == 0
+            ? 0..<0 : min(current, max(start / length + 1, current - Int64(PacketSeries.ringCount - 1)))..<current
     }
 
     package func packets(inSlot number: Int64, level: Int) -> Packets {
@@ -62,9 +67,11 @@ package struct PacketSeries: Sendable {
             slots = Array(repeating: Packets(), count: PacketSeries.levelCount * PacketSeries.ringCount)
         }
         for level in 0..<PacketSeries.levelCount {
-            let length = PacketSeries.slotLength(level: level), first = polled / length
+            let length = PacketSeries.slotLength(level: level)
+            let first = polled / length
             for number in first...arrival / length {
-                let index = PacketSeries.index(number, level: level), start = number * length
+                let index = PacketSeries.index(number, level: level)
+                let start = number * length
                 let share = Float(min(arrival - start, length) - max(polled - start, 0)) / interval
                 if number > first { slots[index] = Packets() }
                 slots[index].sent += share * packets.sent
@@ -76,7 +83,8 @@ package struct PacketSeries: Sendable {
 
 /// A shard's state of one port.
 struct PortCounters: Sendable {
-    /// The counters of one if_counters record. Errors and discards are accounted for, so that they do not appear as silent loss.
+    /// The counters of one if_counters record. Errors and discards are accounted for, so that they do not appear as
+    /// silent loss.
     struct Totals: Sendable {
         var sentPackets: UInt32 = 0, receivedPackets: UInt32 = 0
         var sentOctets: UInt64 = 0, receivedOctets: UInt64 = 0
@@ -95,12 +103,19 @@ struct PortCounters: Sendable {
     /// Continues the series with a poll later than the last one, or starts another if the counters were reset.
     /// - Parameter new: nil if the port does not count packets.
     mutating func count(_ new: Totals?, at arrival: Int64) {
-        guard let new else { return series = PacketSeries() }
+        guard let new else {
+            series = PacketSeries()
+            return
+        }
         defer { totals = new }
         guard series.start > 0, arrival - last.polled <= PortCounters.intervalMax,
             let sent = growth(new.sentPackets &- totals.sentPackets, octets: (totals.sentOctets, new.sentOctets)),
-            let received = growth(new.receivedPackets &- totals.receivedPackets, octets: (totals.receivedOctets, new.receivedOctets))
-        else { return series = PacketSeries(start: arrival) }
+            let received = growth(
+                new.receivedPackets &- totals.receivedPackets, octets: (totals.receivedOctets, new.receivedOctets))
+        else {
+            series = PacketSeries(start: arrival)
+            return
+        }
         guard new.sentPackets | new.receivedPackets != 0 || !series.slots.isEmpty else { return }
         series.add(PacketSeries.Packets(sent: sent, received: received), from: last.polled, to: arrival)
     }

@@ -38,6 +38,8 @@ extension PortFaults: WireCodable {
 
     package init(from reader: inout WireReader) throws(WireError) {
         (active, transitions) = (try reader.value(), try reader.value())
-        guard transitions.count <= PortFaults.transitionsMax, transitions.allSatisfy({ $0 >= 0 }) else { throw reader.fault(.badValue) }
+        guard transitions.count <= PortFaults.transitionsMax, transitions.allSatisfy({ $0 >= 0 }) else {
+            throw reader.fault(.badValue)
+        }
     }
 }

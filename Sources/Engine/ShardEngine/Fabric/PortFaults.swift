@@ -49,15 +49,18 @@ package struct PortFaults: Sendable {
     ) {
         let index = active.firstIndex { $0.kind == kind }
         let fault = PortFault(
-            kind: kind, start: index.map { active[$0].start } ?? arrival, value: value, reference: reference, detail: detail)
+            kind: kind, start: index.map { active[$0].start } ?? arrival, value: value, reference: reference,
+            detail: detail)
         if let index { active[index] = fault } else { active.append(fault) }
     }
 
     var withPausesReversed: PortFaults {
         let reversed = active.map { fault -> PortFault in
-            let kind: PortFault.Kind = fault.kind == .pauseSent ? .pauseReceived : fault.kind == .pauseReceived ? .pauseSent : fault.kind
+            let kind: PortFault.Kind =
+                fault.kind == .pauseSent ? .pauseReceived : fault.kind == .pauseReceived ? .pauseSent : fault.kind
             return PortFault(
-                kind: kind, start: fault.start, value: fault.value, reference: fault.reference, detail: fault.detail, age: fault.age)
+                kind: kind, start: fault.start, value: fault.value, reference: fault.reference, detail: fault.detail,
+                age: fault.age)
         }
         return PortFaults(active: reversed, transitions: transitions)
     }

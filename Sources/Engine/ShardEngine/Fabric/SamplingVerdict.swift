@@ -1,4 +1,5 @@
-// Whether a port's packet samples agree with its counters. The history compares them, and fabric health reports the mismatches.
+// Whether a port's packet samples agree with its counters. The history compares them, and fabric health reports the
+// mismatches.
 
 package import Bytes
 package import Wire
@@ -12,7 +13,8 @@ package struct SamplingMismatch: Hashable, Sendable {
     }
 
     package let kind: Kind
-    /// The estimate from the samples, and the counters; those of input for `reversed`, unless only output is sampled. Unit: bits per second.
+    /// The estimate from the samples, and the counters; those of input for `reversed`, unless only output is sampled.
+    /// Unit: bits per second.
     package let sampled: Double, counted: Double
     package let samples: Int
     /// Whether the agent reports samples that it could not send.

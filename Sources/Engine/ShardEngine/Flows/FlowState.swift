@@ -6,7 +6,8 @@ internal import Bytes
 /// The flows of one definition at one agent, with their values.
 final class FlowState {
     private(set) var flow: ActiveFlow
-    /// Copies of the definition's flags: reading them through `flow` would change its reference count, which all threads share.
+    /// Copies of the definition's flags: reading them through `flow` would change its reference count, which all
+    /// threads share.
     let isRate: Bool, isRateAlone: Bool
     /// Flows and their rates. Samples read its first properties, queries the next ones as well.
     var table: FlowTable
@@ -34,7 +35,8 @@ final class FlowState {
     /// - Returns: the index of the sample's flow in the table.
     func add(_ match: FlowMatch, source: Int, isIngress: Bool, at moment: inout FlowTable.Moment) -> Int {
         // If the value is no rate, the table ranks flows by frames, and so keeps those seen most.
-        let scale = Double(match.scale), value = isRate ? match.value.number * scale : scale
+        let scale = Double(match.scale)
+        let value = isRate ? match.value.number * scale : scale
         let (place, isNew) = match.withKey { bytes in
             table.add(match.head, bytes, source: source, value: value, isIngress: isIngress, at: &moment)
         }
@@ -67,7 +69,9 @@ final class FlowState {
     func shown(source: Int, at instant: Int64) -> [Reading] {
         guard isRate else {
             let all = table.visible(of: source, at: instant).map { reading($0, at: instant) }
-            let sorted = all.sorted { a, b in a.value != b.value ? a.value > b.value : table.isKey(of: a.place, before: b.place) }
+            let sorted = all.sorted { a, b in
+                a.value != b.value ? a.value > b.value : table.isKey(of: a.place, before: b.place)
+            }
             return Array(sorted.prefix(flow.shape.shownCount))
         }
         return table.shown(of: source, at: instant).map { reading($0, at: instant) }
@@ -78,7 +82,10 @@ final class FlowState {
         var top: Reading?
         for place in table.visible(of: source, at: instant) {
             let next = reading(place, at: instant)
-            guard let largest = top else { top = next; continue }
+            guard let largest = top else {
+                top = next
+                continue
+            }
             let isLarger =
                 next.value != largest.value
                 ? next.value > largest.value : table.isKey(of: place, before: largest.place)
@@ -97,15 +104,19 @@ final class FlowState {
     /// The further values of a flow, in the definition's order.
     func furtherValues(_ reading: Reading, at instant: Int64) -> [Double] {
         let instant = told(reading.place, at: instant)
-        return values.map { values in (1..<values.functions.count).map { values.value($0, of: reading.place, at: instant) } } ?? []
+        return values.map { values in
+            (1..<values.functions.count).map { values.value($0, of: reading.place, at: instant) }
+        } ?? []
     }
 
     /// The time at which a flow's values are evaluated: see `FlowTable.told`.
     func told(_ place: Int, at instant: Int64) -> Int64 { table.told(of: table.source(of: place), at: instant) }
 
     func reading(_ place: Int, at instant: Int64) -> Reading {
-        let value = isRate ? table.rate(place, at: instant) : values?.value(0, of: place, at: told(place, at: instant)) ?? 0
+        let value =
+            isRate ? table.rate(place, at: instant) : values?.value(0, of: place, at: told(place, at: instant)) ?? 0
         return Reading(
-            place: place, value: value, ingressShare: table.ingressShare(place), arrival: table.chunks[entry: place].arrival)
+            place: place, value: value, ingressShare: table.ingressShare(place),
+            arrival: table.chunks[entry: place].arrival)
     }
 }

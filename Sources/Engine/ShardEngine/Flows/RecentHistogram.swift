@@ -1,4 +1,5 @@
-// The distribution of a live flow's values over the same windows as its extremes: that of its last sample, and the one before.
+// The distribution of a live flow's values over the same windows as its extremes: that of its last sample, and the one
+// before.
 
 internal import Wire
 
@@ -9,7 +10,9 @@ struct RecentHistogram: Sendable {
     private(set) var bothWindows = ValueHistogram()
 
     mutating func add(_ value: Double, weight: UInt64, window next: Int64) {
-        if next > window { (bothWindows, current, window) = (next == window + 1 ? current : ValueHistogram(), ValueHistogram(), next) }
+        if next > window {
+            (bothWindows, current, window) = (next == window + 1 ? current : ValueHistogram(), ValueHistogram(), next)
+        }
         current.add(value, weight: weight)
         bothWindows.add(value, weight: weight)
     }

@@ -1,11 +1,13 @@
-// The distribution of a flow's values, for percentiles. Each value is rounded to seven significant bits, which is within 0.8 %. Bucket
-// boundaries are fixed and weights are integers, so the result does not depend on the order of adding and merging.
+// The distribution of a flow's values, for percentiles. Each value is rounded to seven significant bits, which is
+// within 0.8 %. Bucket boundaries are fixed and weights are integers, so the result does not depend on the order of
+// adding and merging.
 
 package import FlowLanguage
 package import Wire
 
 package struct ValueHistogram: Equatable, Sendable {
-    /// The buckets that have values, in ascending order: the high bits of the magnitude as a `Float`, with the value's sign.
+    /// The buckets that have values, in ascending order: the high bits of the magnitude as a `Float`, with the value's
+    /// sign.
     private var buckets: [Int16] = []
     private var weights: [UInt64] = []
     private var total: UInt64 = 0
@@ -29,7 +31,10 @@ package struct ValueHistogram: Equatable, Sendable {
     }
 
     package mutating func merge(_ other: ValueHistogram) {
-        guard total > 0 else { return self = other }
+        guard total > 0 else {
+            self = other
+            return
+        }
         (smallest, largest) = (min(smallest, other.smallest), max(largest, other.largest))
         for (bucket, weight) in zip(other.buckets, other.weights) { add(weight, to: bucket) }
     }
@@ -40,7 +45,8 @@ package struct ValueHistogram: Equatable, Sendable {
         let rank = percentile.rank(among: total)
         guard rank > 1, rank < total else { return rank > 1 ? largest : smallest }
         // From the top, since thresholds evaluate high percentiles at every sample.
-        var above = total - rank, index = buckets.count - 1
+        var above = total - rank
+        var index = buckets.count - 1
         while index > 0, weights[index] <= above {
             above -= weights[index]
             index -= 1
@@ -57,12 +63,16 @@ package struct ValueHistogram: Equatable, Sendable {
     private mutating func add(_ weight: UInt64, to bucket: Int16) {
         func sum(_ a: UInt64, _ b: UInt64) -> UInt64 { a + min(b, .max - a) }
         total = sum(total, weight)
-        var low = 0, high = buckets.count
+        var low = 0
+        var high = buckets.count
         while low < high {
             let middle = (low + high) / 2
             if buckets[middle] < bucket { low = middle + 1 } else { high = middle }
         }
-        if low < buckets.count, buckets[low] == bucket { return weights[low] = sum(weights[low], weight) }
+        if low < buckets.count, buckets[low] == bucket {
+            weights[low] = sum(weights[low], weight)
+            return
+        }
         buckets.insert(bucket, at: low)
         weights.insert(weight, at: low)
         guard buckets.count > ValueHistogram.bucketsMax else { return }
@@ -88,11 +98,16 @@ extension ValueHistogram: WireCodable {
         let count = try reader.count(minimumBytes: 2, limit: ValueHistogram.bucketsMax)
         guard count > 0 else { return }
         (smallest, largest) = (try reader.finiteNumber(), try reader.finiteNumber())
-        guard smallest <= largest, max(-smallest, largest) <= ValueHistogram.magnitudeMax else { throw reader.fault(.badValue) }
+        guard smallest <= largest, max(-smallest, largest) <= ValueHistogram.magnitudeMax else {
+            throw reader.fault(.badValue)
+        }
         let valid = ValueHistogram.bucket(of: smallest)...ValueHistogram.bucket(of: largest)
         for _ in 0..<count {
-            let bucket = Int16(clamping: try reader.signed()), weight = try reader.unsigned()
-            guard valid.contains(bucket), bucket > buckets.last ?? .min, weight > 0 else { throw reader.fault(.badValue) }
+            let bucket = Int16(clamping: try reader.signed())
+            let weight = try reader.unsigned()
+            guard valid.contains(bucket), bucket > buckets.last ?? .min, weight > 0 else {
+                throw reader.fault(.badValue)
+            }
             add(weight, to: bucket)
         }
     }

@@ -39,13 +39,15 @@ extension DatagramIngest {
     }
 
     mutating func endCounterSample() {
-        for (structure, source) in memory.updated { shard.test(structure: structure, at: source, of: agent, arrival: arrival) }
+        for (structure, source) in memory.updated {
+            shard.test(structure: structure, at: source, of: agent, arrival: arrival)
+        }
         memory.updated.removeAll(keepingCapacity: true)
     }
 
-    /// An if_counters record names its interface itself. If that differs from the sample's data source, this record and those
-    /// after it count for that interface; the sequence numbers stay with the data source. Source: sFlow version 5, section 5,
-    /// `if_counters`.
+    /// An if_counters record names its interface itself. If that differs from the sample's data source, this record and
+    /// those after it count for that interface; the sequence numbers stay with the data source. Source: sFlow version
+    /// 5, section 5, `if_counters`.
     private mutating func followInterfaceIndex(_ agent: Agent, _ body: RawSpan) {
         guard sourceClass == 0, let index = try? body.uint32(at: 0), index != 0, index != sourceIndex,
             let place = agent.openSource(.numbered(DataSource(classNumber: 0, index: index)))
@@ -82,7 +84,8 @@ extension DatagramIngest {
             updateRow(agent, id, structure, body, instance: number, elementOffset: 0)
         case .elements(let list, let numberField):
             let offsets = structure.elementOffsets(ofList: list, in: body)
-            for (number, offset) in zip(structure.numbers(ofElementsAt: offsets, field: numberField, in: body), offsets) {
+            for (number, offset) in zip(structure.numbers(ofElementsAt: offsets, field: numberField, in: body), offsets)
+            {
                 updateRow(agent, id, structure, body, instance: number, elementOffset: offset)
             }
         }

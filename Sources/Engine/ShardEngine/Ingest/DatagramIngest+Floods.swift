@@ -15,22 +15,28 @@ extension DatagramIngest {
             let packets = meter.packets(of: sample, source: source)
             let threshold = tap.with { $0.threshold }
             guard !meter.isSkipped,
-                packets >= threshold || meter.isRetained(packets, threshold: threshold, digest: { DatagramStamp.digest(datagram) }),
+                packets >= threshold
+                    || meter.isRetained(packets, threshold: threshold, digest: { DatagramStamp.digest(datagram) }),
                 let packet = packet(), tap.with({ $0.wants(packet) })
             else { return }
             let isEdge = shard.hasTopology && sample.input.kind == .single && shard.names.isEdgePort(sample.input.value)
-            let record = meter.record(packet, sample, source: source, packets: packets, isEdge: isEdge) { DatagramStamp.digest(datagram) }
+            let record = meter.record(packet, sample, source: source, packets: packets, isEdge: isEdge) {
+                DatagramStamp.digest(datagram)
+            }
             tap.with { $0.add(record) }
         }
     }
 
     private mutating func beginMetering() {
         if agent.floodMeter == nil { agent.floodMeter = AgentMeter(agent: agent.address) }
-        guard let tap = shard.floodTap.map(Uncounted.init), let meter = agent.floodMeter.map(Uncounted.init) else { return }
+        guard let tap = shard.floodTap.map(Uncounted.init), let meter = agent.floodMeter.map(Uncounted.init) else {
+            return
+        }
         metering = (tap, meter)
         meter.with {
             $0.beginDatagram(
-                stream: device, run: run, uptimeMilliseconds: time.uptimeMilliseconds, arrival: arrival, weight: weight, isLate: isLate)
+                stream: device, run: run, uptimeMilliseconds: time.uptimeMilliseconds, arrival: arrival, weight: weight,
+                isLate: isLate)
         }
     }
 }

@@ -9,13 +9,15 @@ extension DatagramIngest {
     func showsEgress(_ sample: FlowSample) -> Bool {
         let agent = agent
         if agent.reports(.aggregate) || agent.reports(.interfaceName) {
-            let view = AgentView(agent, at: Instant(nanoseconds: arrival), of: shard), port = sample.dataSource.index
+            let view = AgentView(agent, at: Instant(nanoseconds: arrival), of: shard)
+            let port = sample.dataSource.index
             if let input = sample.input.ifIndex, view.sharesTraffic(input, withPort: port) { return false }
             if let output = sample.output.ifIndex, view.sharesTraffic(output, withPort: port) { return true }
         }
         // An input that has flow samples of its own is another port, not a logical interface of this one.
         guard let input = sample.input.ifIndex else { return false }
-        let key = SampleInstance.Key(subAgent: subAgent, kind: .flow, dataSource: DataSource(classNumber: 0, index: input))
+        let key = SampleInstance.Key(
+            subAgent: subAgent, kind: .flow, dataSource: DataSource(classNumber: 0, index: input))
         return agent.instanceTable.place(of: key) != nil
     }
 }
@@ -29,8 +31,11 @@ extension Agent {
 
     /// `source(named:)` for an interface; without hashing if it has counter samples.
     func source(ofInterface ifIndex: UInt32) -> Int? {
-        let dataSource = DataSource(classNumber: 0, index: ifIndex), hint = instanceTable.hint(.counter, dataSource)
-        if let series = instanceTable.series[ifThere: hint.place], series.key.dataSource == dataSource { return hint.source }
+        let dataSource = DataSource(classNumber: 0, index: ifIndex)
+        let hint = instanceTable.hint(.counter, dataSource)
+        if let series = instanceTable.series[ifThere: hint.place], series.key.dataSource == dataSource {
+            return hint.source
+        }
         return source(named: .numbered(dataSource))
     }
 
@@ -38,13 +43,17 @@ extension Agent {
 }
 
 extension AgentView {
-    /// Whether an interface is the port's LAG, one of its members, or a subinterface such as `swp1.100` of the port or its LAG.
+    /// Whether an interface is the port's LAG, one of its members, or a subinterface such as `swp1.100` of the port or
+    /// its LAG.
     fileprivate func sharesTraffic(_ ifIndex: UInt32, withPort port: UInt32) -> Bool {
-        let own = agent.source(ofInterface: port), lag = own.flatMap(aggregate(ofSource:))
+        let own = agent.source(ofInterface: port)
+        let lag = own.flatMap(aggregate(ofSource:))
         if lag == ifIndex { return true }
         guard let other = agent.source(ofInterface: ifIndex) else { return false }
         if aggregate(ofSource: other) == port { return true }
         guard let name = interfaceName(ofSource: other), let dot = name.lastIndex(of: ".") else { return false }
-        return [own, lag.flatMap(agent.source(ofInterface:))].contains { $0.flatMap(interfaceName(ofSource:))?[...] == name[..<dot] }
+        return [own, lag.flatMap(agent.source(ofInterface:))].contains {
+            $0.flatMap(interfaceName(ofSource:))?[...] == name[..<dot]
+        }
     }
 }

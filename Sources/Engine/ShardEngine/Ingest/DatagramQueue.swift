@@ -1,9 +1,9 @@
 // Datagrams that an executor has received, processed together in the order that suits the processor.
 //
-// The state of a thousand agents exceeds the caches and the TLB many times over, so in order of arrival nearly every table update waits
-// for memory. The queue instead takes them agent by agent, so that all but the first find their agent's state cached: the longer the
-// queue, the cheaper a datagram. If a `FlowBatch` needs different agents to fill up, eight agents take turns. Agents share no state and
-// each keeps its order, so the results are the same.
+// The state of a thousand agents exceeds the caches and the TLB many times over, so in order of arrival nearly every
+// table update waits for memory. The queue instead takes them agent by agent, so that all but the first find their
+// agent's state cached: the longer the queue, the cheaper a datagram. If a `FlowBatch` needs different agents to fill
+// up, eight agents take turns. Agents share no state and each keeps its order, so the results are the same.
 
 package import Bytes
 internal import SFlow
@@ -53,7 +53,8 @@ package final class DatagramQueue {
         let start = unsafe bytes.withUnsafeBytes { $0.baseAddress }
         items.append(
             unsafe Item(
-                start: start, byteCount: bytes.byteCount, shard: Uncounted(shard), udpSource: udpSource, arrival: arrival, weight: weight))
+                start: start, byteCount: bytes.byteCount, shard: Uncounted(shard), udpSource: udpSource,
+                arrival: arrival, weight: weight))
     }
 
     /// Processes and removes all datagrams.
@@ -78,7 +79,8 @@ package final class DatagramQueue {
         groupEnds.append(repeating: 0, count: DatagramQueue.groups)
         for index in items.indices {
             items[ifThere: index + 16]?.withBytes { $0.extracting(first: 1).prefetch() }
-            let item = items[index], hash = item.withBytes { (try? readAgent($0, udpSource: item.udpSource))?.stableHash } ?? 0
+            let item = items[index]
+            let hash = item.withBytes { (try? readAgent($0, udpSource: item.udpSource))?.stableHash } ?? 0
             // The low bits select the shard.
             items[index].group = UInt16(truncatingIfNeeded: (hash >> 32) % UInt64(DatagramQueue.groups))
             groupEnds[Int(items[index].group)] += 1
@@ -96,7 +98,8 @@ package final class DatagramQueue {
 
     /// Cuts `grouped` into lanes of complete groups, and takes one datagram from each in turn.
     private func interleave(lanes count: Int) {
-        var lanes: [Range<Int>] = [], start = 0
+        var lanes: [Range<Int>] = []
+        var start = 0
         while start < grouped.count {
             let last = min(start + grouped.count / count, grouped.count - 1)
             lanes.append(start..<Int(groupEnds[Int(items[Int(grouped[last])].group)]))
@@ -128,9 +131,12 @@ package final class DatagramQueue {
         for turn in turns {
             if let next = order[ifThere: turn + SampleLookahead.datagramsMax] { prefetch(items[Int(next)]) }
             if let later = order[ifThere: turn + 2 * SampleLookahead.datagramsMax] { items.prefetch(Int(later)) }
-            let item = items[Int(order[turn])], ahead = memory.ahead.datagrams[turn - turns.lowerBound]
+            let item = items[Int(order[turn])]
+            let ahead = memory.ahead.datagrams[turn - turns.lowerBound]
             item.withBytes { bytes in
-                item.shard.with { $0.ingest(bytes, ahead, udpSource: item.udpSource, arrival: item.arrival, weight: item.weight) }
+                item.shard.with {
+                    $0.ingest(bytes, ahead, udpSource: item.udpSource, arrival: item.arrival, weight: item.weight)
+                }
             }
         }
     }

@@ -1,11 +1,12 @@
 // Flow samples of several datagrams, evaluated and counted together.
 //
-// Nearly every update of a flow table misses the processor's caches: for the table, the data source's chunk and the rest of a long key.
-// A batch yields one list of updates for all agents and definitions, so they can be prefetched step by step while earlier
-// ones are applied.
+// Nearly every update of a flow table misses the processor's caches: for the table, the data source's chunk and the
+// rest of a long key. A batch yields one list of updates for all agents and definitions, so they can be prefetched step
+// by step while earlier ones are applied.
 //
-// Each table gets the same samples in the same order, however datagrams are batched. Names, thresholds and flow logs also depend on the
-// agent's other state. If any are in use, a batch therefore has at most one datagram of an agent, and ends before the agent's next one.
+// Each table gets the same samples in the same order, however datagrams are batched. Names, thresholds and flow logs
+// also depend on the agent's other state. If any are in use, a batch therefore has at most one datagram of an agent,
+// and ends before the agent's next one.
 
 internal import Bytes
 internal import FlowLanguage
@@ -33,7 +34,9 @@ final class FlowBatch {
 
         @inline(always)
         mutating func prefetchEntry(of key: FlowKeyHead) {
-            if let lines { entry = UInt8(truncatingIfNeeded: lines.prefetchLikelyEntry(forTag: FlowTable.tag(key.hash))) }
+            if let lines {
+                entry = UInt8(truncatingIfNeeded: lines.prefetchLikelyEntry(forTag: FlowTable.tag(key.hash)))
+            }
         }
     }
 
@@ -76,11 +79,14 @@ final class FlowBatch {
     /// Called before an agent's next datagram.
     /// - Parameter mayRestart: whether the agent's flows decide if it begins anew, or it may do so anyway.
     @inline(__always)
-    func flush(ifWaiting agent: Agent, mayRestart: Bool) { if agent.batchNumber == number, mayRestart || !spansDatagrams { flush() } }
+    func flush(ifWaiting agent: Agent, mayRestart: Bool) {
+        if agent.batchNumber == number, mayRestart || !spansDatagrams { flush() }
+    }
 
     @inline(__always)
     func beginDatagram(
-        _ header: DatagramHeader, byteCount: Int, weight: UInt32, arrival: Int64, _ active: Uncounted<InstalledDefinitions>
+        _ header: DatagramHeader, byteCount: Int, weight: UInt32, arrival: Int64,
+        _ active: Uncounted<InstalledDefinitions>
     ) {
         if self.active.map(Uncounted.init) != active { prepare(active.object) }
         if !samples.hasRoom(forSamples: header.sampleCount, byteCount: byteCount) { flush() }
@@ -100,7 +106,8 @@ final class FlowBatch {
         samples.setWorkloads(WorkloadTable())
         // Filters of thresholds may read flows, and the first sample for a whole agent adds a data source.
         spansDatagrams =
-            !hasThresholds && active.flows.asking.isEmpty && active.thresholds.allSatisfy { $0.filter.conditions.isEmpty }
+            !hasThresholds && active.flows.asking.isEmpty
+            && active.thresholds.allSatisfy { $0.filter.conditions.isEmpty }
             && !active.flows.all.contains { $0.makesRecords || $0.combinesSources }
         for (index, flow) in active.flows.all.enumerated() {
             let watched = hasThresholds ? active.watch.ofFlow[index] : []
@@ -156,12 +163,16 @@ final class FlowBatch {
 
     @inline(never)
     private func addUpdates(from first: Int, flow: Int) {
-        let definition = definitions[flow], items = PerHit(hits.items), updates = PerHit(updates)
+        let definition = definitions[flow]
+        let items = PerHit(hits.items)
+        let updates = PerHit(updates)
         for hit in first..<hits.count {
             let origin = origins[Int(items[hit].row)]
             origin.agent.with { agent in
-                guard let source = definition.combinesSources ? agent.openSource(.wholeAgent) : Int(origin.source) else {
-                    return updates[hit] = Update()
+                guard let source = definition.combinesSources ? agent.openSource(.wholeAgent) : Int(origin.source)
+                else {
+                    updates[hit] = Update()
+                    return
                 }
                 // For every hit, because a change of agent is unpredictable.
                 let state = origin.shard.with { agent.openFlow(flow, of: $0) }
@@ -174,18 +185,24 @@ final class FlowBatch {
         }
     }
 
-    /// A prefetch that misses the TLB stalls the processor, but adjacent ones wait together, so the first line of each chunk is requested in
-    /// one burst. The other prefetches alternate with updates, or they would fill the miss buffers while there is nothing to compute.
+    /// A prefetch that misses the TLB stalls the processor, but adjacent ones wait together, so the first line of each
+    /// chunk is requested in one burst. The other prefetches alternate with updates, or they would fill the miss
+    /// buffers while there is nothing to compute.
     @inline(never)
     private func applyUpdates() {
-        let items = PerHit(hits.items), updates = PerHit(updates), count = hits.count
-        for hit in 0..<count { updates[hit].lines = updates[hit].state?.with { $0.table[Int(updates[hit].source)]?.lines } }
+        let items = PerHit(hits.items)
+        let updates = PerHit(updates)
+        let count = hits.count
+        for hit in 0..<count {
+            updates[hit].lines = updates[hit].state?.with { $0.table[Int(updates[hit].source)]?.lines }
+        }
         for hit in 0..<count { updates[hit].lines?.prefetchTags() }
         hits.withKeys { keys in
             let step = FlowBatch.prefetchDistance
             func exists(_ hit: Int) -> Bool { UInt(bitPattern: hit) < UInt(bitPattern: count) }
             for hit in -4 * step..<count {
-                let far = hit &+ 4 * step, near = hit &+ 3 * step
+                let far = hit &+ 4 * step
+                let near = hit &+ 3 * step
                 if exists(far) { updates[far].lines?.prefetchIndex() }
                 if exists(near) { updates[near].prefetchEntry(of: items[near].key) }
                 if hit % step == 0 { prefetchKeys((hit + step..<hit + 2 * step).clamped(to: 0..<count)) }
@@ -207,7 +224,8 @@ final class FlowBatch {
     /// Also in bursts, because each table has the rest of its long keys in other pages.
     @inline(never)
     private func prefetchKeys(_ group: Range<Int>) {
-        let items = PerHit(hits.items), updates = PerHit(updates)
+        let items = PerHit(hits.items)
+        let updates = PerHit(updates)
         for hit in group where items[hit].key.byteCount > FlowTable.keyBytesInEntry {
             guard let entry = updates[hit].lines?[entry: Int(updates[hit].entry)] else { continue }
             updates[hit].state?.with { $0.table.prefetchRest(ofKeyIn: entry) }
@@ -219,13 +237,15 @@ final class FlowBatch {
     private func apply(_ hit: FlowHit, _ key: RawSpan, _ update: Update, to state: Uncounted<FlowState>) -> Int {
         state.with { state in
             state.table.add(
-                hit.key, key, source: Int(update.source), value: hit.value * Double(hit.scale), isIngress: update.isIngress,
+                hit.key, key, source: Int(update.source), value: hit.value * Double(hit.scale),
+                isIngress: update.isIngress,
                 at: &moments[Int(update.moment)]
             ).place
         }
     }
 
-    /// The same for a key that does not fit into its entry. Inlined, its loops would take the registers of the common case.
+    /// The same for a key that does not fit into its entry. Inlined, its loops would take the registers of the common
+    /// case.
     @inline(never)
     private func applyLong(_ hit: Int, _ keys: RawSpan, to state: Uncounted<FlowState>) -> Int {
         apply(hits.items[hit], keys.extracting(droppingFirst: Int(hits.items[hit].keyOffset)), updates[hit], to: state)
@@ -234,18 +254,22 @@ final class FlowBatch {
     /// The same for a definition with other values or flow records.
     @inline(never)
     private func applyMatch(_ hit: Int, to state: FlowState) -> Int {
-        let source = Int(updates[hit].source), origin = origins[Int(hits.items[hit].row)]
+        let source = Int(updates[hit].source)
+        let origin = origins[Int(hits.items[hit].row)]
         hits.fill(match, from: hit, of: state.flow.compiled)
         let place = state.add(match, source: source, isIngress: origin.isIngress, at: &moments[Int(origin.moment)])
         if definitions[updates[hit].flow].makesRecords {
-            origin.shard.object.log(match, state, source: source, of: origin.agent.object, arrival: moments[Int(origin.moment)].arrival)
+            origin.shard.object.log(
+                match, state, source: source, of: origin.agent.object, arrival: moments[Int(origin.moment)].arrival)
         }
         return place
     }
 
     @inline(never)
     private func testThresholds(_ hit: Int, _ state: Uncounted<FlowState>, place: Int) {
-        let flow = updates[hit].flow, source = Int(updates[hit].source), origin = origins[Int(hits.items[hit].row)]
+        let flow = updates[hit].flow
+        let source = Int(updates[hit].source)
+        let origin = origins[Int(hits.items[hit].row)]
         guard let level = definitions[flow].lowestLevel else { return }
         // Nearly all samples leave nothing to trigger and nothing to rearm.
         if origin.agent.with({ !$0.thresholdStates.mayBeTriggered(at: source, values: definitions[flow].watchedBits) }),

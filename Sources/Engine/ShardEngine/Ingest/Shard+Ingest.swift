@@ -1,14 +1,17 @@
-// Entry point for datagrams: first the sequence numbers of the agent and the sub-agent, which decide whether the samples count,
-// then the samples.
+// Entry point for datagrams: first the sequence numbers of the agent and the sub-agent, which decide whether the
+// samples count, then the samples.
 
 package import Bytes
 internal import SFlow
 
 extension Shard {
-    /// How long live datagrams for the shards that share this one's `memory` may be collected before they are processed. Events and flow
-    /// records are due within 50 ms, and a poll of DDoS detection must not find a long backlog. Otherwise only queries read the state;
-    /// a longer time would save no more CPU time, and the next query would wait for more.
-    package var deferral: Duration { .milliseconds(memory.tappedShards == 0 && thresholds.isEmpty && loggedFlows.isEmpty ? 100 : 25) }
+    /// How long live datagrams for the shards that share this one's `memory` may be collected before they are
+    /// processed. Events and flow records are due within 50 ms, and a poll of DDoS detection must not find a long
+    /// backlog. Otherwise only queries read the state; a longer time would save no more CPU time, and the next query
+    /// would wait for more.
+    package var deferral: Duration {
+        .milliseconds(memory.tappedShards == 0 && thresholds.isEmpty && loggedFlows.isEmpty ? 100 : 25)
+    }
 
     /// Processes one datagram. Never fails: errors are counted by reason.
     /// - Parameters:
@@ -28,8 +31,11 @@ extension Shard {
 
     /// The same, but flow samples may remain in `memory.flows`.
     /// - Parameter ahead: what `memory.ahead` has read of the datagram.
-    func ingest(_ bytes: RawSpan, _ ahead: SampleLookahead.Datagram, udpSource: IPAddress, arrival: Int64, weight: UInt8) {
-        let arrival = max(1, arrival), samples = ahead.isRead ? ahead.samples : nil
+    func ingest(
+        _ bytes: RawSpan, _ ahead: SampleLookahead.Datagram, udpSource: IPAddress, arrival: Int64, weight: UInt8
+    ) {
+        let arrival = max(1, arrival)
+        let samples = ahead.isRead ? ahead.samples : nil
         counters.note(datagramOf: bytes.byteCount)
         let header: DatagramHeader
         do {
@@ -42,12 +48,15 @@ extension Shard {
             counters.agentsRefused &+= 1
             return
         }
-        agent.with { ingest(bytes, header, of: $0, samples: samples, udpSource: udpSource, arrival: arrival, weight: weight) }
+        agent.with {
+            ingest(bytes, header, of: $0, samples: samples, udpSource: udpSource, arrival: arrival, weight: weight)
+        }
     }
 
     @inline(__always)
     private func ingest(
-        _ bytes: RawSpan, _ header: DatagramHeader, of agent: Agent, samples: Range<Int>?, udpSource: IPAddress, arrival: Int64,
+        _ bytes: RawSpan, _ header: DatagramHeader, of agent: Agent, samples: Range<Int>?, udpSource: IPAddress,
+        arrival: Int64,
         weight: UInt8
     ) {
         let place = agent.book(header, bytes, udpSource: udpSource, arrival: arrival)
@@ -57,12 +66,14 @@ extension Shard {
         }
         counters.accepted &+= 1
         Uncounted(memory.flows).with {
-            $0.beginDatagram(header, byteCount: bytes.byteCount, weight: UInt32(weight), arrival: arrival, Uncounted(installed))
+            $0.beginDatagram(
+                header, byteCount: bytes.byteCount, weight: UInt32(weight), arrival: arrival, Uncounted(installed))
         }
         if asksNames { names.begin(agent, arrival: arrival) }
         var visitor = DatagramIngest(
             shard: self, agent: agent, header, place, arrival: arrival, weight: weight)
-        let samplesBefore = counters.samples, notificationsBefore = counters.notifications
+        let samplesBefore = counters.samples
+        let notificationsBefore = counters.notifications
         if let samples {
             Uncounted(memory).with { visitor.take(samples, in: bytes, $0) }
         } else {
@@ -70,13 +81,18 @@ extension Shard {
         }
         inspectFabric(bytes, header, of: agent, arrival: arrival)
         if weight > 1 { samplesLeftOut &+= (counters.samples &- samplesBefore) &* UInt64(weight &- 1) }
-        record(bytes, header, of: agent, udpSource, arrival, weight, hasNotifications: counters.notifications != notificationsBefore)
+        record(
+            bytes, header, of: agent, udpSource, arrival, weight,
+            hasNotifications: counters.notifications != notificationsBefore)
     }
 
-    /// The agent of a datagram, added if necessary; nil when the shard is full. If all its metrics have expired, the agent
-    /// begins anew, exactly as if it had been removed in between; likewise if its last datagram is from the future.
+    /// The agent of a datagram, added if necessary; nil when the shard is full. If all its metrics have expired, the
+    /// agent begins anew, exactly as if it had been removed in between; likewise if its last datagram is from the
+    /// future.
     private func openAgent(_ header: DatagramHeader, recent: RecentAgents.Entry, arrival: Int64) -> Uncounted<Agent>? {
-        guard let known = recentAgents.agent(in: recent) ?? lookUp(header.agent) else { return addAgent(header.agent, arrival: arrival) }
+        guard let known = recentAgents.agent(in: recent) ?? lookUp(header.agent) else {
+            return addAgent(header.agent, arrival: arrival)
+        }
         let continues = known.with { agent in
             let silence = arrival - agent.lastArrival
             memory.flows.flush(ifWaiting: agent, mayRestart: silence > expiry.minimum || silence < -Shard.latenessMax)
@@ -100,7 +116,8 @@ extension Shard {
         }
         guard room.hasRoom || agents[address] != nil else { return nil }
         let agent = Agent(address: address, arrival: arrival)
-        // Changing `agents` would clear the cache, without which nothing is prefetched. Only a replaced agent makes that necessary.
+        // Changing `agents` would clear the cache, without which nothing is prefetched. Only a replaced agent makes
+        // that necessary.
         var cache = exchange(&recentAgents, with: RecentAgents())
         if agents.updateValue(agent, forKey: address) != nil { cache.forget() }
         cache.note(agent, of: agents.count)
@@ -110,10 +127,11 @@ extension Shard {
 }
 
 extension Agent {
-    /// Whether the clock has been set back since the agent's last datagram: rates would stand still until it had caught up. A
-    /// late datagram is not meant; it also has a lower sequence number and uptime.
+    /// Whether the clock has been set back since the agent's last datagram: rates would stand still until it had caught
+    /// up. A late datagram is not meant; it also has a lower sequence number and uptime.
     fileprivate func isFromTheFuture(_ header: DatagramHeader, _ arrival: Int64) -> Bool {
-        guard lastArrival - arrival > Shard.latenessMax, var subAgent = subAgents.first(where: { $0.number == header.subAgent })
+        guard lastArrival - arrival > Shard.latenessMax,
+            var subAgent = subAgents.first(where: { $0.number == header.subAgent })
         else { return false }
         switch subAgent.sequence.observe(DatagramStamp(header, arrival: arrival)) {
         case .inOrder, .gap: return true
@@ -122,7 +140,9 @@ extension Agent {
     }
 
     /// Counts a datagram for its sub-agent and for the agent as a whole.
-    fileprivate func book(_ header: DatagramHeader, _ bytes: RawSpan, udpSource: IPAddress, arrival: Int64) -> SequenceCheck {
+    fileprivate func book(_ header: DatagramHeader, _ bytes: RawSpan, udpSource: IPAddress, arrival: Int64)
+        -> SequenceCheck
+    {
         let place = observe(header, bytes, udpSource: udpSource, arrival: arrival)
         statistics.note(place.verdict, byteCount: bytes.byteCount, from: udpSource)
         lastArrival = max(lastArrival, arrival)

@@ -13,8 +13,11 @@ extension Agent {
         prefetchDirectory()
     }
 
-    /// Prefetches the beginning of the first definitions' states, so that their TLB misses overlap; `FlowBatch` prefetches the rest.
-    func prefetchFlowTables() { for index in 0..<min(flowReferences.count, 16) { flowReferences[index]?.prefetch(byteCount: 1) } }
+    /// Prefetches the beginning of the first definitions' states, so that their TLB misses overlap; `FlowBatch`
+    /// prefetches the rest.
+    func prefetchFlowTables() {
+        for index in 0..<min(flowReferences.count, 16) { flowReferences[index]?.prefetch(byteCount: 1) }
+    }
 
     func prefetchDirectory() { Uncounted(flowDirectory).prefetch(byteCount: FlowDirectory.sampledBytes) }
 
@@ -48,8 +51,8 @@ extension Agent {
         Uncounted(self).prefetch(byteCount: Agent.polledBytes)
     }
 
-    /// Prefetches the first rows of a table. Accesses the table in place: a copy would change the reference counts of all its
-    /// arrays.
+    /// Prefetches the first rows of a table. Accesses the table in place: a copy would change the reference counts of
+    /// all its arrays.
     func prefetchRows(_ key: StructureTable.Key) {
         guard let place = table(key) else { return }
         tables[place].rows.prefetchFirst()

@@ -1,4 +1,5 @@
-// Prefetching for scrapes, which read one metric of all agents before the next metric, and so find every agent cold each time.
+// Prefetching for scrapes, which read one metric of all agents before the next metric, and so find every agent cold
+// each time.
 
 internal import Bytes
 
@@ -14,10 +15,12 @@ extension [Agent] {
         for agent in self { agent.prefetchRows(key) }
         for agent in self {
             guard let table = agent.table(key) else { continue }
-            let count = Swift.min(agent.tables[table].rows.count, [Agent].sourcesAhead), stride = agent.tables[table].numberCount
+            let count = Swift.min(agent.tables[table].rows.count, [Agent].sourcesAhead)
+            let stride = agent.tables[table].numberCount
             agent.tables[table].rows.prefetch(0..<count)
             for row in 0..<count { agent.tables[table].numbers.prefetch(row * stride + number) }
-            var sources = agent.sources, order = agent.sortedSources
+            var sources = agent.sources
+            var order = agent.sortedSources
             sources.prefetch(0..<Swift.min(sources.count, [Agent].sourcesAhead))
             order.prefetch(0..<Swift.min(order.count, [Agent].sourcesAhead))
         }

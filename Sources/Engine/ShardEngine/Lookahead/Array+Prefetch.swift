@@ -3,8 +3,8 @@
 internal import CPrefetch
 
 extension Array {
-    // Mutating, though nothing changes: a non-mutating access would retain the array, and that would wait for the memory that
-    // is only being requested here.
+    // Mutating, though nothing changes: a non-mutating access would retain the array, and that would wait for the
+    // memory that is only being requested here.
 
     /// Prefetches the array's header: every access reads its count, and every change its reference count.
     @inline(__always)
@@ -25,7 +25,9 @@ extension Array {
     @inline(__always)
     mutating func prefetch(_ range: Range<Int>) {
         let stride = MemoryLayout<Element>.stride
-        for offset in Swift.stride(from: range.lowerBound &* stride, to: range.upperBound &* stride, by: 64) { prefetch(offset: offset) }
+        for offset in Swift.stride(from: range.lowerBound &* stride, to: range.upperBound &* stride, by: 64) {
+            prefetch(offset: offset)
+        }
         // The last element may lie in one more cache line.
         prefetch(offset: range.upperBound &* stride &- 1)
     }

@@ -1,5 +1,6 @@
-// Prefetching of a sample's flow. Finding it takes several steps, and each waits for memory that is rarely in the cache: the
-// address of the data source's chunk, the chunk, the rest of a long key. Each is prefetched while other samples are at another step.
+// Prefetching of a sample's flow. Finding it takes several steps, and each waits for memory that is rarely in the
+// cache: the address of the data source's chunk, the chunk, the rest of a long key. Each is prefetched while other
+// samples are at another step.
 
 internal import Bytes
 internal import FlowLanguage

@@ -1,5 +1,5 @@
-// Prefetches a datagram a few cache lines at a time. All at once they would fill the processor's miss buffers, and the next load that
-// misses the first-level cache would wait for them.
+// Prefetches a datagram a few cache lines at a time. All at once they would fill the processor's miss buffers, and the
+// next load that misses the first-level cache would wait for them.
 
 internal import CPrefetch
 

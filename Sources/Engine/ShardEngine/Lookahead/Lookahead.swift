@@ -1,6 +1,7 @@
-// Prefetching. When an agent's next datagram arrives, all its state has left the processor's caches, and each part is found
-// through a pointer in another one. Waiting for one after the other would take several times as long as all the work. So
-// several datagrams are processed at a time, and each part of one is fetched while the others are at another step.
+// Prefetching. When an agent's next datagram arrives, all its state has left the processor's caches, and each part is
+// found through a pointer in another one. Waiting for one after the other would take several times as long as all the
+// work. So several datagrams are processed at a time, and each part of one is fetched while the others are at another
+// step.
 //
 // Datagrams, eight at a time (`DatagramQueue`):
 //
@@ -23,11 +24,12 @@
 // | 3 | what the query reads: counter tables, then their rows | agent, tables | `AgentParts` |
 // | 4 | or flow table references, tables and first directory rows, headers and tags | each the one before | the same |
 //
-// From there on a query prefetches a few steps ahead where it iterates: rows of counters in `AgentView`, data sources in
-// `FlowTableReader`, and chunks when it filters.
+// From there on a query prefetches a few steps ahead where it iterates: rows of counters in `AgentView`, data sources
+// in `FlowTableReader`, and chunks when it filters.
 
-// Number of bytes that are fetched from the beginning of each object: properties that are needed first are declared first.
-// Swift does not reveal the offset of a property, so these are counted by hand; a test compares them with the actual layout.
+// Number of bytes that are fetched from the beginning of each object: properties that are needed first are declared
+// first. Swift does not reveal the offset of a property, so these are counted by hand; a test compares them with the
+// actual layout.
 
 extension Shard {
     /// Bytes that datagrams touch, and bytes that queries read.

@@ -1,9 +1,9 @@
-// Checks the counters of one record against each other. A port's speed proves little: tunnels, taps and software switches
-// report far less than they carry, others a wrong unit, or 0. But octets arrive in frames, and frames consist of octets.
-// When they disagree, either may be the broken one, so a counter that keeps its pace is believed regardless.
+// Checks the counters of one record against each other. A port's speed proves little: tunnels, taps and software
+// switches report far less than they carry, others a wrong unit, or 0. But octets arrive in frames, and frames consist
+// of octets. When they disagree, either may be the broken one, so a counter that keeps its pace is believed regardless.
 
-/// What the previous counters of the record have done, in the order of its fields: octets come before the frames of the same
-/// direction.
+/// What the previous counters of the record have done, in the order of its fields: octets come before the frames of the
+/// same direction.
 struct CounterEvidence {
     /// Time since the last record. Unit: seconds.
     let seconds: Double
@@ -17,8 +17,8 @@ struct CounterEvidence {
 
     /// More than any port carries: 100 Tbit/s. Unit: octets per second.
     private static let octetsPerSecondMax = 1.25e13
-    /// Limits for the octets of a frame. Hosts count segmentation offload as single frames: up to the limit of IP, or 512 KiB with
-    /// Linux's BIG TCP.
+    /// Limits for the octets of a frame. Hosts count segmentation offload as single frames: up to the limit of IP, or
+    /// 512 KiB with Linux's BIG TCP.
     private static let frameOctets = (min: 20.0, max: 65_535.0, bigMax: 524_288.0)
     /// Tolerance: frames and octets are not read at the same instant.
     private static let framesBetween = 65_536.0
@@ -42,10 +42,13 @@ struct CounterEvidence {
     ///   - isSteady: whether the counter has kept its pace.
     ///   - frames: growth of the frames of the same direction; nil when the agent does not count them.
     func believes(
-        _ growth: UInt64, isWrap: Bool, isSteady: Bool, is32Bit: Bool, _ kind: ColumnRule.Plausibility, frames: () -> Double?
+        _ growth: UInt64, isWrap: Bool, isSteady: Bool, is32Bit: Bool, _ kind: ColumnRule.Plausibility,
+        frames: () -> Double?
     ) -> Bool {
         let growth = Double(growth)
-        if isSteady, CounterEvidence.isPossible(growth, isWrap: false, is32Bit: is32Bit, seconds: seconds) { return true }
+        if isSteady, CounterEvidence.isPossible(growth, isWrap: false, is32Bit: is32Bit, seconds: seconds) {
+            return true
+        }
         if isWrap, hasFallen { return false }
         switch kind {
         case .octets where !is32Bit:
@@ -71,7 +74,9 @@ struct CounterEvidence {
     }
 
     /// Whether so many frames can have had so few octets.
-    private static func fit(_ frames: Double, in octets: Double) -> Bool { frames <= octets / frameOctets.min + framesBetween }
+    private static func fit(_ frames: Double, in octets: Double) -> Bool {
+        frames <= octets / frameOctets.min + framesBetween
+    }
 
     /// Whether any counter can have grown by this much.
     static func isPossible(_ growth: Double, isWrap: Bool, is32Bit: Bool, seconds: Double) -> Bool {

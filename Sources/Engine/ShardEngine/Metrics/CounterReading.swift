@@ -1,9 +1,9 @@
-// The step of one counter from one reading to the next: wraps, resets, wrong readings, and all ones, which mean "not available"
-// unless a live counter passes through that value.
+// The step of one counter from one reading to the next: wraps, resets, wrong readings, and all ones, which mean "not
+// available" unless a live counter passes through that value.
 //
-// A step that no counter can make is a leap: the counter was reset, or one of the two readings is wrong. Some agents report 0
-// once and the correct value in the next poll; taken literally, the way back would be an enormous rate. So the value before a
-// leap is kept until it is clear which reading was wrong; until then the old rate stays.
+// A step that no counter can make is a leap: the counter was reset, or one of the two readings is wrong. Some agents
+// report 0 once and the correct value in the next poll; taken literally, the way back would be an enormous rate. So the
+// value before a leap is kept until it is clear which reading was wrong; until then the old rate stays.
 
 internal import Bytes
 
@@ -34,16 +34,16 @@ struct CounterReading {
     struct Discontinuity: Hashable, Sendable {
         /// The last value before the leap.
         var before: UInt64
-        /// Number of readings since the first one after the leap. Up to `repetitionsMax` they repeated its value; above, the
-        /// counter has gone on from there.
+        /// Number of readings since the first one after the leap. Up to `repetitionsMax` they repeated its value;
+        /// above, the counter has gone on from there.
         var readings: UInt8 = 0
 
         /// A counter that repeats its value more often has been reset and is idle.
         static let repetitionsMax: UInt8 = 2
         /// After so many readings the lower values are no longer taken for wrong ones.
         static let readingsMax: UInt8 = 10
-        /// A series of wrong readings ends with a step more than this many times larger than the last one within it. A counter
-        /// that was reset passes its old value with an ordinary step.
+        /// A series of wrong readings ends with a step more than this many times larger than the last one within it. A
+        /// counter that was reset passes its old value with an ordinary step.
         static let returnFactor = 2.0
     }
 
@@ -69,8 +69,8 @@ struct CounterReading {
 
     /// Updates the state of the counter with this reading.
     ///
-    /// All ones after a known value may be a live counter at its maximum: the old rate stays, and only a second such reading
-    /// makes the value unknown. The old rate also stays at a leap (it expires if nothing follows).
+    /// All ones after a known value may be a live counter at its maximum: the old rate stays, and only a second such
+    /// reading makes the value unknown. The old rate also stays at a leap (it expires if nothing follows).
     /// - Parameters:
     ///   - last: the last reading. All ones together with a rate mean that the value was all ones once so far.
     ///   - seconds: time since then; nil when the series was interrupted, 0 when no time has passed.
@@ -106,7 +106,8 @@ struct CounterReading {
             past.leap = nil
             if value != last, isBack(from: last, leap, usualGrowth: usualGrowth) { return .unsaid }
             if value >= last, value < leap.before, leap.readings < Discontinuity.readingsMax {
-                past.leap = Discontinuity(before: leap.before, readings: max(leap.readings, Discontinuity.repetitionsMax) + 1)
+                past.leap = Discontinuity(
+                    before: leap.before, readings: max(leap.readings, Discontinuity.repetitionsMax) + 1)
             }
         }
         let step = step(since: last)
@@ -120,10 +121,12 @@ struct CounterReading {
         return value < last ? .fall : .leap
     }
 
-    /// Whether this step is about as large as the leap before it. Then neither reading was wrong: that is the counter's pace.
+    /// Whether this step is about as large as the leap before it. Then neither reading was wrong: that is the counter's
+    /// pace.
     private func repeats(_ leap: Discontinuity, from last: UInt64) -> Bool {
         guard leap.readings <= Discontinuity.repetitionsMax, leap.before < last, last < value else { return false }
-        return CounterReading.areClose(Double(value - last), Double(last - leap.before), factor: CounterReading.steadyFactor)
+        return CounterReading.areClose(
+            Double(value - last), Double(last - leap.before), factor: CounterReading.steadyFactor)
     }
 
     /// - Parameter usual: NaN if there is no previous step.
@@ -131,23 +134,26 @@ struct CounterReading {
         isWrap ? areClose(growth, usual, factor: steadyWrapFactor) : growth <= steadyFactor * usual
     }
 
-    private static func areClose(_ a: Double, _ b: Double, factor: Double) -> Bool { a <= factor * b && b <= factor * a }
+    private static func areClose(_ a: Double, _ b: Double, factor: Double) -> Bool {
+        a <= factor * b && b <= factor * a
+    }
 
     private func step(since last: UInt64) -> CounterStep {
         if value >= last { return .growth(value - last, isWrap: false) }
-        // Zero means a failed reading or a reset: a counter that wraps almost never lands exactly there. Some agents export
-        // 32-bit hardware counters in 64-bit fields, and these wrap at 2^32.
+        // Zero means a failed reading or a reset: a counter that wraps almost never lands exactly there. Some agents
+        // export 32-bit hardware counters in 64-bit fields, and these wrap at 2^32.
         guard value != 0, last <= UInt64(UInt32.max) else { return .fall }
         return .growth(value + (1 << 32) - last, isWrap: true)
     }
 
-    /// Whether the counter continues from its value before a leap. A 32-bit counter may have wrapped while it was reported as
-    /// 0.
+    /// Whether the counter continues from its value before a leap. A 32-bit counter may have wrapped while it was
+    /// reported as 0.
     /// - Parameter usualGrowth: growth in the same time at the last rate; NaN if there is none.
     private func isBack(from last: UInt64, _ leap: Discontinuity, usualGrowth: Double) -> Bool {
         // After a reading of all ones nobody knows the growth.
         guard last != unknown, leap.readings > Discontinuity.repetitionsMax else {
-            return value >= leap.before || is32Bit && last == 0 && value + (1 << 32) &- leap.before <= CounterReading.growthMax32
+            return value >= leap.before
+                || is32Bit && last == 0 && value + (1 << 32) &- leap.before <= CounterReading.growthMax32
         }
         return value >= leap.before && !(Double(value) - Double(last) <= Discontinuity.returnFactor * usualGrowth)
     }
@@ -157,8 +163,8 @@ struct CounterReading {
 }
 
 extension Double {
-    /// A NaN with another bit pattern than `nan`: the agent reports the counter, but it has no rate at the moment. `nan` stands
-    /// for counters that are never reported.
+    /// A NaN with another bit pattern than `nan`: the agent reports the counter, but it has no rate at the moment.
+    /// `nan` stands for counters that are never reported.
     static let missing = Double(nan: 1, signaling: false)
 
     var isMissing: Bool { bitPattern == Double.missing.bitPattern }

@@ -27,11 +27,14 @@ extension RestingCounters {
         for _ in 0..<count {
             let place = try reader.place(below: catalogue.structures.count)
             // Exact: a catalogue has at most 256 structures.
-            let table = StructureTable.Key(structure: StructureID(index: UInt8(truncatingIfNeeded: place)), instance: try reader.integer())
+            let table = StructureTable.Key(
+                structure: StructureID(index: UInt8(truncatingIfNeeded: place)), instance: try reader.integer())
             let key = Key(table: table, source: try reader.value())
             if let last, last >= key { throw reader.fault(.badValue) }
             last = key
-            let uptime: UInt32 = try reader.integer(), slow: UInt32 = try reader.integer(), arrival = try reader.time()
+            let uptime: UInt32 = try reader.integer()
+            let slow: UInt32 = try reader.integer()
+            let arrival = try reader.time()
             var words: [UInt32] = []
             for _ in 0..<catalogue.structures[place].counterWordCount { words.append(try reader.integer()) }
             guard !words.isEmpty else { throw reader.fault(.badValue) }

@@ -1,6 +1,6 @@
-// Last values of counters whose rows expired before a second report. An agent that reports every quarter of an hour would never
-// have a rate if its second report could not be compared with the first. The values wait here for that report, invisible to
-// queries; the agent itself may be removed meanwhile.
+// Last values of counters whose rows expired before a second report. An agent that reports every quarter of an hour
+// would never have a rate if its second report could not be compared with the first. The values wait here for that
+// report, invisible to queries; the agent itself may be removed meanwhile.
 
 internal import Bytes
 
@@ -53,7 +53,9 @@ struct RestingCounters: Sendable {
         }
     }
 
-    static func isOfUse(_ arrival: Int64, at instant: Int64) -> Bool { instant - arrival <= Expiry.slowRhythms.upperBound }
+    static func isOfUse(_ arrival: Int64, at instant: Int64) -> Bool {
+        instant - arrival <= Expiry.slowRhythms.upperBound
+    }
 }
 
 extension StructureTable {
@@ -62,7 +64,8 @@ extension StructureTable {
         guard counterWordCount > 0, rows[row].hasBaseline, rows[row].interval == 0 else { return nil }
         return RestingCounters.Start(
             words: Array(counterWords[row * counterWordCount..<(row + 1) * counterWordCount]),
-            uptimeMilliseconds: rows[row].uptimeMilliseconds, slowSeconds: rows[row].slowSeconds, arrival: rows[row].arrival)
+            uptimeMilliseconds: rows[row].uptimeMilliseconds, slowSeconds: rows[row].slowSeconds,
+            arrival: rows[row].arrival)
     }
 
     /// Continues the counters of a new row from these values.
@@ -76,10 +79,11 @@ extension StructureTable {
 }
 
 extension Agent {
-    /// Whether the agent is kept only because its slow reports extend the lifetime of its values. Snapshots of the first form
-    /// leave such agents out.
+    /// Whether the agent is kept only because its slow reports extend the lifetime of its values. Snapshots of the
+    /// first form leave such agents out.
     func isSlow(asOf: Int64, expiry: Expiry) -> Bool {
-        guard tables.contains(where: { $0.rows.contains { $0.slowSeconds != 0 } }), asOf - lastArrival > expiry.minimum else {
+        guard tables.contains(where: { $0.rows.contains { $0.slowSeconds != 0 } }), asOf - lastArrival > expiry.minimum
+        else {
             return false
         }
         let others = tables.contains { table in
@@ -98,21 +102,27 @@ extension Shard {
     func rest(_ agent: Agent, asOf: Int64) {
         guard expiry.followsSlowRhythms else { return }
         for table in agent.tables.indices where agent.tables[table].counterWordCount > 0 {
-            for row in agent.tables[table].rows.indices where !agent.tables[table].isVisible(row, asOf: asOf, expiry: expiry) {
+            for row in agent.tables[table].rows.indices
+            where !agent.tables[table].isVisible(row, asOf: asOf, expiry: expiry) {
                 rest(agent, table, row)
             }
         }
     }
 
-    /// The row of a data source, added if there is none or if it has expired. Its counters continue from their resting values.
+    /// The row of a data source, added if there is none or if it has expired. Its counters continue from their resting
+    /// values.
     func openRow(_ agent: Agent, _ table: Int, source: Int, arrival: Int64) -> Int {
-        if let row = agent.tables[table].row(ofSource: source), !agent.tables[table].isVisible(row, asOf: arrival, expiry: expiry) {
+        if let row = agent.tables[table].row(ofSource: source),
+            !agent.tables[table].isVisible(row, asOf: arrival, expiry: expiry)
+        {
             rest(agent, table, row)
         }
         let row = agent.tables[table].openRow(source: source, arrival: arrival, expiry: expiry)
         guard !resting.agents.isEmpty, agent.tables[table].rows[row].arrival == 0 else { return row }
         let key = RestingCounters.Key(table: agent.tables[table].key, source: agent.sources[source])
-        if let start = resting.take(key, of: agent.address, at: arrival) { agent.tables[table].resume(row, from: start) }
+        if let start = resting.take(key, of: agent.address, at: arrival) {
+            agent.tables[table].resume(row, from: start)
+        }
         return row
     }
 

@@ -1,5 +1,5 @@
-// Rows of a counter structure in a snapshot, by data source. Numbers are preceded by a bit mask of those present; counters of
-// an interrupted series are useless and left out.
+// Rows of a counter structure in a snapshot, by data source. Numbers are preceded by a bit mask of those present;
+// counters of an interrupted series are useless and left out.
 
 internal import Bytes
 internal import Wire
@@ -10,8 +10,10 @@ extension StructureTable {
 
     /// The rows to write, sorted by data source.
     func writtenRows(of shard: Shard, _ form: SnapshotForm) -> [Int] {
-        rows.indices.filter { form != .first || rows[$0].slowSeconds == 0 || shard.swept - rows[$0].arrival <= shard.expiry.maximum }
-            .ordered { rows[$0].source < rows[$1].source }
+        rows.indices.filter {
+            form != .first || rows[$0].slowSeconds == 0 || shard.swept - rows[$0].arrival <= shard.expiry.maximum
+        }
+        .ordered { rows[$0].source < rows[$1].source }
     }
 
     func write(_ written: [Int], _ structure: CompiledStructure, into writer: inout WireWriter, _ form: SnapshotForm) {
@@ -20,7 +22,9 @@ extension StructureTable {
         writer.write(unsigned: UInt64(written.count))
         for row in written {
             let isFirst = form == .first && rows[row].slowSeconds != 0
-            write(row, isFirst ? numbersWithoutRates(row, structure) : Array(numbers(of: row)), isFirst: isFirst, into: &writer)
+            write(
+                row, isFirst ? numbersWithoutRates(row, structure) : Array(numbers(of: row)), isFirst: isFirst,
+                into: &writer)
             if form != .first { writeWarnings(row, into: &writer) }
         }
     }
@@ -30,7 +34,9 @@ extension StructureTable {
     /// The numbers of a row that reports so slowly that the first form treats each record as its first: without rates.
     private func numbersWithoutRates(_ row: Int, _ structure: CompiledStructure) -> [Double] {
         var numbers = Array(numbers(of: row))
-        for step in structure.numberSteps where step.origin == .counter32 || step.origin == .counter64 { numbers[Int(step.number)] = .nan }
+        for step in structure.numberSteps where step.origin == .counter32 || step.origin == .counter64 {
+            numbers[Int(step.number)] = .nan
+        }
         for formula in structure.formulas { numbers[formula.result] = formula.value(numbers, base: 0) }
         return numbers
     }
@@ -81,7 +87,9 @@ extension StructureTable {
         rows[row].interval = try reader.time(until: bounds.newest)
         var present: [UInt8] = []
         for _ in 0..<(numberCount + 7) / 8 { present.append(try reader.byte()) }
-        if numberCount % 8 > 0, let last = present.last, last >> UInt8(numberCount % 8) != 0 { throw reader.fault(.badValue) }
+        if numberCount % 8 > 0, let last = present.last, last >> UInt8(numberCount % 8) != 0 {
+            throw reader.fault(.badValue)
+        }
         for index in 0..<numberCount where present[index / 8] >> UInt8(index % 8) & 1 == 1 {
             numbers[row * numberCount + index] = try reader.finiteNumber()
         }
@@ -100,11 +108,13 @@ extension StructureTable {
     /// Writes leaps and slow intervals; one byte for the many rows that have neither.
     private func writeWarnings(_ row: Int, into writer: inout WireWriter) {
         let missing = (0..<numberCount).filter { numbers[row * numberCount + $0].isMissing }
-        let words = rows[row].hasBaseline ? [] : Array(counterWords[row * counterWordCount..<(row + 1) * counterWordCount])
+        let words =
+            rows[row].hasBaseline ? [] : Array(counterWords[row * counterWordCount..<(row + 1) * counterWordCount])
         let hasWords = words.contains { $0 != 0 }
         let leaps = leaps[rows[row].source] ?? [:]
         let slow = rows[row].slowSeconds
-        writer.write(byte: (missing.isEmpty ? 0 : 1) | (hasWords ? 2 : 0) | (leaps.isEmpty ? 0 : 4) | (slow == 0 ? 0 : 8))
+        writer.write(
+            byte: (missing.isEmpty ? 0 : 1) | (hasWords ? 2 : 0) | (leaps.isEmpty ? 0 : 4) | (slow == 0 ? 0 : 8))
         if slow != 0 { writer.write(slow) }
         if !missing.isEmpty {
             writer.write(unsigned: UInt64(missing.count))

@@ -1,8 +1,8 @@
 // Counts an agent's recent datagrams, so that the history can protect rare ones from downsampling.
 //
-// An agent that sends 16 times fewer datagrams than another is downsampled 4 times less. This square-root allocation is a
-// compromise between the precision of fabric-wide sums and that of each agent. Datagrams with drop notifications are counted
-// separately, and get one more step.
+// An agent that sends 16 times fewer datagrams than another is downsampled 4 times less. This square-root allocation is
+// a compromise between the precision of fabric-wide sums and that of each agent. Datagrams with drop notifications are
+// counted separately, and get one more step.
 
 struct AgentActivity: Sendable, BitwiseCopyable {
     private struct Count: Sendable, BitwiseCopyable {

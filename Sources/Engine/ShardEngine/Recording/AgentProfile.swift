@@ -1,5 +1,5 @@
-// The names that an agent has reported, as a value. The history needs them for `ifname:`, `link:`, `node:` and `host:` on other
-// threads, and after the agent has expired or moved to another worker.
+// The names that an agent has reported, as a value. The history needs them for `ifname:`, `link:`, `node:` and `host:`
+// on other threads, and after the agent has expired or moved to another worker.
 
 package import Bytes
 package import Wire
@@ -17,10 +17,13 @@ package struct AgentProfile: Equatable, Sendable {
 
     package init(_ view: AgentView) {
         hostName = view.hostName
-        var names: [String?] = [], entries: [(key: UInt32, value: String)] = []
+        var names: [String?] = []
+        var entries: [(key: UInt32, value: String)] = []
         view.readInterfaceNames(into: &names)
         for source in names.isEmpty ? [] : view.agent.sortedSources {
-            if let name = names[source], let ifIndex = view.ifIndex(ofSource: source) { entries.append((ifIndex, name)) }
+            if let name = names[source], let ifIndex = view.ifIndex(ofSource: source) {
+                entries.append((ifIndex, name))
+            }
         }
         interfaceNames = InterfaceNames(ordered: entries)
         lags = view.lags.ordered { $0.lexicographicallyPrecedes($1) }
@@ -31,14 +34,17 @@ package struct AgentProfile: Equatable, Sendable {
             }
         }
         machine = view.agent.source(named: .machine).flatMap { attributes[$0] } ?? [:]
-        let owners = view.agent.adapters.owners, now = view.agent.lastArrival
+        let owners = view.agent.adapters.owners
+        let now = view.agent.lastArrival
         owners.forEach(at: now, lifetime: view.expiry.maximum) { mac, _ in
             hosts[mac.bits] = owners.value(of: mac, at: now, lifetime: view.expiry.maximum).flatMap { attributes[$0] }
         }
     }
 
     /// An estimate of the memory.
-    package var byteCount: Int { 300 + interfaceNames.byteCount + 64 * lags.count + 500 * ((machine.isEmpty ? 0 : 1) + hosts.count) }
+    package var byteCount: Int {
+        300 + interfaceNames.byteCount + 64 * lags.count + 500 * ((machine.isEmpty ? 0 : 1) + hosts.count)
+    }
 
     package func host(with mac: MACAddress) -> [String: String]? { hosts[mac.bits] }
 
@@ -48,7 +54,9 @@ package struct AgentProfile: Equatable, Sendable {
         profile.hostName = hostName ?? earlier.hostName
         if interfaceNames.count == 0, lags.isEmpty { profile.lags = earlier.lags }
         if machine.isEmpty { profile.machine = earlier.machine }
-        if earlier.interfaceNames.count < Limits.sourcesPerAgent { profile.interfaceNames.complete(from: earlier.interfaceNames) }
+        if earlier.interfaceNames.count < Limits.sourcesPerAgent {
+            profile.interfaceNames.complete(from: earlier.interfaceNames)
+        }
         if earlier.hosts.count < Limits.adaptersPerAgent { profile.hosts.merge(earlier.hosts) { own, _ in own } }
         return profile
     }

@@ -16,11 +16,14 @@ package struct InterfaceNames: Equatable, Sendable {
     init() {}
 
     /// - Parameter entries: ordered by ifIndex, each at most once.
-    init(ordered entries: [(key: UInt32, value: String)]) { (ifIndexes, names) = (entries.map(\.key), entries.map(\.value)) }
+    init(ordered entries: [(key: UInt32, value: String)]) {
+        (ifIndexes, names) = (entries.map(\.key), entries.map(\.value))
+    }
 
     /// Binary search.
     package subscript(ifIndex: UInt32) -> String? {
-        var low = 0, high = count
+        var low = 0
+        var high = count
         while low < high {
             let middle = (low + high) / 2
             if ifIndexes[middle] < ifIndex { low = middle + 1 } else { high = middle }
@@ -38,7 +41,9 @@ package struct InterfaceNames: Equatable, Sendable {
 }
 
 extension InterfaceNames: WireCodable {
-    package func encode(into writer: inout WireWriter) { writer.write(Dictionary(uniqueKeysWithValues: zip(ifIndexes, names))) }
+    package func encode(into writer: inout WireWriter) {
+        writer.write(Dictionary(uniqueKeysWithValues: zip(ifIndexes, names)))
+    }
 
     package init(from reader: inout WireReader) throws(WireError) {
         self.init(ordered: try reader.value([UInt32: String].self).ordered { $0.key < $1.key })

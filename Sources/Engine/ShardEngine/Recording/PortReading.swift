@@ -5,7 +5,8 @@ internal import SFlow
 
 package struct PortReading: Sendable, BitwiseCopyable {
     package static let metrics = [
-        "ifinoctets", "ifoutoctets", "ifinpkts", "ifoutpkts", "ifinutilization", "ifoututilization", "ifinerrors", "ifouterrors",
+        "ifinoctets", "ifoutoctets", "ifinpkts", "ifoutpkts", "ifinutilization", "ifoututilization", "ifinerrors",
+        "ifouterrors",
         "ifindiscards", "ifoutdiscards", "ifoperstatus", "ifadminstatus",
     ]
 

@@ -1,5 +1,5 @@
-// Passes accepted datagrams to the history's recorder, together with everything that the shard derived from the agent's state. A
-// scan of the history then needs no state, and agrees with the live tables.
+// Passes accepted datagrams to the history's recorder, together with everything that the shard derived from the agent's
+// state. A scan of the history then needs no state, and agrees with the live tables.
 
 package import Bytes
 package import SFlow
@@ -54,7 +54,8 @@ final class Recording {
     /// Called after an if_counters record has been stored.
     func notePort(_ source: Int, of agent: Agent, at arrival: Int64) {
         // A repeated record leaves the row as it is.
-        guard let reading = columns.reading(of: source, of: agent, at: arrival), ports.last?.ifIndex != reading.ifIndex else { return }
+        guard let reading = columns.reading(of: source, of: agent, at: arrival), ports.last?.ifIndex != reading.ifIndex
+        else { return }
         ports.append(reading)
     }
 
@@ -68,11 +69,14 @@ final class Recording {
 extension Shard {
     /// Called after all samples of a datagram have been processed.
     func record(
-        _ bytes: RawSpan, _ header: DatagramHeader, of agent: Agent, _ udpSource: IPAddress, _ arrival: Int64, _ weight: UInt8,
+        _ bytes: RawSpan, _ header: DatagramHeader, of agent: Agent, _ udpSource: IPAddress, _ arrival: Int64,
+        _ weight: UInt8,
         hasNotifications: Bool
     ) {
         guard let recording = memory.recording else { return }
         let rarity = agent.activity.rarity(at: arrival, hasNotifications: hasNotifications)
-        recording.finish(bytes, AcceptedDatagram(header: header, udpSource: udpSource, arrival: arrival, weight: weight, rarity: rarity))
+        recording.finish(
+            bytes,
+            AcceptedDatagram(header: header, udpSource: udpSource, arrival: arrival, weight: weight, rarity: rarity))
     }
 }

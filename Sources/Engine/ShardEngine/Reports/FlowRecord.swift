@@ -40,8 +40,8 @@ package struct FlowRecord: Hashable, Sendable {
 
 /// The data that flow collectors need beside the record's text.
 package struct ExportedFlow: Hashable, Sendable {
-    /// The names of the definition's keys and values. This distinguishes records from those of an earlier definition of the
-    /// same name, whose keys may have had another order.
+    /// The names of the definition's keys and values. This distinguishes records from those of an earlier definition of
+    /// the same name, whose keys may have had another order.
     package var layout: String
     /// The flow's packed key.
     package var key: [UInt8]

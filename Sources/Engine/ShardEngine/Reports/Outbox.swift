@@ -7,11 +7,12 @@ package struct Outbox: Sendable {
     package private(set) var eventsLost: UInt64 = 0
     package private(set) var flowsLost: UInt64 = 0
 
-    /// Limit for events and for flows each: far more than a batch of datagrams causes, so it is only reached when nobody
-    /// collects them.
+    /// Limit for events and for flows each: far more than a batch of datagrams causes, so it is only reached when
+    /// nobody collects them.
     static let countMax = 65_536
 
-    package init(events: [ThresholdEvent] = [], flows: [FlowRecord] = [], eventsLost: UInt64 = 0, flowsLost: UInt64 = 0) {
+    package init(events: [ThresholdEvent] = [], flows: [FlowRecord] = [], eventsLost: UInt64 = 0, flowsLost: UInt64 = 0)
+    {
         self.events = events
         self.flows = flows
         self.eventsLost = eventsLost

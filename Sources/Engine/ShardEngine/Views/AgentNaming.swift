@@ -1,5 +1,5 @@
-// The rules that name an agent's node, ports and links, from the topology and from what the agent reports. Queries (`AgentView`), flow
-// keys (`SampleNames`) and history scans differ only in where they find the reported names.
+// The rules that name an agent's node, ports and links, from the topology and from what the agent reports. Queries
+// (`AgentView`), flow keys (`SampleNames`) and history scans differ only in where they find the reported names.
 
 package import Bytes
 package import NetworkTopology
@@ -31,21 +31,25 @@ package struct AgentNaming: Sendable {
         ports?.place(numbered: ifIndex)?.port ?? reported()
     }
 
-    /// Its node differs from `node` where several nodes share the agent's address, as the bridges of an Open vSwitch host do.
+    /// Its node differs from `node` where several nodes share the agent's address, as the bridges of an Open vSwitch
+    /// host do.
     func port(_ ifIndex: UInt32, reported: String?) -> (node: String?, name: String?) {
         let place = ports?.place(ifIndex: ifIndex, ifName: reported)
         return (place?.node ?? node, place?.port ?? reported)
     }
 
     /// The link that ends at the interface, or else at its LAG.
-    package func link(_ ifIndex: UInt32, reported: @autoclosure () -> String?, linksOfLAGs: @autoclosure () -> [UInt32: String]) -> String?
-    {
+    package func link(
+        _ ifIndex: UInt32, reported: @autoclosure () -> String?, linksOfLAGs: @autoclosure () -> [UInt32: String]
+    ) -> String? {
         guard let ports else { return nil }
         return ports.linkName(ifIndex: ifIndex, ifName: reported()) ?? linksOfLAGs()[ifIndex]
     }
 
     /// The links of aggregates and their members, by ifIndex.
-    package func links(ofLAGs lags: @autoclosure () -> [[UInt32]], reported: (_ ifIndex: UInt32) -> String?) -> [UInt32: String] {
+    package func links(ofLAGs lags: @autoclosure () -> [[UInt32]], reported: (_ ifIndex: UInt32) -> String?) -> [UInt32:
+        String]
+    {
         guard let ports else { return [:] }
         return ports.links(ofLAGs: lags(), name: reported)
     }

@@ -12,10 +12,12 @@ package struct TriggeredThreshold: Sendable {
 }
 
 extension AgentView {
-    /// Time between the last two counter records of the kind that comes most often; nil before there were two. Unit: nanoseconds.
+    /// Time between the last two counter records of the kind that comes most often; nil before there were two. Unit:
+    /// nanoseconds.
     package func pollingInterval(ofSource source: Int) -> Int64? {
         agent.tables.compactMap { table in
-            guard let row = table.row(ofSource: source), table.isVisible(row, asOf: instant.nanoseconds, expiry: expiry) else { return nil }
+            guard let row = table.row(ofSource: source), table.isVisible(row, asOf: instant.nanoseconds, expiry: expiry)
+            else { return nil }
             return table.rows[row].interval > 0 ? table.rows[row].interval : nil
         }.min()
     }

@@ -12,7 +12,9 @@ extension AgentView {
     /// The ID of the aggregate that an interface belongs to, normally its ifIndex; nil for none.
     package func aggregate(ofSource source: Int) -> UInt32? {
         // 0 means none (IEEE 802.1AX, aAggPortAttachedAggID).
-        guard case .number(let number)? = reading(of: .aggregate, source: source)?.value, number != 0 else { return nil }
+        guard case .number(let number)? = reading(of: .aggregate, source: source)?.value, number != 0 else {
+            return nil
+        }
         return UInt32(exactly: number)
     }
 
@@ -25,12 +27,14 @@ extension AgentView {
         var groups: [Group: [UInt32]] = [:]
         forEachReading(of: .aggregate) { source, _ in
             guard let aggregate = aggregate(ofSource: source), let ifIndex = ifIndex(ofSource: source) else { return }
-            groups[Group(aggregate: aggregate, datapath: reading(of: .datapath, source: source)?.value), default: []].append(ifIndex)
+            groups[Group(aggregate: aggregate, datapath: reading(of: .datapath, source: source)?.value), default: []]
+                .append(ifIndex)
         }
         return groups.map { group, members in (hasInterface(group) ? [group.aggregate] : []) + members.ordered() }
     }
 
-    /// Whether the aggregate's ID is its ifIndex. Open vSwitch reports the LACP key, which may equal the ifIndex of an unrelated port.
+    /// Whether the aggregate's ID is its ifIndex. Open vSwitch reports the LACP key, which may equal the ifIndex of an
+    /// unrelated port.
     private func hasInterface(_ group: Group) -> Bool {
         group.datapath == nil
             || agent.source(ofInterface: group.aggregate).flatMap { reading(of: .interfaceType, source: $0) }?.value

@@ -1,5 +1,6 @@
-// Names that were polled by SNMP. They are not state of a shard: every executor has those of all agents, like the topology, and views
-// fall back to them where an agent sends no name. So they need no snapshot, and are already there when a shard moves.
+// Names that were polled by SNMP. They are not state of a shard: every executor has those of all agents, like the
+// topology, and views fall back to them where an agent sends no name. So they need no snapshot, and are already there
+// when a shard moves.
 
 package import Bytes
 package import NetworkTopology
@@ -15,7 +16,9 @@ package final class DeviceNames: Sendable, WireCodable {
     /// The ifDescr and the LLDP port ID, where they differ from the name. No text has a control character.
     package let otherNames: [UInt32: [String]]
 
-    package init(systemName: String?, names: [UInt32: String], aliases: [UInt32: String], otherNames: [UInt32: [String]] = [:]) {
+    package init(
+        systemName: String?, names: [UInt32: String], aliases: [UInt32: String], otherNames: [UInt32: [String]] = [:]
+    ) {
         self.systemName = systemName
         self.names = names
         self.aliases = aliases
@@ -30,7 +33,8 @@ package final class DeviceNames: Sendable, WireCodable {
     }
 
     package convenience init(from reader: inout WireReader) throws(WireError) {
-        let systemName: String? = try reader.value(), names: [UInt32: String] = try reader.value()
+        let systemName: String? = try reader.value()
+        let names: [UInt32: String] = try reader.value()
         var aliases: [UInt32: String] = try reader.value()
         var otherNames = try reader.value([UInt32: [String]].self, tag: .otherInterfaceNames) ?? [:]
         if reader.format == .positional { otherNames = DeviceNames.unpackOtherNames(from: &aliases) }
@@ -41,9 +45,11 @@ package final class DeviceNames: Sendable, WireCodable {
 extension NamedInterface {
     /// Adds the names that were polled by SNMP.
     package init(_ ifIndex: UInt32, name: String?, polled: DeviceNames?) {
-        let ifName = polled?.names[ifIndex], others = polled?.otherNames[ifIndex] ?? []
+        let ifName = polled?.names[ifIndex]
+        let others = polled?.otherNames[ifIndex] ?? []
         self.init(
-            ifIndex: ifIndex, name: name ?? ifName, otherNames: ifName.map { name == nil || $0 == name ? others : others + [$0] } ?? others)
+            ifIndex: ifIndex, name: name ?? ifName,
+            otherNames: ifName.map { name == nil || $0 == name ? others : others + [$0] } ?? others)
     }
 }
 
@@ -53,7 +59,9 @@ package struct DeviceDirectoryUpdate: Sendable, WireCodable {
     /// If set, all other agents are removed.
     private let retained: [IPAddress]?
 
-    package init(changed: DeviceDirectory, retained: [IPAddress]? = nil) { (self.changed, self.retained) = (changed, retained) }
+    package init(changed: DeviceDirectory, retained: [IPAddress]? = nil) {
+        (self.changed, self.retained) = (changed, retained)
+    }
 
     package func apply(to directory: inout DeviceDirectory) {
         directory.merge(changed) { $1 }
@@ -65,11 +73,15 @@ package struct DeviceDirectoryUpdate: Sendable, WireCodable {
         writer.write(retained)
     }
 
-    package init(from reader: inout WireReader) throws(WireError) { self.init(changed: try reader.value(), retained: try reader.value()) }
+    package init(from reader: inout WireReader) throws(WireError) {
+        self.init(changed: try reader.value(), retained: try reader.value())
+    }
 }
 
 extension AgentView {
-    package var polledNames: DeviceNames? { shard.memory.deviceNames.isEmpty ? nil : shard.memory.deviceNames[agent.address] }
+    package var polledNames: DeviceNames? {
+        shard.memory.deviceNames.isEmpty ? nil : shard.memory.deviceNames[agent.address]
+    }
 
     package func interfaceAlias(ofSource source: Int) -> String? {
         polledNames.flatMap { device in ifIndex(ofSource: source).flatMap { device.aliases[$0] } }
@@ -77,7 +89,9 @@ extension AgentView {
 
     /// The metrics `ifname` and `ifalias`; the caller has found no other value.
     func polledReading(of metric: String, source: Int) -> Reading? {
-        guard let values = polledValues(of: metric), let text = ifIndex(ofSource: source).flatMap({ values[$0] }) else { return nil }
+        guard let values = polledValues(of: metric), let text = ifIndex(ofSource: source).flatMap({ values[$0] }) else {
+            return nil
+        }
         return Reading(value: .text(text), arrival: agent.lastArrival)
     }
 
@@ -94,13 +108,17 @@ extension AgentView {
     }
 
     func notePolledArrivals(_ note: (_ name: String, Int64) -> Void) {
-        for name in [MetricName.interfaceName.name, MetricName.interfaceAlias.name] where polledValues(of: name) != nil {
-            if agent.sources.indices.contains(where: { polledReading(of: name, source: $0) != nil }) { note(name, agent.lastArrival) }
+        for name in [MetricName.interfaceName.name, MetricName.interfaceAlias.name] where polledValues(of: name) != nil
+        {
+            if agent.sources.indices.contains(where: { polledReading(of: name, source: $0) != nil }) {
+                note(name, agent.lastArrival)
+            }
         }
     }
 
     private func fallback(_ metric: MetricName, _ source: Int) -> Reading? {
-        metric.columns.contains { reading($0, source: source) != nil } ? nil : polledReading(of: metric.name, source: source)
+        metric.columns.contains { reading($0, source: source) != nil }
+            ? nil : polledReading(of: metric.name, source: source)
     }
 
     private func polledValues(of metric: String) -> [UInt32: String]? {

@@ -1,5 +1,5 @@
-// Packed keys that were copied out of flow tables. A query compares millions of them, so they are 64-bit words and not arrays of bytes.
-// Reading a word is public, because the compiler inlines only public functions across modules.
+// Packed keys that were copied out of flow tables. A query compares millions of them, so they are 64-bit words and not
+// arrays of bytes. Reading a word is public, because the compiler inlines only public functions across modules.
 
 public import Bytes
 
@@ -56,7 +56,8 @@ public struct FlowKeyStore: ~Copyable, Sendable {
     private mutating func add(byteCount: Int, word: (Int) -> UInt64) -> Key {
         let length = UInt16(truncatingIfNeeded: byteCount)
         guard length > 16 else { return Key(first: word(0), rest: word(1), byteCount: length) }
-        let start = words.count, count = FlowKeyStore.wordCount(Int(length))
+        let start = words.count
+        let count = FlowKeyStore.wordCount(Int(length))
         if start + count > capacity {
             capacity = 2 * (start + count)
             words.reserve(capacity)

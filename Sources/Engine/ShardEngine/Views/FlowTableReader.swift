@@ -1,5 +1,5 @@
-// The interface through which queries read flows in bulk. Calls across modules are not inlined, so each one copies the flows of a
-// whole agent or data source into the caller's buffers.
+// The interface through which queries read flows in bulk. Calls across modules are not inlined, so each one copies the
+// flows of a whole agent or data source into the caller's buffers.
 
 package import Bytes
 internal import FlowLanguage
@@ -68,9 +68,12 @@ package struct FlowTableReader {
                 }
                 flows.append(
                     FlowCopy(
-                        key: keys.add(entry, of: state.table), source: UInt16(truncatingIfNeeded: source), agent: agent, value: rate.value,
+                        key: keys.add(entry, of: state.table), source: UInt16(truncatingIfNeeded: source), agent: agent,
+                        value: rate.value,
                         ingressShare: rate.share, arrival: entry.arrival))
-                if hasFurtherValues { furtherValues += state.furtherValues(state.reading(place, at: instant), at: instant) }
+                if hasFurtherValues {
+                    furtherValues += state.furtherValues(state.reading(place, at: instant), at: instant)
+                }
             }
         }
     }
@@ -80,10 +83,13 @@ package struct FlowTableReader {
     /// An upper bound of the flows' values; nil if there are no flows.
     package var valueMax: Double? {
         guard state.isRate else { return .infinity }
-        var scale = FlowTable.Scale(), bound: Double?
+        var scale = FlowTable.Scale()
+        var bound: Double?
         for source in state.table.possibleSources {
             state.table.prefetchHead(source + FlowTable.headsAhead)
-            if state.table.hasFlows(source) { bound = max(bound ?? 0, state.table.rateMax(of: source, at: instant, &scale)) }
+            if state.table.hasFlows(source) {
+                bound = max(bound ?? 0, state.table.rateMax(of: source, at: instant, &scale))
+            }
         }
         return bound
     }
@@ -118,8 +124,12 @@ package struct FlowTableReader {
         var next = state.table[source]
         while let chunk = next {
             chunk.lines.usedPlaces.forEachBit { index in
-                let entry = chunk.lines[entry: index], value = entry.weight * factor
-                guard value >= minimum else { return hasSkipped = true }
+                let entry = chunk.lines[entry: index]
+                let value = entry.weight * factor
+                guard value >= minimum else {
+                    hasSkipped = true
+                    return
+                }
                 flows.append(candidate(entry, chunk.number &* FlowChunks.places &+ index, source, value, &keys))
             }
             next = state.table.follower(of: chunk)
@@ -131,28 +141,39 @@ package struct FlowTableReader {
     package mutating func copyShown(
         of source: Int, atLeast minimum: Double, to flows: inout Slab<FlowCandidate>, keys: inout FlowKeyStore
     ) {
-        var scale = scale, hasSkipped = hasSkipped
+        var scale = scale
+        var hasSkipped = hasSkipped
         forEachShown(of: source, &scale) { place, value in
-            guard value >= minimum else { return hasSkipped = true }
+            guard value >= minimum else {
+                hasSkipped = true
+                return
+            }
             flows.append(candidate(state.table.chunks[entry: place], place, source, value, &keys))
         }
         self.hasSkipped = hasSkipped
     }
 
     @inline(__always)
-    private func candidate(_ entry: FlowTable.Entry, _ place: Int, _ source: Int, _ value: Double, _ keys: inout FlowKeyStore)
+    private func candidate(
+        _ entry: FlowTable.Entry, _ place: Int, _ source: Int, _ value: Double, _ keys: inout FlowKeyStore
+    )
         -> FlowCandidate
     {
         FlowCandidate(
-            key: keys.add(entry, of: state.table), source: UInt16(truncatingIfNeeded: source), slot: Int32(truncatingIfNeeded: place),
+            key: keys.add(entry, of: state.table), source: UInt16(truncatingIfNeeded: source),
+            slot: Int32(truncatingIfNeeded: place),
             value: value)
     }
 
     @inline(__always)
-    private func forEachShown(of source: Int, _ scale: inout FlowTable.Scale, _ body: (_ place: Int, _ value: Double) -> Void) {
+    private func forEachShown(
+        of source: Int, _ scale: inout FlowTable.Scale, _ body: (_ place: Int, _ value: Double) -> Void
+    ) {
         if state.isRate {
             let factor = state.table.scale(of: source, at: instant, after: &scale)
-            state.table.forEachShown(of: source, at: instant) { body($0, state.table.chunks[entry: $0].weight * factor) }
+            state.table.forEachShown(of: source, at: instant) {
+                body($0, state.table.chunks[entry: $0].weight * factor)
+            }
         } else {
             for reading in state.shown(source: source, at: instant) { body(reading.place, reading.value) }
         }
@@ -162,6 +183,8 @@ package struct FlowTableReader {
 extension Agent {
     /// The key and all values of a candidate. The agent must not have changed since it was copied.
     package func reading(of candidate: FlowCandidate, flow: Int, at instant: Instant) -> FlowReading? {
-        self.flow(flow).map { $0.whole($0.reading(Int(candidate.slot), at: instant.nanoseconds), at: instant.nanoseconds) }
+        self.flow(flow).map {
+            $0.whole($0.reading(Int(candidate.slot), at: instant.nanoseconds), at: instant.nanoseconds)
+        }
     }
 }

@@ -4,16 +4,16 @@
 package struct MetricName: Sendable, Hashable {
     package let name: String
     let columns: [Catalogue.ColumnReference]
-    /// For each column its index among the numbers of a row; nil for formulas and texts. Stored here because reading it from
-    /// the catalogue would change reference counts that all threads share.
+    /// For each column its index among the numbers of a row; nil for formulas and texts. Stored here because reading it
+    /// from the catalogue would change reference counts that all threads share.
     let numbers: [Int?]
 
     package init(_ name: String, in catalogue: Catalogue = .standard) {
         self.init(kept: catalogue.canonicalName(name))
     }
 
-    /// - Parameter name: the metric's own name, not an alias. Columns are the same in all catalogues, which differ only in
-    ///   aliases.
+    /// - Parameter name: the metric's own name, not an alias. Columns are the same in all catalogues, which differ only
+    ///   in aliases.
     init(kept name: String) {
         self.name = name
         columns = Catalogue.standard.columns(named: name)

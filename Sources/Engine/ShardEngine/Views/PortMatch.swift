@@ -1,5 +1,5 @@
-// Caches which of an agent's interfaces are the ports that the topology names differently. Samples need that every second, and it
-// takes an index of all names.
+// Caches which of an agent's interfaces are the ports that the topology names differently. Samples need that every
+// second, and it takes an index of all names.
 
 internal import NetworkTopology
 
@@ -14,8 +14,12 @@ extension AgentView {
     /// The same as `naming.matching(namedInterfaces)`.
     func matched(_ naming: AgentNaming) -> AgentNaming {
         guard naming.needsMatching else { return naming }
-        let interfaces = namedInterfaces, names = interfaces.hashValue, topologyNumber = shard.names.topologyNumber
-        if let match = agent.portMatch, match.topologyNumber == topologyNumber, match.names == names, match.naming.node == naming.node {
+        let interfaces = namedInterfaces
+        let names = interfaces.hashValue
+        let topologyNumber = shard.names.topologyNumber
+        if let match = agent.portMatch, match.topologyNumber == topologyNumber, match.names == names,
+            match.naming.node == naming.node
+        {
             return match.naming
         }
         let found = naming.matching(interfaces)

@@ -1,5 +1,5 @@
-// Iterates over the agents of shards for queries. Their state is not in the cache, and each part is found through a pointer in
-// another, so the parts of several agents are prefetched together before any is read.
+// Iterates over the agents of shards for queries. Their state is not in the cache, and each part is found through a
+// pointer in another, so the parts of several agents are prefetched together before any is read.
 
 internal import Bytes
 

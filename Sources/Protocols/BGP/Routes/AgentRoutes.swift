@@ -32,8 +32,11 @@ package final class AgentRoutes: Sendable {
         package func view(for address: IPAddress) -> RouteView? { address.isIPv6 ? ipv6 : ipv4 }
 
         /// The route to an address.
-        /// - Parameter mac: of the router that a packet goes to, or comes from: of several routes it has the one over that router.
-        package func match(_ address: IPAddress, in view: RouteView, over mac: @autoclosure () -> MACAddress?) -> RouteView.Match? {
+        /// - Parameter mac: of the router that a packet goes to, or comes from: of several routes it has the one over
+        ///   that router.
+        package func match(_ address: IPAddress, in view: RouteView, over mac: @autoclosure () -> MACAddress?)
+            -> RouteView.Match?
+        {
             guard view.hasAlternatives, !nextHops.isEmpty, let mac = mac() else { return view.match(address) }
             return view.match(address) { nextHops[$0] == mac }
         }
@@ -50,7 +53,8 @@ package final class AgentRoutes: Sendable {
 
     /// - Parameter views: the neighbours' tables, by name.
     package convenience init(_ outline: Outline, views: [String: RouteView]) {
-        var byAgent: [IPAddress: Source] = [:], others: Source?
+        var byAgent: [IPAddress: Source] = [:]
+        var others: Source?
         for source in outline.sources {
             let routes = Source(
                 system: outline.systems[source.neighbor], ipv4: views[source.neighbor], ipv6: views[source.neighbor6],

@@ -22,10 +22,13 @@ extension LearnedRoute {
 
     /// Without the members of confederations, which are nobody's business outside of them (RFC 5065).
     private static func path(_ value: inout MessageReader, fourOctets: Bool) -> [UInt32] {
-        var path: [UInt32] = [], endsInSet = false
+        var path: [UInt32] = []
+        var endsInSet = false
         while let type = try? value.uint8(), let count = try? value.uint8() {
             for _ in 0..<count {
-                guard let system = fourOctets ? try? value.uint32() : (try? value.uint16()).map(UInt32.init) else { return path }
+                guard let system = fourOctets ? try? value.uint32() : (try? value.uint16()).map(UInt32.init) else {
+                    return path
+                }
                 if type <= 2 { path.append(system) }
             }
             if type <= 2 { endsInSet = type == 1 }

@@ -1,5 +1,5 @@
-/// A fixed number of lists, most of which may be empty. They are allocated in pages on first use, so that creating, copying and
-/// traversing a small routing table does not cost as much as for a full one.
+/// A fixed number of lists, most of which may be empty. They are allocated in pages on first use, so that creating,
+/// copying and traversing a small routing table does not cost as much as for a full one.
 struct PagedLists<Element> {
     private var pages: [[[Element]]]
 
@@ -22,7 +22,9 @@ struct PagedLists<Element> {
     var usedIndices: [Int] {
         var indices: [Int] = []
         for (number, page) in pages.enumerated() {
-            for (offset, list) in page.enumerated() where !list.isEmpty { indices.append(number * Self.pageSize + offset) }
+            for (offset, list) in page.enumerated() where !list.isEmpty {
+                indices.append(number * Self.pageSize + offset)
+            }
         }
         return indices
     }

@@ -1,8 +1,9 @@
 // Finds the longest prefix that contains an address, among a million of them, for samples.
 //
-// Prefixes lie inside each other. Here they lie flat: the addresses are cut wherever another prefix becomes the longest one, and an address
-// belongs to the last cut before it. The first bits of an address say between which few cuts to search (as in DXR: Zec, Rizzo, Mikuc, "DXR:
-// towards a billion routing lookups per second in software", CCR 2012), so a lookup waits for two cache lines.
+// Prefixes lie inside each other. Here they lie flat: the addresses are cut wherever another prefix becomes the longest
+// one, and an address belongs to the last cut before it. The first bits of an address say between which few cuts to
+// search (as in DXR: Zec, Rizzo, Mikuc, "DXR: towards a billion routing lookups per second in software", CCR 2012), so
+// a lookup waits for two cache lines.
 
 internal import Bytes
 
@@ -15,7 +16,8 @@ final class PrefixRanges<Bits: FixedWidthInteger & UnsignedInteger & BitwiseCopy
 
     /// In the order of their addresses; the first one is at 0.
     private let cuts: Slab<Cut>
-    /// For each value of the first bits the last cut that is not behind the first address with them; one more for the end.
+    /// For each value of the first bits the last cut that is not behind the first address with them; one more for the
+    /// end.
     private let places: Slab<UInt32>
     /// How many first bits that are. More of them save no time: the index has to stay in the processor's cache.
     private let indexBits: Int
@@ -51,8 +53,10 @@ final class PrefixRanges<Bits: FixedWidthInteger & UnsignedInteger & BitwiseCopy
     }
 
     private static func places(_ cuts: borrowing Slab<Cut>, indexBits: Int) -> Slab<UInt32> {
-        let count = 1 << indexBits, rest = Bits(Bits.bitWidth - indexBits - skippedBits)
-        var places = Slab<UInt32>(repeating: 0, count: count + 1), place = 0
+        let count = 1 << indexBits
+        let rest = Bits(Bits.bitWidth - indexBits - skippedBits)
+        var places = Slab<UInt32>(repeating: 0, count: count + 1)
+        var place = 0
         for index in 0..<count {
             let address = (Bits(skippedBits == 0 ? 0 : count) | Bits(index)) << rest
             while place + 1 < cuts.count, cuts[place + 1].start <= address { place += 1 }
@@ -63,10 +67,12 @@ final class PrefixRanges<Bits: FixedWidthInteger & UnsignedInteger & BitwiseCopy
     }
 
     func match(_ address: Bits) -> PrefixMatch? {
-        var place = 0, count = cuts.count
+        var place = 0
+        var count = cuts.count
         // Elsewhere there is next to nothing.
         if PrefixTable<Bits>.isUsual(address) {
-            let index = Int(truncatingIfNeeded: (address << Bits(PrefixRanges.skippedBits)) >> Bits(Bits.bitWidth - indexBits))
+            let index = Int(
+                truncatingIfNeeded: (address << Bits(PrefixRanges.skippedBits)) >> Bits(Bits.bitWidth - indexBits))
             place = Int(places[index])
             count = Int(places[index + 1]) - place + 1
         }

@@ -1,5 +1,5 @@
-// The prefixes of one family, each with a value: sorted, in groups by their first bits, so that a change moves few others. This form is
-// for changes; ``PrefixRanges`` is for lookups.
+// The prefixes of one family, each with a value: sorted, in groups by their first bits, so that a change moves few
+// others. This form is for changes; ``PrefixRanges`` is for lookups.
 
 struct PrefixTable<Bits: FixedWidthInteger & UnsignedInteger & BitwiseCopyable & Sendable>: Sendable {
     struct Entry {
@@ -28,7 +28,8 @@ struct PrefixTable<Bits: FixedWidthInteger & UnsignedInteger & BitwiseCopyable &
         var path: UInt32 = 0
     }
 
-    /// One for each value of 16 bits, and a last one for prefixes that are shorter than that, or outside of what is in use.
+    /// One for each value of 16 bits, and a last one for prefixes that are shorter than that, or outside of what is in
+    /// use.
     private var groups = PagedLists<Entry>(count: groupCount + 1)
     private(set) var count = 0
     /// Where several are of one prefix, that counts once.
@@ -39,18 +40,23 @@ struct PrefixTable<Bits: FixedWidthInteger & UnsignedInteger & BitwiseCopyable &
     static var skippedBits: Int { Bits.bitWidth == 32 ? 0 : 3 }
 
     @inline(__always)
-    static func isUsual(_ address: Bits) -> Bool { skippedBits == 0 || address >> Bits(Bits.bitWidth - skippedBits) == 1 }
+    static func isUsual(_ address: Bits) -> Bool {
+        skippedBits == 0 || address >> Bits(Bits.bitWidth - skippedBits) == 1
+    }
 
     private static func group(of bits: Bits) -> Int {
         guard isUsual(bits) else { return groupCount }
         return Int(truncatingIfNeeded: (bits << Bits(skippedBits)) >> Bits(Bits.bitWidth - 16))
     }
 
-    private static func group(of bits: Bits, _ length: UInt8) -> Int { Int(length) < 16 + skippedBits ? groupCount : group(of: bits) }
+    private static func group(of bits: Bits, _ length: UInt8) -> Int {
+        Int(length) < 16 + skippedBits ? groupCount : group(of: bits)
+    }
 
     /// Binary search: the index of an entry in its group, or the one at which to insert it.
     private func place(of key: Key, in group: Int) -> (index: Int, isThere: Bool) {
-        var low = 0, high = groups[group].count
+        var low = 0
+        var high = groups[group].count
         while low < high {
             let middle = (low + high) / 2
             if groups[group][middle].precedes(key) { low = middle + 1 } else { high = middle }
@@ -62,7 +68,8 @@ struct PrefixTable<Bits: FixedWidthInteger & UnsignedInteger & BitwiseCopyable &
 
     /// - Returns: the value that the entry had.
     mutating func set(_ key: Key, to value: UInt32) -> UInt32? {
-        let group = PrefixTable.group(of: key.bits, key.length), (index, isThere) = place(of: key, in: group)
+        let group = PrefixTable.group(of: key.bits, key.length)
+        let (index, isThere) = place(of: key, in: group)
         let entry = Entry(bits: key.bits, path: key.path, value: value, length: key.length)
         guard isThere else {
             if !hasPrefix(of: entry, around: index, in: group) { prefixCount += 1 }
@@ -76,7 +83,8 @@ struct PrefixTable<Bits: FixedWidthInteger & UnsignedInteger & BitwiseCopyable &
 
     /// - Returns: the value that the entry had.
     mutating func remove(_ key: Key) -> UInt32? {
-        let group = PrefixTable.group(of: key.bits, key.length), (index, isThere) = place(of: key, in: group)
+        let group = PrefixTable.group(of: key.bits, key.length)
+        let (index, isThere) = place(of: key, in: group)
         guard isThere else { return nil }
         count -= 1
         let entry = groups[group].remove(at: index)
@@ -92,16 +100,20 @@ struct PrefixTable<Bits: FixedWidthInteger & UnsignedInteger & BitwiseCopyable &
 
     /// Those of one prefix.
     func entries(_ bits: Bits, _ length: UInt8) -> ArraySlice<Entry> {
-        let group = PrefixTable.group(of: bits, length), first = place(of: Key(bits: bits, length: length), in: group).index
+        let group = PrefixTable.group(of: bits, length)
+        let first = place(of: Key(bits: bits, length: length), in: group).index
         let rest = groups[group][first...]
         return rest.prefix { $0.bits == bits && $0.length == length }
     }
 
-    /// Calls `body` with all longer prefixes inside of one. Complexity: that of a group for prefixes with 16 bits or more, else of the table.
+    /// Calls `body` with all longer prefixes inside of one. Complexity: that of a group for prefixes with 16 bits or
+    /// more, else of the table.
     func forEachInside(_ prefix: Entry, _ body: (Entry) -> Void) {
         let group = PrefixTable.group(of: prefix.bits, prefix.length)
         for group in group < PrefixTable.groupCount ? [group] : groups.usedIndices {
-            for entry in groups[group] where entry.length > prefix.length && prefix.bits...prefix.last ~= entry.bits { body(entry) }
+            for entry in groups[group] where entry.length > prefix.length && prefix.bits...prefix.last ~= entry.bits {
+                body(entry)
+            }
         }
     }
 
@@ -112,7 +124,8 @@ struct PrefixTable<Bits: FixedWidthInteger & UnsignedInteger & BitwiseCopyable &
     func forEachInOrder(_ body: (Entry) -> Void) {
         var others = groups[PrefixTable.groupCount][...]
         for index in groups.usedIndices where index < PrefixTable.groupCount {
-            let group = groups[index], first = group[0]
+            let group = groups[index]
+            let first = group[0]
             // None of the last group begins between two addresses of another one.
             while let other = others.first, other.bits <= first.bits { body(others.removeFirst()) }
             for entry in group { body(entry) }

@@ -43,7 +43,9 @@ struct RouteLog: Sendable {
     /// nil when some of them are no longer here, or never were.
     mutating func changes(since position: RoutePosition?) -> [RouteChange]? {
         defer { (isFollowed, wasRead) = (true, true) }
-        guard let position, position.table == table, (first...first + changes.count).contains(position.count) else { return nil }
+        guard let position, position.table == table, (first...first + changes.count).contains(position.count) else {
+            return nil
+        }
         return Array(changes[(position.count - first)...])
     }
 }

@@ -1,5 +1,5 @@
-// Keeps each different route once: of a million prefixes many have the same path and communities. A route is a few words in one array,
-// and its place there stands for it.
+// Keeps each different route once: of a million prefixes many have the same path and communities. A route is a few
+// words in one array, and its place there stands for it.
 
 package import Bytes
 
@@ -64,7 +64,8 @@ struct RouteStore: Sendable {
     /// Gives back what unused routes take.
     /// - Returns: the new places by the old ones.
     mutating func tighten() -> [UInt32: UInt32] {
-        var kept: [UInt32] = [], moved: [UInt32: UInt32] = [:]
+        var kept: [UInt32] = []
+        var moved: [UInt32: UInt32] = [:]
         kept.reserveCapacity(words.count - unusedCount)
         var place = 0
         while place < words.count {
@@ -83,7 +84,8 @@ struct RouteStore: Sendable {
 
     // MARK: The words of a route
 
-    /// The first steps of best-path selection (RFC 4271, section 9.1): the higher local preference, then the shorter AS path.
+    /// The first steps of best-path selection (RFC 4271, section 9.1): the higher local preference, then the shorter AS
+    /// path.
     static func isBetter(_ first: UInt32, _ second: UInt32, word: (Int) -> UInt32) -> Bool {
         func rank(_ offset: UInt32) -> (UInt32, Int) {
             let head = word(Int(offset) + 1)
@@ -93,13 +95,20 @@ struct RouteStore: Sendable {
     }
 
     private static func words(of route: LearnedRoute) -> [UInt32] {
-        let path = route.path.prefix(countMax), communities = route.communities.prefix(countMax)
+        let path = route.path.prefix(countMax)
+        let communities = route.communities.prefix(countMax)
         let hopWords = route.nextHop.map { $0.isIPv6 ? 4 : 1 } ?? 0
-        var words = [1, (route.localPreference == nil ? 0 : 1 << 31) | UInt32(hopWords << 28 | communities.count << 14 | path.count)]
+        var words = [
+            1,
+            (route.localPreference == nil ? 0 : 1 << 31)
+                | UInt32(hopWords << 28 | communities.count << 14 | path.count),
+        ]
         words.reserveCapacity(3 + hopWords + path.count + communities.count)
         if let preference = route.localPreference { words.append(preference) }
         if let hop = route.nextHop {
-            if hop.isIPv6 { words += [UInt32(hop.high >> 32), UInt32(truncatingIfNeeded: hop.high), UInt32(hop.low >> 32)] }
+            if hop.isIPv6 {
+                words += [UInt32(hop.high >> 32), UInt32(truncatingIfNeeded: hop.high), UInt32(hop.low >> 32)]
+            }
             words.append(UInt32(truncatingIfNeeded: hop.low))
         }
         return words + path + communities

@@ -18,7 +18,9 @@ package struct RouteTable: Sendable {
 
     package var count: Int { ipv4.count + ipv6.count }
 
-    package var status: NeighborStatus.Table { .init(ipv4Count: ipv4.prefixCount, ipv6Count: ipv6.prefixCount, refusedCount: refusedCount) }
+    package var status: NeighborStatus.Table {
+        .init(ipv4Count: ipv4.prefixCount, ipv6Count: ipv6.prefixCount, refusedCount: refusedCount)
+    }
 
     /// Size of all routes together. Unit: words of 32 bits.
     var wordCount: Int { routes.words.count }
@@ -43,13 +45,17 @@ package struct RouteTable: Sendable {
 
     private mutating func set(_ prefix: RoutedPrefix, to place: UInt32) {
         routes.keep(place)
-        if let before = prefix.prefix.address.isIPv6 ? ipv6.set(.init(ipv6: prefix), to: place) : ipv4.set(.init(ipv4: prefix), to: place) {
+        if let before = prefix.prefix.address.isIPv6
+            ? ipv6.set(.init(ipv6: prefix), to: place) : ipv4.set(.init(ipv4: prefix), to: place)
+        {
             routes.close(before)
         }
     }
 
     private mutating func remove(_ prefix: RoutedPrefix) {
-        if let before = prefix.prefix.address.isIPv6 ? ipv6.remove(.init(ipv6: prefix)) : ipv4.remove(.init(ipv4: prefix)) {
+        if let before = prefix.prefix.address.isIPv6
+            ? ipv6.remove(.init(ipv6: prefix)) : ipv4.remove(.init(ipv4: prefix))
+        {
             routes.close(before)
         }
     }
@@ -71,7 +77,8 @@ package struct RouteTable: Sendable {
     /// - Returns: what is gone with that.
     package mutating func removeStale(isIPv6: Bool) -> RouteChange {
         isChanged = true
-        var change = RouteChange(), unused: [UInt32] = []
+        var change = RouteChange()
+        var unused: [UInt32] = []
         if isIPv6 {
             ipv6.removeStale { entry in
                 unused.append(entry.value)
@@ -101,7 +108,8 @@ package struct RouteTable: Sendable {
 extension PrefixTable.Key where Bits == UInt32 {
     init(ipv4 prefix: RoutedPrefix) {
         self.init(
-            bits: UInt32(truncatingIfNeeded: prefix.prefix.address.low), length: UInt8(prefix.prefix.length), path: prefix.path)
+            bits: UInt32(truncatingIfNeeded: prefix.prefix.address.low), length: UInt8(prefix.prefix.length),
+            path: prefix.path)
     }
 }
 
@@ -125,5 +133,7 @@ extension IPAddress {
     var bits: UInt128 { UInt128(high) << 64 | UInt128(low) }
 
     /// An IPv6 address.
-    init(bits: UInt128) { self.init(v6High: UInt64(truncatingIfNeeded: bits >> 64), low: UInt64(truncatingIfNeeded: bits)) }
+    init(bits: UInt128) {
+        self.init(v6High: UInt64(truncatingIfNeeded: bits >> 64), low: UInt64(truncatingIfNeeded: bits))
+    }
 }

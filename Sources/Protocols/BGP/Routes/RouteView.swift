@@ -33,13 +33,16 @@ package final class RouteView: Sendable {
 
     /// The longest prefix that contains an address.
     package func match(_ address: IPAddress) -> Match? {
-        let match = address.isIPv6 ? ipv6Ranges.match(address.bits) : ipv4Ranges.match(UInt32(truncatingIfNeeded: address.low))
+        let match =
+            address.isIPv6 ? ipv6Ranges.match(address.bits) : ipv4Ranges.match(UInt32(truncatingIfNeeded: address.low))
         return match.map { Match(length: $0.length, place: $0.value) }
     }
 
     /// The same where a neighbour has several routes to a prefix: one whose next hop is right, else the best.
     func match(_ address: IPAddress, by isRight: (IPAddress) -> Bool) -> Match? {
-        guard let match = match(address), let prefix = AddressPrefix(address, length: Int(match.length)) else { return nil }
+        guard let match = match(address), let prefix = AddressPrefix(address, length: Int(match.length)) else {
+            return nil
+        }
         return places(of: prefix).first { RouteReading(self, at: $0).nextHop.map(isRight) ?? false }
             .map { Match(length: match.length, place: $0) } ?? match
     }
@@ -51,7 +54,9 @@ package final class RouteView: Sendable {
 
     /// The longest prefix around one, or that one itself.
     package func announced(around prefix: AddressPrefix) -> AddressPrefix? {
-        (0...prefix.length).reversed().lazy.compactMap { AddressPrefix(prefix.address, length: $0) }.first { self.match($0) != nil }
+        (0...prefix.length).reversed().lazy.compactMap { AddressPrefix(prefix.address, length: $0) }.first {
+            self.match($0) != nil
+        }
     }
 
     /// The best route first.
@@ -72,7 +77,8 @@ package final class RouteView: Sendable {
             let entry = PrefixTable.Entry(bits: prefix.address.bits, value: 0, length: length)
             ipv6.forEachInside(entry) { entry in RoutedPrefix(ipv6: entry).map { _ = found.insert($0.prefix) } }
         } else {
-            let entry = PrefixTable.Entry(bits: UInt32(truncatingIfNeeded: prefix.address.low), value: 0, length: length)
+            let entry = PrefixTable.Entry(
+                bits: UInt32(truncatingIfNeeded: prefix.address.low), value: 0, length: length)
             ipv4.forEachInside(entry) { entry in RoutedPrefix(ipv4: entry).map { _ = found.insert($0.prefix) } }
         }
         return found
@@ -109,7 +115,8 @@ package final class RouteView: Sendable {
         of countMax: Int, _ entries: [PrefixTable<Bits>.Entry], _ prefix: (PrefixTable<Bits>.Entry) -> RoutedPrefix?,
         _ body: ([RouteChange]) async throws -> Void
     ) async rethrows {
-        var part: [RouteChange] = [], last: UInt32?
+        var part: [RouteChange] = []
+        var last: UInt32?
         for entry in entries {
             guard let prefix = prefix(entry) else { continue }
             if entry.value != last {

@@ -27,15 +27,20 @@ package struct GPUConfiguration: Hashable, Sendable {
         let kinds: [GPUFault.Kind] = [.errors, .straggler, .pfc, .hashCollision, .linkDown, .swappedRails, .hang]
         configuration.faults = kinds.enumerated().map { index, kind in
             let start = max(pastSeconds - 80, 300) + 600 * index
-            return GPUFault(kind: kind, schedule: FaultSchedule(startSecond: start, durationSeconds: 240, periodSeconds: 600 * kinds.count))
+            return GPUFault(
+                kind: kind,
+                schedule: FaultSchedule(startSecond: start, durationSeconds: 240, periodSeconds: 600 * kinds.count))
         }
         return configuration
     }
 
     func validate() throws(FabricConfigurationError) {
-        func check(_ setting: FabricConfigurationError.Setting, _ value: Int, _ allowed: ClosedRange<Int>) throws(FabricConfigurationError)
+        func check(_ setting: FabricConfigurationError.Setting, _ value: Int, _ allowed: ClosedRange<Int>)
+            throws(FabricConfigurationError)
         {
-            if !allowed.contains(value) { throw FabricConfigurationError(setting: setting, value: value, allowed: allowed) }
+            if !allowed.contains(value) {
+                throw FabricConfigurationError(setting: setting, value: value, allowed: allowed)
+            }
         }
         try check(.rails, rails, 2...8)
         try check(.leaves, leavesPerRail, 2...128)

@@ -13,13 +13,17 @@ struct PlacedGPUFault: Sendable {
     private(set) var paused: [Int] = []
     var isActive = false
 
-    init(_ fault: GPUFault, among jobs: [SimulatedJob], in fabric: RailFabric, _ random: inout SplitMix64) throws(SimulatedFaultError) {
+    init(_ fault: GPUFault, among jobs: [SimulatedJob], in fabric: RailFabric, _ random: inout SplitMix64)
+        throws(SimulatedFaultError)
+    {
         let needsRing = fault.kind == .hashCollision || fault.kind == .swappedRails
         let eligible = jobs.filter { $0.plan.pattern == .ring || $0.plan.pattern == .allToAll && !needsRing }
         guard !eligible.isEmpty else {
-            throw SimulatedFaultError("the fault \(fault.kind.rawValue) requires a ring\(needsRing ? "" : " or all-to-all") job")
+            throw SimulatedFaultError(
+                "the fault \(fault.kind.rawValue) requires a ring\(needsRing ? "" : " or all-to-all") job")
         }
-        let job = eligible[random.next(below: eligible.count)], all = job.connections
+        let job = eligible[random.next(below: eligible.count)]
+        let all = job.connections
         let crossing = job.collective.filter { fabric.leaf(of: all[$0].source) != fabric.leaf(of: all[$0].destination) }
         let chosen = all[crossing[random.next(below: crossing.count)]]
         self.fault = fault
@@ -41,7 +45,9 @@ struct PlacedGPUFault: Sendable {
             nics = [chosen.destination.port]
             congested = job.collective.filter { all[$0].destination.port == chosen.destination.port }
             paused = Set(congested.flatMap { fabric.path(of: all[$0]).dropLast() }).sorted()
-            ports = [fabric.peers[chosen.destination.port]] + paused.flatMap { [$0, fabric.peers[$0]] }.filter(fabric.isOfSwitch)
+            ports =
+                [fabric.peers[chosen.destination.port]]
+                + paused.flatMap { [$0, fabric.peers[$0]] }.filter(fabric.isOfSwitch)
         }
     }
 
@@ -101,7 +107,8 @@ extension GPUSimulator {
             for index in placed.congested {
                 jobs[job].connections[index].isCongested = isActive
                 guard placed.fault.kind == .hashCollision else { continue }
-                jobs[job].connections[index].spine = jobs[job].connections[isActive ? placed.congested[0] : index].host % fabric.spines
+                jobs[job].connections[index].spine =
+                    jobs[job].connections[isActive ? placed.congested[0] : index].host % fabric.spines
             }
         }
     }

@@ -2,14 +2,16 @@
 
 extension GPUSimulator {
     /// With 20 octets of preamble and gap for each frame.
-    private static let linePacketsPerSecond = Double(RailFabric.speedBitsPerSecond / 8 / (RDMAPacketKind.write.frameOctets + 20))
+    private static let linePacketsPerSecond = Double(
+        RailFabric.speedBitsPerSecond / 8 / (RDMAPacketKind.write.frameOctets + 20))
     private static let congestedMarkedShare = 0.3
     /// A NIC limits the rate of its CNPs.
     private static let marksPerCNP = 32.0
 
     /// - Parameter interval: seconds since the start of the tick.
     mutating func transfer(_ index: Int, of job: Int, during interval: Range<Double>) {
-        let connection = jobs[job].connections[index], isCollective = jobs[job].collective.contains(index)
+        let connection = jobs[job].connections[index]
+        let isCollective = jobs[job].collective.contains(index)
         let rate = GPUSimulator.linePacketsPerSecond * connection.load * jobs[job].phaseSpeed
         let total = connection.packetsSent + rate * (interval.upperBound - interval.lowerBound)
         jobs[job].connections[index].packetsSent = total
@@ -24,7 +26,8 @@ extension GPUSimulator {
             } else {
                 jobs[job].storageTraffic.add(count, octetsEach: kind.frameOctets)
             }
-            return forward(count, kind, of: connection, data: packets, markedShare: kind == .write ? marked : 0, during: interval)
+            return forward(
+                count, kind, of: connection, data: packets, markedShare: kind == .write ? marked : 0, during: interval)
         }
         func count(perPacket share: Double) -> Int { Int(total * share) - Int(connection.packetsSent * share) }
 
@@ -47,8 +50,11 @@ extension GPUSimulator {
         _ count: Int, _ kind: RDMAPacketKind, of connection: RDMAConnection, data: Range<Int>, markedShare: Double,
         during interval: Range<Double>
     ) -> Int {
-        let (source, destination) = kind.isData ? (connection.source, connection.destination) : (connection.destination, connection.source)
-        var count = count, egress = source.port, hop: UInt8 = 0
+        let (source, destination) =
+            kind.isData ? (connection.source, connection.destination) : (connection.destination, connection.source)
+        var count = count
+        var egress = source.port
+        var hop: UInt8 = 0
         while count > 0 {
             let input = fabric.peers[egress]
             fabric.ports[egress].sent.add(count, octetsEach: kind.frameOctets)
@@ -60,11 +66,13 @@ extension GPUSimulator {
                 unsampled[input] -= skip
                 fabric.ports[input].packetsToSample = nextSkip()
                 let position = count - unsampled[input] - 1
-                let time = interval.lowerBound + (interval.upperBound - interval.lowerBound) * Double(position) / Double(count)
+                let time =
+                    interval.lowerBound + (interval.upperBound - interval.lowerBound) * Double(position) / Double(count)
                 sampled.append(
                     SampledRDMAPacket(
                         kind: kind, source: source, destination: destination, identity: connection.identity,
-                        number: data.lowerBound + data.count * position / count, isMarked: hop > 0 && random.nextFraction() < markedShare,
+                        number: data.lowerBound + data.count * position / count,
+                        isMarked: hop > 0 && random.nextFraction() < markedShare,
                         hop: hop, input: input, output: next, skip: skip, offsetNanoseconds: Int64(time * 1e9)))
             }
             (egress, hop) = (next, hop + 1)

@@ -5,7 +5,8 @@ internal import Capture
 
 extension GPUSimulator {
     mutating func composeSample(_ packet: SampledRDMAPacket) {
-        let input = packet.input, ifIndex = fabric.ports[input].ifIndex
+        let input = packet.input
+        let ifIndex = fabric.ports[input].ifIndex
         fabric.ports[input].flowSequence &+= 1
         fabric.ports[input].samplePool &+= UInt32(truncatingIfNeeded: packet.skip)
         let start = sample.open(FlowTag.flowSample)
@@ -43,7 +44,8 @@ extension GPUSimulator {
         fabric.ports[number].counterSequence &+= 1
         let port = fabric.ports[number]
         let start = sample.openCounters(
-            fabric.nodes[port.node], sequence: port.counterSequence, FabricSimulator.interfaceClass, port.ifIndex, records: 4)
+            fabric.nodes[port.node], sequence: port.counterSequence, FabricSimulator.interfaceClass, port.ifIndex,
+            records: 4)
         sample.appendInterface(port, isDown: downPorts.contains(number))
         sample.appendEthernet(port)
         let record = sample.open(CounterTag.pfcCounters)
@@ -61,8 +63,10 @@ extension GPUSimulator {
         let uptime = tickStartNanoseconds / 1_000_000
         fabric.nodes[number].machineSequence &+= 1
         fabric.nodes[number].machine.advance(to: uptime, &random)
-        let node = fabric.nodes[number], records = 3 + UInt32([!nics.isEmpty, gpu != nil].count { $0 })
-        let start = sample.openCounters(node, sequence: node.machineSequence, FabricSimulator.physicalClass, 1, records: records)
+        let node = fabric.nodes[number]
+        let records = 3 + UInt32([!nics.isEmpty, gpu != nil].count { $0 })
+        let start = sample.openCounters(
+            node, sequence: node.machineSequence, FabricSimulator.physicalClass, 1, records: records)
         sample.appendDescription(node)
         if !nics.isEmpty { sample.appendAdapters(nics.map { (fabric.ports[$0.port].ifIndex, $0.mac) }) }
         sample.appendProcessor(node.machine, uptimeMilliseconds: uptime)
@@ -71,10 +75,12 @@ extension GPUSimulator {
         sample.close(start)
     }
 
-    /// The record nvidia_gpu has sums over a host's GPUs. Units: milliseconds, bytes, millijoules, degrees Celsius, percent.
+    /// The record nvidia_gpu has sums over a host's GPUs. Units: milliseconds, bytes, millijoules, degrees Celsius,
+    /// percent.
     private mutating func appendGPUs(_ gpu: GPUUsage, count: Int) {
         func thousandths(_ each: Double) -> UInt32 { UInt32(truncatingIfNeeded: Int(each * Double(1000 * count))) }
-        let record = sample.open(CounterTag.nvidiaGPU), memory = UInt64(80 * count) << 30
+        let record = sample.open(CounterTag.nvidiaGPU)
+        let memory = UInt64(80 * count) << 30
         sample.append32(UInt32(count))
         sample.append32(gpu.isAllocated ? UInt32(count) : 0)  // processes
         sample.append32(thousandths(gpu.busySeconds))

@@ -1,13 +1,15 @@
 // A simulated rail-optimized RoCEv2 fabric with GPU jobs. Its cost depends on connections and samples, not on packets.
 //
 // The model
-//   * A job alternates between computation and a burst on all its connections, in continuous time. It is synchronous: the slowest
-//     connection sets the rate of all. It reads from shared storage while it computes, and pauses to write checkpoints.
+//   * A job alternates between computation and a burst on all its connections, in continuous time. It is synchronous:
+//     the slowest connection sets the rate of all. It reads from shared storage while it computes, and pauses to write
+//     checkpoints.
 //   * Each host slot is pinned to a spine, so a healthy fabric has no collisions, and a fault affects only one job.
 //   * Every packet is counted at each port that it crosses. Switches sample on ingress, as a Poisson process.
 //   * Uplinks mark ECN, so marks are visible from the spine on. Receivers return ACKs, buffer grants, CNPs and NAKs.
 //   * An agent sends a datagram when it is full, and once per second.
-// There are no queues, retransmitted packets or limits on an agent's sample rate: a fault sets the speed of its job directly.
+// There are no queues, retransmitted packets or limits on an agent's sample rate: a fault sets the speed of its job
+// directly.
 
 package struct GPUSimulator: SimulatedNetwork {
     /// Totals of one GPU; those of a partition all behave alike.
@@ -57,7 +59,9 @@ package struct GPUSimulator: SimulatedNetwork {
         unsampled = Array(repeating: 0, count: fabric.ports.count)
         polls = Array(repeating: [], count: configuration.pollingIntervalSeconds * FabricSimulator.ticksPerSecond)
         flushes = Array(repeating: [], count: FabricSimulator.ticksPerSecond)
-        for (partition, plan) in configuration.jobs.enumerated() { addJob(plan, partition, seconds: 0..<(plan.endSecond ?? .max)) }
+        for (partition, plan) in configuration.jobs.enumerated() {
+            addJob(plan, partition, seconds: 0..<(plan.endSecond ?? .max))
+        }
         for fault in configuration.faults { faults.append(try PlacedGPUFault(fault, among: jobs, in: fabric, &random)) }
         scheduleAgents()
         for (partition, var plan) in configuration.jobs.enumerated() {
@@ -83,8 +87,11 @@ package struct GPUSimulator: SimulatedNetwork {
     }
 
     private mutating func addJob(_ plan: GPUJobPlan, _ partition: Int, seconds: Range<Int>) {
-        let name = "job\(jobs.count + 1)", seed = random.next()
-        jobs.append(SimulatedJob(name: name, plan, partition: partition, of: usage.count, seconds: seconds, in: fabric, seed: seed))
+        let name = "job\(jobs.count + 1)"
+        let seed = random.next()
+        jobs.append(
+            SimulatedJob(
+                name: name, plan, partition: partition, of: usage.count, seconds: seconds, in: fabric, seed: seed))
     }
 
     private mutating func scheduleAgents() {
@@ -95,13 +102,16 @@ package struct GPUSimulator: SimulatedNetwork {
             if fabric.isOfSwitch(port) { targets.append(.port(port)) }
         }
         for node in fabric.nodes.indices {
-            flushes[random.next(below: flushes.count)].append((Int64(random.next(below: Int(FabricSimulator.tickNanoseconds))), node))
+            flushes[random.next(below: flushes.count)].append(
+                (Int64(random.next(below: Int(FabricSimulator.tickNanoseconds))), node))
             if fabric.nodes[node].role != .host { targets.append(.machine(node: node, nics: [], partition: nil)) }
         }
         for index in flushes.indices { flushes[index].sort { $0 < $1 } }
         if configuration.hasHostAgents {
             for job in jobs {
-                targets += job.hosts.map { .machine(node: fabric.hosts[$0].node, nics: fabric.hosts[$0].nics, partition: job.partition) }
+                targets += job.hosts.map {
+                    .machine(node: fabric.hosts[$0].node, nics: fabric.hosts[$0].nics, partition: job.partition)
+                }
             }
             targets += fabric.storage.map { .machine(node: $0.node, nics: $0.nics, partition: nil) }
         }
@@ -110,15 +120,21 @@ package struct GPUSimulator: SimulatedNetwork {
 
     /// Runs a job for one tick. GPUs that wait in a collective are busy, but draw less power than those that compute.
     private mutating func run(_ job: Int) {
-        guard !jobs[job].speed.isStalled else { return useGPUs(of: job, seconds: GPUSimulator.tickSeconds, busy: 1, watts: 140) }
+        guard !jobs[job].speed.isStalled else {
+            return useGPUs(of: job, seconds: GPUSimulator.tickSeconds, busy: 1, watts: 140)
+        }
         var time = 0.0
         while time < GPUSimulator.tickSeconds {
-            let speed = jobs[job].phaseSpeed, phaseEnd = time + max(0, jobs[job].remaining) / speed
-            let end = min(phaseEnd, GPUSimulator.tickSeconds), seconds = end - time
+            let speed = jobs[job].phaseSpeed
+            let phaseEnd = time + max(0, jobs[job].remaining) / speed
+            let end = min(phaseEnd, GPUSimulator.tickSeconds)
+            let seconds = end - time
             switch jobs[job].phase {
             case .compute:
                 for index in jobs[job].reads { transfer(index, of: job, during: time..<end) }
-                useGPUs(of: job, seconds: seconds, busy: jobs[job].plan.pattern == .inference ? 0.4 : 0.96, watts: 140 + 520 * speed)
+                useGPUs(
+                    of: job, seconds: seconds, busy: jobs[job].plan.pattern == .inference ? 0.4 : 0.96,
+                    watts: 140 + 520 * speed)
             case .communicate:
                 for index in jobs[job].collective where jobs[job].isSending(jobs[job].connections[index].host) {
                     transfer(index, of: job, during: time..<end)

@@ -10,7 +10,8 @@ package struct GPUJobTruth: Hashable, Sendable {
     package let addresses: [IPAddress]
     /// While it is healthy; nil if it has no period.
     package let stepSeconds: Double?
-    /// Means over `seconds` of the traffic between its NICs, and between those and the storage. Each packet counts once.
+    /// Means over `seconds` of the traffic between its NICs, and between those and the storage. Each packet counts
+    /// once.
     package let bitsPerSecond: Double, storageBitsPerSecond: Double
     /// Share of the packets between its NICs that arrive marked.
     package let ecnPercent: Double
@@ -35,11 +36,14 @@ extension GPUSimulator {
     package func jobTruth() -> [GPUJobTruth] {
         jobs.filter { $0.seconds.lowerBound < second }.map { job in
             let hosts = job.hosts.map { fabric.hosts[$0] }
-            let duration = min(Double(job.seconds.upperBound), Double(tick) * GPUSimulator.tickSeconds) - Double(job.seconds.lowerBound)
+            let duration =
+                min(Double(job.seconds.upperBound), Double(tick) * GPUSimulator.tickSeconds)
+                - Double(job.seconds.lowerBound)
             return GPUJobTruth(
                 name: job.name, pattern: job.plan.pattern, seconds: job.seconds.clamped(to: 0..<second),
                 hosts: hosts.map { fabric.nodes[$0.node].name }, addresses: hosts.flatMap(\.nics).map(\.address),
-                stepSeconds: job.stepSeconds(at: SimulatedJob.Speed()), bitsPerSecond: 8 * Double(job.traffic.octets) / duration,
+                stepSeconds: job.stepSeconds(at: SimulatedJob.Speed()),
+                bitsPerSecond: 8 * Double(job.traffic.octets) / duration,
                 storageBitsPerSecond: 8 * Double(job.storageTraffic.octets) / duration,
                 ecnPercent: 100 * job.markedPackets / Double(max(1, job.traffic.frames)))
         }
@@ -51,11 +55,14 @@ extension GPUSimulator {
             placed.fault.schedule.occurrences(before: second).map { seconds in
                 let job = jobs.first { $0.partition == placed.partition && $0.seconds.overlaps(seconds) }
                 return GPUFaultTruth(
-                    kind: placed.fault.kind, seconds: seconds, job: job?.name, stepSeconds: job?.stepSeconds(at: placed.speed),
+                    kind: placed.fault.kind, seconds: seconds, job: job?.name,
+                    stepSeconds: job?.stepSeconds(at: placed.speed),
                     host: placed.nics.first.map { truth(ofPort: $0).node }, ports: placed.ports.map(truth))
             }
         }
     }
 
-    private func truth(ofPort port: Int) -> PortTruth { PortTruth(fabric.ports[port], of: fabric.nodes[fabric.ports[port].node]) }
+    private func truth(ofPort port: Int) -> PortTruth {
+        PortTruth(fabric.ports[port], of: fabric.nodes[fabric.ports[port].node])
+    }
 }

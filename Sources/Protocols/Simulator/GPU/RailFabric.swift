@@ -1,7 +1,7 @@
 // The nodes, cables, addresses and routes of a rail-optimized fabric.
 //
-// Hosts form groups. NIC k of each host in a group connects to that group's leaf of rail k, at the host's slot. One more leaf has the
-// storage servers. Every leaf has one link to every spine, and all switches route.
+// Hosts form groups. NIC k of each host in a group connects to that group's leaf of rail k, at the host's slot. One
+// more leaf has the storage servers. Every leaf has one link to every spine, and all switches route.
 //
 // Agents are 10.0.0.spine, 10.0.rail.group, 10.0.9.1 (the storage leaf), 10.1.group.slot and 10.2.0.server. NICs are
 // 10.(100 + rail).group.slot and 10.200.0.server. In names and addresses, everything counts from 1.
@@ -66,7 +66,9 @@ struct RailFabric: Sendable {
     }
 
     @discardableResult
-    private mutating func addNode(_ name: String, _ role: FabricLayout.Role, _ agent: IPAddress, _ random: inout SplitMix64) -> Int {
+    private mutating func addNode(
+        _ name: String, _ role: FabricLayout.Role, _ agent: IPAddress, _ random: inout SplitMix64
+    ) -> Int {
         nodes.append(
             FabricNode(
                 name: name, role: role, agent: agent, mac: MACAddress(0x0201 << 32 | agent.low & 0xFFFF_FFFF),
@@ -81,7 +83,10 @@ struct RailFabric: Sendable {
         let first = ports.count
         for (node, ifIndex) in [(node, ifIndex), (peer, peerIfIndex)] {
             let name = nodes[node].role == .host ? "eth\(ifIndex - 2)" : "swp\(ifIndex)"
-            ports.append(FabricPort(node: node, ifIndex: UInt32(ifIndex), name: name, speedBitsPerSecond: RailFabric.speedBitsPerSecond))
+            ports.append(
+                FabricPort(
+                    node: node, ifIndex: UInt32(ifIndex), name: name, speedBitsPerSecond: RailFabric.speedBitsPerSecond)
+            )
         }
         peers += [first + 1, first]
         return first
@@ -99,13 +104,18 @@ struct RailFabric: Sendable {
     /// The egress port for a packet that has arrived at `input`; nil at the destination.
     func route(from input: Int, to destination: NIC, via spine: Int) -> Int? {
         guard input != destination.port else { return nil }
-        let node = ports[input].node, last = leaf(of: destination)
-        return node == last ? peers[destination.port] : node == spine ? peers[uplink(of: last, to: spine)] : uplink(of: node, to: spine)
+        let node = ports[input].node
+        let last = leaf(of: destination)
+        return node == last
+            ? peers[destination.port] : node == spine ? peers[uplink(of: last, to: spine)] : uplink(of: node, to: spine)
     }
 
     /// The egress ports of a connection's data, beginning with the NIC.
     func path(of connection: RDMAConnection) -> [Int] {
-        Array(sequence(first: connection.source.port) { route(from: peers[$0], to: connection.destination, via: connection.spine) })
+        Array(
+            sequence(first: connection.source.port) {
+                route(from: peers[$0], to: connection.destination, via: connection.spine)
+            })
     }
 
     var topology: FabricTopology {
@@ -118,7 +128,8 @@ struct RailFabric: Sendable {
         let links = ports.indices.filter { ports[$0].node < spines }.enumerated().map { number, port in
             let (leaf, spine) = (ports[peers[port]], ports[port])
             return FabricTopology.Link(
-                name: "L\(number + 1)", node1: nodes[leaf.node].name, port1: leaf.name, node2: nodes[spine.node].name, port2: spine.name)
+                name: "L\(number + 1)", node1: nodes[leaf.node].name, port1: leaf.name, node2: nodes[spine.node].name,
+                port2: spine.name)
         }
         return FabricTopology(nodes: switches, links: links)
     }

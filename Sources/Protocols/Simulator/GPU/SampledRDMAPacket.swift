@@ -1,4 +1,5 @@
-// RoCEv2 packets as a switch samples them. Layouts: InfiniBand Architecture Specification volume 1, chapter 9 and annex A17.
+// RoCEv2 packets as a switch samples them. Layouts: InfiniBand Architecture Specification volume 1, chapter 9 and annex
+// A17.
 
 internal import Bytes
 internal import Capture
@@ -42,9 +43,12 @@ struct SampledRDMAPacket: Sendable {
     private var message: Int { number / RDMAPacketKind.packetsPerMessage }
 
     private var transport: (opcode: UInt32, extensionWords: [UInt32]) {
-        let position = number % RDMAPacketKind.packetsPerMessage, last = RDMAPacketKind.packetsPerMessage - 1
+        let position = number % RDMAPacketKind.packetsPerMessage
+        let last = RDMAPacketKind.packetsPerMessage - 1
         let messageBytes = UInt32(RDMAPacketKind.packetsPerMessage * 4096)
-        func reth(_ length: UInt32) -> [UInt32] { [0x7F00, UInt32(message % 8) * length, UInt32(identity >> 44), length] }
+        func reth(_ length: UInt32) -> [UInt32] {
+            [0x7F00, UInt32(message % 8) * length, UInt32(identity >> 44), length]
+        }
         func aeth(_ syndrome: UInt32) -> [UInt32] { [syndrome << 24 | UInt32(message & 0xFF_FFFF)] }
         return switch (kind, position) {
         case (.write, 0): (0x06, reth(messageBytes))
@@ -64,17 +68,20 @@ struct SampledRDMAPacket: Sendable {
     /// Appends the record sampled_header.
     func appendHeader(from sourceMAC: MACAddress, to destinationMAC: MACAddress, into bytes: inout [UInt8]) {
         let (opcode, words) = transport
-        let octets = kind.frameOctets + (kind.isData ? 4 * words.count : 0), length = min(SimulatedFlow.sampledBytesMax, octets - 4)
+        let octets = kind.frameOctets + (kind.isData ? 4 * words.count : 0)
+        let length = min(SimulatedFlow.sampledBytesMax, octets - 4)
         let record = bytes.open(FlowTag.sampledHeader)
         for word in [1, octets, 4, length] { bytes.append32(UInt32(word)) }  // Ethernet, without its FCS
-        let start = bytes.count, udpOctets = octets - 38
+        let start = bytes.count
+        let udpOctets = octets - 38
         bytes.append(destinationMAC)
         bytes.append(sourceMAC)
         bytes.append16(0x0800)
         let dscp: UInt8 = kind == .cnp ? 48 : 26
         IPHeader(
             source: source.address, destination: destination.address, transport: Transport.udp, payloadBytes: udpOctets,
-            hopLimit: 64 - hop, identification: UInt16(truncatingIfNeeded: number), trafficClass: dscp << 2 | (isMarked ? 3 : 2)
+            hopLimit: 64 - hop, identification: UInt16(truncatingIfNeeded: number),
+            trafficClass: dscp << 2 | (isMarked ? 3 : 2)
         ).append(to: &bytes)
         bytes.append16(kind == .cnp ? 0 : 0xC000 | UInt16(truncatingIfNeeded: identity))
         bytes.append16(4791)

@@ -49,7 +49,10 @@ struct SimulatedJob: Sendable {
     private var lastCheckpoint: Double
     private var burstSeed: UInt64 = 0
 
-    init(name: String, _ plan: GPUJobPlan, partition: Int, of partitions: Int, seconds: Range<Int>, in fabric: RailFabric, seed: UInt64) {
+    init(
+        name: String, _ plan: GPUJobPlan, partition: Int, of partitions: Int, seconds: Range<Int>,
+        in fabric: RailFabric, seed: UInt64
+    ) {
         (self.name, self.plan, self.partition, self.seconds) = (name, plan, partition, seconds)
         hosts = fabric.hosts.indices.filter { $0 % fabric.spines * partitions / fabric.spines == partition }
         random = SplitMix64(seed: seed)
@@ -70,7 +73,8 @@ struct SimulatedJob: Sendable {
         var ranks = hosts
         if plan.pattern == .ring {
             // The ring visits each leaf twice, so two of its connections leave a leaf and can collide.
-            let perLeaf = hosts.count { $0 < fabric.spines }, middle = hosts[perLeaf / 2]
+            let perLeaf = hosts.count { $0 < fabric.spines }
+            let middle = hosts[perLeaf / 2]
             ranks = hosts.filter { $0 % fabric.spines < middle } + hosts.filter { $0 % fabric.spines >= middle }
         }
         let peers = plan.pattern == .ring ? 1 : min(ranks.count - 1, plan.pattern == .allToAll ? 7 : 3)
@@ -79,7 +83,9 @@ struct SimulatedJob: Sendable {
             for peer in 0..<peers {
                 let remote = fabric.hosts[ranks[(rank + 1 + peer * (ranks.count - 1) / peers) % ranks.count]].nics
                 for (rail, nic) in fabric.hosts[host].nics.enumerated() {
-                    connect(nic, to: remote[plan.pattern == .allToAll ? (rail + peer) % remote.count : rail], host, load, fabric)
+                    connect(
+                        nic, to: remote[plan.pattern == .allToAll ? (rail + peer) % remote.count : rail], host, load,
+                        fabric)
                 }
             }
         }
@@ -90,16 +96,21 @@ struct SimulatedJob: Sendable {
         let first = connections.count
         for (rank, host) in hosts.enumerated() {
             for stripe in 0..<2 {
-                let client = fabric.hosts[host].nics[0], server = fabric.storage[(rank + stripe) % fabric.storage.count].nics[0]
+                let client = fabric.hosts[host].nics[0]
+                let server = fabric.storage[(rank + stripe) % fabric.storage.count].nics[0]
                 connect(isRead ? server : client, to: isRead ? client : server, host, load, fabric)
             }
         }
         return first..<connections.count
     }
 
-    private mutating func connect(_ source: RailFabric.NIC, to peer: RailFabric.NIC, _ host: Int, _ load: Double, _ fabric: RailFabric) {
+    private mutating func connect(
+        _ source: RailFabric.NIC, to peer: RailFabric.NIC, _ host: Int, _ load: Double, _ fabric: RailFabric
+    ) {
         connections.append(
-            RDMAConnection(source: source, destination: peer, host: host, spine: host % fabric.spines, identity: random.next(), load: load))
+            RDMAConnection(
+                source: source, destination: peer, host: host, spine: host % fabric.spines, identity: random.next(),
+                load: load))
     }
 
     // MARK: Phases
@@ -107,13 +118,16 @@ struct SimulatedJob: Sendable {
     /// The mean step, without checkpoints; nil if there is no period.
     func stepSeconds(at speed: Speed) -> Double? {
         guard plan.pattern != .inference, !speed.isStalled else { return nil }
-        return plan.stepSeconds * ((1 - SimulatedJob.burstShare) / speed.compute + SimulatedJob.burstShare / speed.network)
+        return plan.stepSeconds
+            * ((1 - SimulatedJob.burstShare) / speed.compute + SimulatedJob.burstShare / speed.network)
     }
 
     var phaseSpeed: Double { phase == .compute ? speed.compute : phase == .communicate ? speed.network : 1 }
 
     /// Each burst of an inference job involves a random half of its hosts.
-    func isSending(_ host: Int) -> Bool { plan.pattern != .inference || SplitMix64.mix(burstSeed &+ UInt64(host)) & 1 == 0 }
+    func isSending(_ host: Int) -> Bool {
+        plan.pattern != .inference || SplitMix64.mix(burstSeed &+ UInt64(host)) & 1 == 0
+    }
 
     mutating func beginNextPhase(at time: Double) {
         if plan.pattern == .inference {

@@ -1,5 +1,5 @@
-// Large bodies that are complete before they are sent. In one buffer they would be copied while they grow, and all of it would stay in
-// memory until the last byte has left.
+// Large bodies that are complete before they are sent. In one buffer they would be copied while they grow, and all of
+// it would stay in memory until the last byte has left.
 
 package import NIOCore
 private import Synchronization

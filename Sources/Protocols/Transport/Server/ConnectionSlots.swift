@@ -1,6 +1,6 @@
-// The limit on open connections. At the limit, a new connection takes the place of the one that has been idle longest. When none is
-// idle, a few spare places remain for requests that are answered at once, so that a probe or a scrape gets its answer while all
-// other clients wait for events.
+// The limit on open connections. At the limit, a new connection takes the place of the one that has been idle longest.
+// When none is idle, a few spare places remain for requests that are answered at once, so that a probe or a scrape gets
+// its answer while all other clients wait for events.
 
 internal import NIOCore
 private import Synchronization
@@ -41,7 +41,8 @@ final class ConnectionSlots: Sendable {
 
     /// Connections at once, and the most that may have long polls.
     let countMax: Int
-    /// Connections beyond `countMax`, and refused connections that may stay open until their clients have read the refusal.
+    /// Connections beyond `countMax`, and refused connections that may stay open until their clients have read the
+    /// refusal.
     private let spareCount: Int
     private let state = Mutex(State())
     /// Connections with long polls.
@@ -71,7 +72,8 @@ final class ConnectionSlots: Sendable {
 
     /// Connections younger than a tick are spared: their request may be on its way.
     private func removeIdlest(_ state: inout State) -> ConnectionSlot? {
-        guard let idlest = state.places.max(by: { $0.value.idleTicks < $1.value.idleTicks }), idlest.value.idleTicks > 0 else { return nil }
+        guard let idlest = state.places.max(by: { $0.value.idleTicks < $1.value.idleTicks }), idlest.value.idleTicks > 0
+        else { return nil }
         return state.places.removeValue(forKey: idlest.key)
     }
 
@@ -90,10 +92,13 @@ final class ConnectionSlots: Sendable {
     }
 
     func endLongPoll(on place: ConnectionSlot) {
-        if place.longPolls.wrappingSubtract(1, ordering: .relaxed).newValue == 0 { waitingCount.wrappingSubtract(1, ordering: .relaxed) }
+        if place.longPolls.wrappingSubtract(1, ordering: .relaxed).newValue == 0 {
+            waitingCount.wrappingSubtract(1, ordering: .relaxed)
+        }
     }
 
-    /// Whether a refused connection may stay open until its client has read the refusal: it occupies a file descriptor, too.
+    /// Whether a refused connection may stay open until its client has read the refusal: it occupies a file descriptor,
+    /// too.
     func mayLinger(_ channel: any Channel) -> Bool {
         let mayLinger = state.withLock { state in
             guard state.refusedCount < spareCount else { return false }

@@ -1,4 +1,5 @@
-// Runs tasks on the event loop of a message stream. Elsewhere, each message that they send or receive wakes two threads.
+// Runs tasks on the event loop of a message stream. Elsewhere, each message that they send or receive wakes two
+// threads.
 
 private import Dispatch
 internal import NIOCore
@@ -10,7 +11,8 @@ final class StreamExecutor: TaskExecutor {
     init(eventLoop: any EventLoop, outcome: StreamOutcome) { (self.eventLoop, self.outcome) = (eventLoop, outcome) }
 
     func enqueue(_ job: consuming ExecutorJob) {
-        let job = UnownedJob(job), run: @Sendable () -> Void = { unsafe job.runSynchronously(on: self.asUnownedTaskExecutor()) }
+        let job = UnownedJob(job)
+        let run: @Sendable () -> Void = { unsafe job.runSynchronously(on: self.asUnownedTaskExecutor()) }
         // Once the stream has ended, the event loop may shut down, and the task must still finish.
         if outcome.value == nil { eventLoop.execute(run) } else { DispatchQueue.global().async(execute: run) }
     }

@@ -1,5 +1,5 @@
-// What connections have in common: certificates, trust and versions. Several threads may use a context, which nobody changes
-// once it is made.
+// What connections have in common: certificates, trust and versions. Several threads may use a context, which nobody
+// changes once it is made.
 
 private import COpenSSL
 private import Glibc
@@ -39,11 +39,13 @@ internal import NIOCore
 
     deinit { unsafe SSL_CTX_free(handle) }
 
-    /// For connections between nodes: each side shows a certificate that the other's trust roots have signed. Without trust
-    /// roots it is for the public port, whose clients show none and may be limited to TLS 1.2.
+    /// For connections between nodes: each side shows a certificate that the other's trust roots have signed. Without
+    /// trust roots it is for the public port, whose clients show none and may be limited to TLS 1.2.
     convenience init(_ files: PeerTLS, side: Side) throws(TLSError) {
         // A peer that is gone does not answer the closing message.
-        try self.init(side, minimumVersion: files.trustRootsPath == nil ? TLS1_2_VERSION : TLS1_3_VERSION, closingTime: .seconds(1))
+        try self.init(
+            side, minimumVersion: files.trustRootsPath == nil ? TLS1_2_VERSION : TLS1_3_VERSION,
+            closingTime: .seconds(1))
         try present(ClientCertificate(certificatePath: files.certificatePath, keyPath: files.keyPath))
         if let roots = files.trustRootsPath {
             try trust(roots)
@@ -89,7 +91,9 @@ internal import NIOCore
         // Without this function, OpenSSL would ask for passphrases on the terminal.
         unsafe SSL_CTX_set_default_passwd_cb(handle) { _, _, _, _ in -1 }
         // In this order, a certificate that does not fit the key discards it.
-        try read("private key", from: files.keyPath) { unsafe SSL_CTX_use_PrivateKey_file(handle, $0, SSL_FILETYPE_PEM) }
+        try read("private key", from: files.keyPath) {
+            unsafe SSL_CTX_use_PrivateKey_file(handle, $0, SSL_FILETYPE_PEM)
+        }
         try read("certificate", from: files.certificatePath) { unsafe SSL_CTX_use_certificate_chain_file(handle, $0) }
         guard unsafe SSL_CTX_check_private_key(handle) == 1 else {
             throw .refused("the private key \(files.keyPath) does not match the certificate \(files.certificatePath)")

@@ -1,4 +1,5 @@
-// TLS in a channel, next to the socket: plain bytes for the handlers behind it. It must be there before the channel is active.
+// TLS in a channel, next to the socket: plain bytes for the handlers behind it. It must be there before the channel is
+// active.
 
 internal import NIOCore
 
@@ -57,7 +58,9 @@ final class TLSHandler: ChannelDuplexHandler {
             context.fireChannelRead(wrapInboundOut(plain))
         }
         send(context)
-        if unreadAnswersBytes > Self.unreadAnswersBytesMax { failure = .refused("the peer sends requests without reading the responses") }
+        if unreadAnswersBytes > Self.unreadAnswersBytesMax {
+            failure = .refused("the peer sends requests without reading the responses")
+        }
         if let failure {
             finish(context, failure)
         } else if session.peerHasEnded {
@@ -112,15 +115,16 @@ final class TLSHandler: ChannelDuplexHandler {
 
     // MARK: Closing
 
-    /// Says that nothing follows, and closes when the peer has said so too. What it has not received yet could be lost if the
-    /// socket were closed while bytes from the peer arrive.
+    /// Says that nothing follows, and closes when the peer has said so too. What it has not received yet could be lost
+    /// if the socket were closed while bytes from the peer arrive.
     func close(context: ChannelHandlerContext, mode: CloseMode, promise: EventLoopPromise<Void>?) {
         if mode != .input { end(context) }
         guard mode == .all else { return context.close(mode: mode, promise: promise) }
         context.channel.closeFuture.cascade(to: promise)
         guard case .open = state else { return }
         guard session.isReady, !session.peerHasEnded else { return finish(context) }
-        state = .closing(deadline: context.eventLoop.assumeIsolated().scheduleTask(in: closingTime) { self.finish(context) })
+        state = .closing(
+            deadline: context.eventLoop.assumeIsolated().scheduleTask(in: closingTime) { self.finish(context) })
         context.read()
     }
 

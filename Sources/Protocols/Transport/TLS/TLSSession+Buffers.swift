@@ -1,10 +1,11 @@
-// A BIO, which is how OpenSSL reads and writes, over the buffers of a session: C functions that find it through the BIO's data.
+// A BIO, which is how OpenSSL reads and writes, over the buffers of a session: C functions that find it through the
+// BIO's data.
 
 internal import COpenSSL
 private import NIOCore
 
-/// Looks up the session in a callback. The pointer is the one that `makeBIO` set; the session is alive, since it frees the BIO
-/// when it dies and OpenSSL reads and writes only inside the session's own calls.
+/// Looks up the session in a callback. The pointer is the one that `makeBIO` set; the session is alive, since it frees
+/// the BIO when it dies and OpenSSL reads and writes only inside the session's own calls.
 private func session(_ bio: OpaquePointer?) -> TLSSession? {
     unsafe BIO_get_data(bio).map { unsafe Unmanaged<TLSSession>.fromOpaque($0).takeUnretainedValue() }
 }

@@ -1,6 +1,6 @@
-// TLS as a codec: bytes from the peer in, plain bytes out, and the other way round. No I/O, no clock, no threads. The files of
-// this folder are the only ones that touch OpenSSL and its pointers; TLSSession+Buffers.swift has the functions by which it reads
-// and writes.
+// TLS as a codec: bytes from the peer in, plain bytes out, and the other way round. No I/O, no clock, no threads. The
+// files of this folder are the only ones that touch OpenSSL and its pointers; TLSSession+Buffers.swift has the
+// functions by which it reads and writes.
 //
 // Not thread-safe; the owner keeps a session on one event loop, and sends `takeOutput()` after every other call.
 
@@ -39,7 +39,9 @@ internal import NIOCore
         let name = name.hasSuffix(".") ? String(name.dropLast()) : name
         unsafe SSL_set_hostflags(handle, UInt32(X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS))
         ERR_clear_error()
-        guard unsafe SSL_set1_host(handle, name) == 1, unsafe weir_ssl_set_server_name(handle, name) == 1 else { throw .lastCall() }
+        guard unsafe SSL_set1_host(handle, name) == 1, unsafe weir_ssl_set_server_name(handle, name) == 1 else {
+            throw .lastCall()
+        }
     }
 
     /// Whether the handshake is done, so that bytes can be sent.
@@ -48,8 +50,8 @@ internal import NIOCore
     /// Whether the peer has said that nothing follows.
     var peerHasEnded: Bool { unsafe SSL_get_shutdown(handle) & SSL_RECEIVED_SHUTDOWN != 0 }
 
-    /// Processes bytes from the peer, and appends what they say to `plain`, also when it throws. A client begins the handshake
-    /// when it is called without any.
+    /// Processes bytes from the peer, and appends what they say to `plain`, also when it throws. A client begins the
+    /// handshake when it is called without any.
     func receive(_ bytes: ByteBuffer, into plain: inout ByteBuffer) throws(TLSError) {
         input = bytes
         makeRoom(0)
@@ -105,7 +107,9 @@ internal import NIOCore
     /// Describes the call that has just failed, and what is wrong with the peer's certificate.
     private func failure() -> TLSError {
         let verdict = unsafe SSL_get_verify_result(handle)
-        guard verdict != X509_V_OK, let words = unsafe X509_verify_cert_error_string(verdict) else { return .lastCall() }
+        guard verdict != X509_V_OK, let words = unsafe X509_verify_cert_error_string(verdict) else {
+            return .lastCall()
+        }
         return unsafe .refused("\(TLSError.lastCall()) (\(String(cString: words)))")
     }
 }

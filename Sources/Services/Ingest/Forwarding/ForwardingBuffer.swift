@@ -1,5 +1,5 @@
-// Collects live datagrams before they are forwarded to the workers. Each time that messages are sent, some ten threads of several
-// processes are woken, which costs as much as processing a hundred datagrams per worker.
+// Collects live datagrams before they are forwarded to the workers. Each time that messages are sent, some ten threads
+// of several processes are woken, which costs as much as processing a hundred datagrams per worker.
 
 package import Datagrams
 
@@ -14,12 +14,16 @@ package final class ForwardingBuffer: DatagramSink {
     package init(before next: any DatagramSink) {
         shardCount = next.shardCount
         startThread(named: "weir-buffer") { [queue, stopped] in
-            while let collected = queue.take(interval: ForwardingBuffer.interval) { next.accept(Array(collected.joined())) }
+            while let collected = queue.take(interval: ForwardingBuffer.interval) {
+                next.accept(Array(collected.joined()))
+            }
             stopped.signal()
         }
     }
 
-    package func accept(_ batches: [DatagramBatch]) { queue.add(batches, isDeferrable: batches.allSatisfy(\.isDeferrable)) }
+    package func accept(_ batches: [DatagramBatch]) {
+        queue.add(batches, isDeferrable: batches.allSatisfy(\.isDeferrable))
+    }
 
     /// Passes on what has been collected, and ends the thread. Blocks.
     package func stop() {

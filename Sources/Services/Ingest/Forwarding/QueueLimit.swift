@@ -1,18 +1,19 @@
-// How much may wait for a slow worker. By default that is a time, since a queue that is long enough for a small network is full within
-// a moment in a large one.
+// How much may wait for a slow worker. By default that is a time, since a queue that is long enough for a small network
+// is full within a moment in a large one.
 
 package enum QueueLimit: Sendable {
     /// Unit: bytes.
     case bytes(Int)
-    /// Three seconds of what flows now: from half of it on datagrams are thinned, so that a pause of a second costs nothing. The queues of
-    /// all workers together take at most `memory`. Unit: bytes.
+    /// Three seconds of what flows now: from half of it on datagrams are thinned, so that a pause of a second costs
+    /// nothing. The queues of all workers together take at most `memory`. Unit: bytes.
     case time(memory: Int)
 
     private static let seconds = 3.0
     /// Unit: bytes.
     private static let least = 64 << 20
 
-    /// The size up to which batches share a message. Downsampling adapts once per message, so a queue must hold many. Unit: bytes.
+    /// The size up to which batches share a message. Downsampling adapts once per message, so a queue must hold many.
+    /// Unit: bytes.
     var messageBytes: Int { min(1 << 20, bytes(flow: ForwardFlow(), workers: 1) / 32) }
 
     /// Unit: bytes.
@@ -35,7 +36,10 @@ struct ForwardFlow: Sendable {
 
     mutating func note(_ bytes: Int, at now: ContinuousClock.Instant) {
         byteCount += bytes
-        guard let begin else { return self.begin = now }
+        guard let begin else {
+            self.begin = now
+            return
+        }
         let seconds = begin.duration(to: now) / .seconds(1)
         guard seconds >= 1 else { return }
         bytesPerSecond = max(Double(byteCount) / seconds, bytesPerSecond * 0.9)

@@ -6,7 +6,8 @@ internal import Membership
 
 /// A shard map with its links; always replaced as a whole.
 final class WorkerRouting: Sendable {
-    /// Indices in `links` of a shard's primary, its replica and the worker that it moves to; negative where there is none.
+    /// Indices in `links` of a shard's primary, its replica and the worker that it moves to; negative where there is
+    /// none.
     fileprivate typealias Owners = InlineArray<3, Int16>
 
     let map: ShardMap
@@ -25,7 +26,8 @@ final class WorkerRouting: Sendable {
         var byteCounts = Array(repeating: EnvelopeMessage.headerBytes, count: links.count)
         for batch in batches {
             for envelope in batch.envelopes {
-                let owners = owners[envelope.shard], byteCount = EnvelopeMessage.byteCount(of: envelope)
+                let owners = owners[envelope.shard]
+                let byteCount = EnvelopeMessage.byteCount(of: envelope)
                 for role in owners.indices where owners[role] >= 0 { byteCounts[Int(owners[role])] += byteCount }
             }
         }
@@ -52,7 +54,9 @@ struct WorkerMessages {
         for batch in batches {
             for index in batch.envelopes.indices {
                 // Collected datagrams have left the cache.
-                if index + 2 < batch.envelopes.count { batch.withBytes(of: batch.envelopes[index + 2]) { $0.prefetch() } }
+                if index + 2 < batch.envelopes.count {
+                    batch.withBytes(of: batch.envelopes[index + 2]) { $0.prefetch() }
+                }
                 var envelope = batch.envelopes[index]
                 let owners = routing.owners[envelope.shard]
                 if owners[0] < 0 { noOwner += 1 }
@@ -60,7 +64,11 @@ struct WorkerMessages {
                     let worker = Int(owners[role])
                     envelope.weight = weights[worker]?[number] ?? 1
                     if envelope.weight != 1 { short[worker, default: ShardSet()].insert(envelope.shard) }
-                    if envelope.weight == 0 { thinned += 1 } else { batch.withBytes(of: envelope) { messages[worker].add($0, envelope) } }
+                    if envelope.weight == 0 {
+                        thinned += 1
+                    } else {
+                        batch.withBytes(of: envelope) { messages[worker].add($0, envelope) }
+                    }
                 }
                 number += 1
             }

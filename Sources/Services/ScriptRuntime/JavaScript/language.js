@@ -1,16 +1,18 @@
-// Two extensions of old Mozilla engines that applications use and no current engine knows: `for each (x in list)`, and functions
-// whose body is one expression, `function(a, b) a - b`. Both are rewritten in place, so that lines keep their numbers.
-(weir => {
+// Two extensions of old Mozilla engines that applications use and no current engine knows: `for each (x in list)`, and
+// functions whose body is one expression, `function(a, b) a - b`. Both are rewritten in place, so that lines keep their
+// numbers.
+((weir) => {
   'use strict';
 
   // Comments, strings, templates without substitutions inside, words, numbers, and single characters.
-  const token = /\/\/[^\n]*|\/\*[^]*?\*\/|"(?:[^"\\\n]|\\[^])*"|'(?:[^'\\\n]|\\[^])*'|`(?:[^`\\]|\\[^])*`|[\w$\u0080-\uffff]+|\s+|[^]/g;
+  const token =
+    /\/\/[^\n]*|\/\*[^]*?\*\/|"(?:[^"\\\n]|\\[^])*"|'(?:[^'\\\n]|\\[^])*'|`(?:[^`\\]|\\[^])*`|[\w$\u0080-\uffff]+|\s+|[^]/g;
   const expression = /\/(?:[^\/\\\[\n]|\\.|\[(?:[^\]\\\n]|\\.)*\])+\/[a-z]*/y;
   const endsValue = /^(?:[\w$\u0080-\uffff]+|[)\]}"'`].*)$/s;
   const beforeExpression = /^(?:return|typeof|case|in|of|delete|void|throw|new|else|do|instanceof)$/;
 
   /** The source as tokens. What follows the last one that is neither blank nor comment says whether `/` divides. */
-  const split = source => {
+  const split = (source) => {
     const tokens = [];
     let last = '', position = 0;
     while (position < source.length) {
@@ -21,7 +23,7 @@
         if (found) text = found[0];
       }
       const isBlank = /^(?:\s|\/\/|\/\*)/.test(text);
-      tokens.push({text, isBlank});
+      tokens.push({ text, isBlank });
       if (!isBlank) last = text;
       position += text.length;
     }
@@ -70,20 +72,22 @@
   };
 
   /** The program without the two extensions. */
-  weir.modernised = source => {
+  weir.modernised = (source) => {
     const tokens = split(source);
     let last = '';
     for (let index = 0; index < tokens.length; index += 1) {
-      const {text, isBlank} = tokens[index], isMember = last === '.';
+      const { text, isBlank } = tokens[index], isMember = last === '.';
       if (!isBlank) last = text;
       if (isMember) continue;
       if (text === 'function') rewriteFunction(tokens, index);
       const each = text === 'for' ? next(tokens, index) : tokens.length;
       if (each < tokens.length && tokens[each].text === 'each') rewriteLoop(tokens, each);
     }
-    return tokens.map(token => token.text).join('');
+    return tokens.map((token) => token.text).join('');
   };
 
   /** What `for each` goes through: the values of an object, nothing for null. */
-  Object.defineProperty(globalThis, '$each', {value: object => object == null ? [] : Object.values(Object(object))});
+  Object.defineProperty(globalThis, '$each', {
+    value: (object) => object == null ? [] : Object.values(Object(object)),
+  });
 })(weir);

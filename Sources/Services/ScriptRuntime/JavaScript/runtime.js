@@ -1,17 +1,17 @@
-// What joins a script to its process: questions to the server, handlers and their turns, files, messages and errors. `native` takes
-// and returns texts only.
-(weir => {
+// What joins a script to its process: questions to the server, handlers and their turns, files, messages and errors.
+// `native` takes and returns texts only.
+((weir) => {
   'use strict';
-  const {native} = weir, {parse, stringify} = JSON, {assign, keys} = Object;
+  const { native } = weir, { parse, stringify } = JSON, { assign, keys } = Object;
   const isArray = Array.isArray, now = Date.now, encode = encodeURIComponent, decode = decodeURIComponent;
 
   // MARK: Questions to the server
 
   /** A path from its parts; a list counts as its elements with commas between them, as a text. */
-  weir.path = (...parts) => '/' + parts.map(part => encode(String(part))).join('/');
+  weir.path = (...parts) => '/' + parts.map((part) => encode(String(part))).join('/');
 
   /** `?name=value&…` of an object; lists repeat the name, and what is undefined or null is left out. */
-  weir.query = parameters => {
+  weir.query = (parameters) => {
     const pairs = [];
     for (const name of keys(parameters || {})) {
       for (const value of isArray(parameters[name]) ? parameters[name] : [parameters[name]]) {
@@ -22,7 +22,7 @@
   };
 
   /** Answers are `STATUS TEXT`. */
-  const toResponse = text => ({status: Number(text.slice(0, 3)), text: text.slice(4)});
+  const toResponse = (text) => ({ status: Number(text.slice(0, 3)), text: text.slice(4) });
 
   /** Asks and waits. `text` is the body as it is sent. */
   weir.request = (method, target, text) => {
@@ -32,8 +32,12 @@
   weir.call = (method, target, body) => weir.request(method, target, body === undefined ? '' : stringify(body));
 
   /** Why the server refused a request. */
-  weir.reason = answer => {
-    try { return parse(answer.text).error.message; } catch (error) { return answer.text || `status ${answer.status}`; }
+  weir.reason = (answer) => {
+    try {
+      return parse(answer.text).error.message;
+    } catch (error) {
+      return answer.text || `status ${answer.status}`;
+    }
   };
 
   const waiting = new Map();
@@ -41,22 +45,24 @@
   /** Asks without waiting: `then` gets the answer when the script has its next turn. */
   weir.send = (method, target, text, then) => {
     weir.flush();
-    waiting.set(native('send', method, target, text || ''), answer => then(toResponse(answer)));
+    waiting.set(native('send', method, target, text || ''), (answer) => then(toResponse(answer)));
   };
 
-  weir.later = (seconds, then) => { waiting.set(native('later', String(seconds)), then); };
+  weir.later = (seconds, then) => {
+    waiting.set(native('later', String(seconds)), then);
+  };
 
   /** A request to any server; `then` gets `{status, headers, text}` or `{error}`. */
   weir.fetch = (request, then) => {
     weir.flush();
     if (then === undefined) return parse(native('fetch', stringify(request)));
-    waiting.set(native('fetchLater', stringify(request)), answer => then(parse(toResponse(answer).text)));
+    waiting.set(native('fetchLater', stringify(request)), (answer) => then(parse(toResponse(answer).text)));
     return undefined;
   };
 
   // MARK: Messages
 
-  const describe = value => {
+  const describe = (value) => {
     if (typeof value === 'string') return value;
     if (value instanceof Error) return place(value) + String(value);
     try {
@@ -66,13 +72,16 @@
       return String(value);
     }
   };
-  const place = error => error && error.sourceURL ? `${error.sourceURL.replace(/^.*\/(?=scripts\/)/, '')}:${error.line}: ` : '';
+  const place = (error) =>
+    error && error.sourceURL ? `${error.sourceURL.replace(/^.*\/(?=scripts\/)/, '')}:${error.line}: ` : '';
 
-  weir.log = (level, ...values) => { native('log', level, values.map(describe).join(' ')); };
+  weir.log = (level, ...values) => {
+    native('log', level, values.map(describe).join(' '));
+  };
 
   const reported = new Set();
   /** A warning that is worth one line, not one a second. */
-  weir.warnOnce = text => {
+  weir.warnOnce = (text) => {
     if (reported.has(text) || reported.size > 200) return;
     reported.add(text);
     weir.log('warning', text);
@@ -89,13 +98,17 @@
     }
   };
   weir.guarded = guarded;
-  weir.reportRejection = (promise, reason) => { native('fault', `unhandled promise rejection: ${describe(reason)}`); };
+  weir.reportRejection = (promise, reason) => {
+    native('fault', `unhandled promise rejection: ${describe(reason)}`);
+  };
 
   const handlers = {};
   const setHandler = (name, handler) => {
-    if (handler !== undefined && handler !== null && typeof handler !== 'function') throw new TypeError(`${name}: expected a function`);
+    if (handler !== undefined && handler !== null && typeof handler !== 'function') {
+      throw new TypeError(`${name}: expected a function`);
+    }
     handlers[name] = handler || undefined;
-    native('alive', keys(handlers).some(name => handlers[name]) ? 'yes' : '');
+    native('alive', keys(handlers).some((name) => handlers[name]) ? 'yes' : '');
   };
   weir.setHandler = setHandler;
 
@@ -105,14 +118,17 @@
     native('timer', String(handler ? Math.max(0.01, period > 0 ? period : 1) : 0));
   };
 
-  /** Has a handler called with each new record of a long poll, the oldest first. Returns the ID of the last record before them. */
-  weir.follow = (kind, {path, id, max, named}, handler, names) => {
+  /**
+   * Has a handler called with each new record of a long poll, the oldest first. Returns the ID of the last record
+   * before them.
+   */
+  weir.follow = (kind, { path, id, max, named }, handler, names) => {
     setHandler(kind, handler);
     if (!handler) return undefined;
     const wanted = names === undefined || names === null ? undefined : new Set([].concat(names).map(String));
     const first = weir.call('GET', `${path}?${max}=1`);
     let last = first.status === 200 && parse(first.text).length ? parse(first.text)[0][id] : -1;
-    const take = answer => {
+    const take = (answer) => {
       if (handlers[kind] !== handler) return;
       const records = answer.status === 200 ? parse(answer.text).reverse() : [];
       let received = 0, lost = 0;
@@ -124,7 +140,8 @@
         guarded(kind, handler, record);
       }
       if (received || lost) native('count', kind, String(received), String(lost));
-      if (answer.status === 200) poll(); else weir.later(1, poll);
+      if (answer.status === 200) poll();
+      else weir.later(1, poll);
     };
     const poll = () => {
       if (handlers[kind] === handler) weir.send('GET', `${path}?${id}=${last}&${max}=1000&timeout=60`, '', take);
@@ -138,19 +155,39 @@
 
   const statuses = {
     __proto__: null,
-    bad_request: 400, bad_value: 400, unauthorized: 401, payment_required: 402, forbidden: 403, not_found: 404, method_not_allowed: 405,
-    not_acceptable: 406, request_timeout: 408, conflict: 409, gone: 410, precondition_failed: 412, unsupported_media_type: 415,
-    unprocessable_entity: 422, too_many_requests: 429, internal_server_error: 500, not_implemented: 501, bad_gateway: 502,
-    service_unavailable: 503, gateway_timeout: 504,
+    bad_request: 400,
+    bad_value: 400,
+    unauthorized: 401,
+    payment_required: 402,
+    forbidden: 403,
+    not_found: 404,
+    method_not_allowed: 405,
+    not_acceptable: 406,
+    request_timeout: 408,
+    conflict: 409,
+    gone: 410,
+    precondition_failed: 412,
+    unsupported_media_type: 415,
+    unprocessable_entity: 422,
+    too_many_requests: 429,
+    internal_server_error: 500,
+    not_implemented: 501,
+    bad_gateway: 502,
+    service_unavailable: 503,
+    gateway_timeout: 504,
   };
-  const decoded = text => {
-    try { return decode(text); } catch (error) { return text; }
+  const decoded = (text) => {
+    try {
+      return decode(text);
+    } catch (error) {
+      return text;
+    }
   };
 
   /** What a handler sees of `METHOD a/b/json?x=y`. */
   const requestOf = (method, target, body) => {
     const mark = target.indexOf('?'), path = (mark < 0 ? target : target.slice(0, mark)).split('/').map(decoded);
-    const request = {method, path, format: path.pop(), query: {}};
+    const request = { method, path, format: path.pop(), query: {} };
     for (const pair of mark < 0 ? [] : target.slice(mark + 1).split('&')) {
       if (pair === '') continue;
       const [name, ...value] = pair.replace(/\+/g, ' ').split('=');
@@ -159,12 +196,16 @@
       request.query[known].push(decoded(value.join('=')));
     }
     if (body !== '') {
-      try { request.body = parse(body); } catch (error) { request.error = String(error); }
+      try {
+        request.body = parse(body);
+      } catch (error) {
+        request.error = String(error);
+      }
     }
     return request;
   };
 
-  const types = {json: 'application/json', html: 'text/html; charset=utf-8'};
+  const types = { json: 'application/json', html: 'text/html; charset=utf-8' };
 
   /** Answers as `STATUS TYPE\nBODY`, errors without a type. */
   const serve = (method, target, body) => {
@@ -178,7 +219,9 @@
     } catch (error) {
       const status = typeof error === 'string' && statuses[error.split(': ')[0]] || 500;
       if (typeof error !== 'string' || status === 500) native('fault', `http: ${describe(error)}`);
-      return `${status} \n${typeof error === 'string' ? error : 'the script failed; see the Applications page for details'}`;
+      return `${status} \n${
+        typeof error === 'string' ? error : 'the script failed; see the Applications page for details'
+      }`;
     }
   };
 
@@ -196,11 +239,11 @@
   // MARK: Files
 
   /** Runs a file in the global scope. */
-  weir.run = path => {
+  weir.run = (path) => {
     const source = native('read', path);
     if (!/\bfor\s+each\b|\bfunction\s*\([^)]*\)\s*[^\s{]/.test(source)) return native('evaluate', source, path);
     return native('evaluate', weir.modernised(source), path);
   };
 
-  assign(weir, {parse, stringify, isArray, now});
+  assign(weir, { parse, stringify, isArray, now });
 })(weir);

@@ -19,7 +19,9 @@ struct HistoryResponder {
         }
     }
 
-    private static func respond<Request: HistoryRequest>(to request: Request, from host: any HistoryHost, on stream: MessageStream)
+    private static func respond<Request: HistoryRequest>(
+        to request: Request, from host: any HistoryHost, on stream: MessageStream
+    )
         async throws
     {
         let reply: HistoryReply<Request.Response>

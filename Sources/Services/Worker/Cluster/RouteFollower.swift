@@ -1,5 +1,5 @@
-// Keeps the tables of a worker's agents current: asks a coordinator that speaks with the BGP neighbours, and gives the tables to the
-// executors.
+// Keeps the tables of a worker's agents current: asks a coordinator that speaks with the BGP neighbours, and gives the
+// tables to the executors.
 
 internal import BGP
 internal import Bytes
@@ -60,7 +60,9 @@ package actor RouteFollower {
             for client in clients where !Task.isCancelled {
                 do throws(PeerError) {
                     let stream = try await client.open(ClusterPath.routes)
-                    while try await ask(on: stream), !Task.isCancelled { try? await Task.sleep(for: RouteFollower.pause) }
+                    while try await ask(on: stream), !Task.isCancelled {
+                        try? await Task.sleep(for: RouteFollower.pause)
+                    }
                 } catch {
                     logger.debug("Failed to fetch BGP routes", metadata: ["error": "\(error)"])
                 }
@@ -100,9 +102,12 @@ package actor RouteFollower {
 
     /// Those whose routes this worker's agents need.
     private func neededNeighbors(_ running: RunningShards) -> Set<String> {
-        let shards = running.fed, count = UInt64(running.pool.shardCount)
+        let shards = running.fed
+        let count = UInt64(running.pool.shardCount)
         return outline.sources.reduce(into: []) { names, source in
-            guard source.agents.isEmpty || source.agents.contains(where: { shards.contains(Int($0.stableHash % count)) }) else { return }
+            guard
+                source.agents.isEmpty || source.agents.contains(where: { shards.contains(Int($0.stableHash % count)) })
+            else { return }
             names.formUnion([source.neighbor, source.neighbor6])
         }
     }
@@ -115,7 +120,8 @@ package actor RouteFollower {
         case .begin(let name):
             copies[name, default: Copy()].isAnew = true
             copies[name]?.table.markStale()
-        case .changes(let name, let changes): for change in changes { copies[name, default: Copy()].table.apply(change) }
+        case .changes(let name, let changes):
+            for change in changes { copies[name, default: Copy()].table.apply(change) }
         case .known(let name, let position):
             copies[name, default: Copy()].position = position
             guard copies[name]?.isAnew == true else { return }
@@ -133,6 +139,7 @@ package actor RouteFollower {
         }
         guard isChanged else { return }
         isChanged = false
-        await running.pool.setRoutes(outline.sources.isEmpty ? nil : AgentRoutes(outline, views: copies.compactMapValues(\.view)))
+        await running.pool.setRoutes(
+            outline.sources.isEmpty ? nil : AgentRoutes(outline, views: copies.compactMapValues(\.view)))
     }
 }

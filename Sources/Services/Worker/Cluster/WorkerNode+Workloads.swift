@@ -1,4 +1,5 @@
-// Replicates the leader's workloads. Without a leader, and until a new one has sent all of its table, the last table stays in use.
+// Replicates the leader's workloads. Without a leader, and until a new one has sent all of its table, the last table
+// stays in use.
 
 package import ClusterRPC
 package import Supervision

@@ -1,16 +1,19 @@
 // Finds the known word that a misspelt one probably means: settings, members of definitions, keys, metrics, parameters.
 
-/// The names with the smallest edit distance, or else those that contain `name` as their first or last part (`--port` for
-/// `--http-port`).
+/// The names with the smallest edit distance, or else those that contain `name` as their first or last part (`--port`
+/// for `--http-port`).
 package func closest(to name: String, among candidates: some Sequence<String>, limit: Int = 3) -> [String] {
     let nearest = nearest(to: name, among: candidates, distanceMax: min(3, max(1, name.utf8.count / 3)))
     guard nearest.isEmpty, !name.isEmpty else { return Array(nearest.prefix(limit)) }
-    let suffix = "." + name, prefix = name + ".", byteCount = name.utf8.count
-    return Array(candidates.filter { $0.utf8.count > byteCount && ($0.hasSuffix(suffix) || $0.hasPrefix(prefix)) }.prefix(limit))
+    let suffix = "." + name
+    let prefix = name + "."
+    let byteCount = name.utf8.count
+    return Array(
+        candidates.filter { $0.utf8.count > byteCount && ($0.hasSuffix(suffix) || $0.hasPrefix(prefix)) }.prefix(limit))
 }
 
-/// The candidate of which `name` is probably a misspelling: it differs in case, in one letter of a short word, or in two of a
-/// long one. nil where `name` may be correct, as with names that differ only in digits.
+/// The candidate of which `name` is probably a misspelling: it differs in case, in one letter of a short word, or in
+/// two of a long one. nil where `name` may be correct, as with names that differ only in digits.
 package func slip(of name: String, among candidates: some Sequence<String>) -> String? {
     let count = name.utf8.count
     let near = nearest(to: name, among: candidates, distanceMax: count < 3 ? 0 : count < 8 ? 1 : 2)
@@ -41,7 +44,9 @@ private func nearest(to name: String, among candidates: some Sequence<String>, d
         let other = lowercasedBytes(candidate)
         // Each edit adds or removes at most one kind of byte on each side, which rules out most candidates cheaply.
         let otherKinds = byteKinds(other)
-        guard max((kinds & ~otherKinds).nonzeroBitCount, (otherKinds & ~kinds).nonzeroBitCount) <= best else { continue }
+        guard max((kinds & ~otherKinds).nonzeroBitCount, (otherKinds & ~kinds).nonzeroBitCount) <= best else {
+            continue
+        }
         let distance = editDistance(bytes, other)
         if distance < best { (best, nearest) = (distance, []) }
         if distance == best { nearest.append(candidate) }
@@ -64,8 +69,8 @@ private func byteKinds(_ bytes: [UInt8]) -> UInt64 { bytes.reduce(0) { $0 | 1 &<
 
 private func withoutDigits(_ name: String) -> [UInt8] { name.lowercased().utf8.filter { !(0x30...0x39).contains($0) } }
 
-/// Number of insertions, deletions, replacements and swaps of neighbours that turn one name into the other: optimal string
-/// alignment (Boytsov, "Indexing methods for approximate dictionary searching", ACM JEA 16, 2011, section 2.1).
+/// Number of insertions, deletions, replacements and swaps of neighbours that turn one name into the other: optimal
+/// string alignment (Boytsov, "Indexing methods for approximate dictionary searching", ACM JEA 16, 2011, section 2.1).
 /// Time: O(a · b). Memory: O(b).
 package func editDistance(_ a: [UInt8], _ b: [UInt8]) -> Int {
     var beforePrevious = [Int](repeating: 0, count: b.count + 1)

@@ -1,8 +1,8 @@
-// Decodes text files and request bodies as programs write them: in UTF-8 or UTF-16, with or without a byte order mark, with any
-// line ends.
+// Decodes text files and request bodies as programs write them: in UTF-8 or UTF-16, with or without a byte order mark,
+// with any line ends.
 
-/// Converts a text to UTF-8 without a byte order mark; nil for invalid UTF-16. The caller checks whether UTF-8 is valid,
-/// because a comment in an old code page does no harm.
+/// Converts a text to UTF-8 without a byte order mark; nil for invalid UTF-16. The caller checks whether UTF-8 is
+/// valid, because a comment in an old code page does no harm.
 ///
 /// UTF-16 without a mark is recognised by the zero byte in its first character: the texts read here begin with an ASCII
 /// character, and contain no NUL.
@@ -37,10 +37,11 @@ package func lines(of text: [UInt8]) -> some Sequence<ArraySlice<UInt8>> {
     }
 }
 
-/// The text without the quotation marks around it, which people write in files that need none. If the same mark is also inside,
-/// the text stays as it is.
+/// The text without the quotation marks around it, which people write in files that need none. If the same mark is also
+/// inside, the text stays as it is.
 package func unquoted(_ text: String) -> String {
-    guard let mark = text.utf8.first, mark == UInt8(ascii: "\"") || mark == UInt8(ascii: "'"), text.utf8.count >= 2, text.utf8.last == mark
+    guard let mark = text.utf8.first, mark == UInt8(ascii: "\"") || mark == UInt8(ascii: "'"), text.utf8.count >= 2,
+        text.utf8.last == mark
     else { return text }
     let inner = text.utf8.dropFirst().dropLast()
     return inner.contains(mark) ? text : String(Substring(inner))

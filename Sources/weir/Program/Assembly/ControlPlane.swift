@@ -1,4 +1,5 @@
-// Builds the services that watch the fabric and act on it, and lists their jobs. A single server and a coordinator have the same ones.
+// Builds the services that watch the fabric and act on it, and lists their jobs. A single server and a coordinator have
+// the same ones.
 
 internal import ActiveDefinitions
 internal import AlertService
@@ -65,36 +66,45 @@ struct ControlPlane: Sendable {
     let protector: Protector
     let alerts: AlertService
     let workloads: WorkloadService, workloadHosts: HostResolver, pods: PodWatcher
-    /// Each comes after the jobs whose results it reads, so that one step of a replay takes a cause to its notification.
+    /// Each comes after the jobs whose results it reads, so that one step of a replay takes a cause to its
+    /// notification.
     let jobs: [Job]
 
     init(_ settings: Settings, _ node: Node, supervisor: Supervisor, logger: Logger) throws {
         self.node = node
         self.supervisor = supervisor
-        let clock = supervisor.clock, leader = supervisor.leader, definitions = node.definitions
+        let clock = supervisor.clock
+        let leader = supervisor.leader
+        let definitions = node.definitions
         var queries = QueryCoordinator(hosts: node.hosts, clock: node.clock, catalogue: standardCatalogue(settings))
         queries.history = HistoryCoordinator(hosts: node.historyHosts) { node.clock.now }
         queries.definitions = { definitions.active }
         if let cluster = node.cluster { queries.hostChanges = cluster.mapChanges }
         self.queries = queries
 
-        scrapedFlows = TemporaryFlows(definitions, namePrefix: "prometheus_", countMax: DefinitionLimits.scrapedFlows, clock: clock)
-        consoleFlows = TemporaryFlows(definitions, namePrefix: "web-", countMax: DefinitionLimits.consoleFlows, clock: clock)
+        scrapedFlows = TemporaryFlows(
+            definitions, namePrefix: "prometheus_", countMax: DefinitionLimits.scrapedFlows, clock: clock)
+        consoleFlows = TemporaryFlows(
+            definitions, namePrefix: "web-", countMax: DefinitionLimits.consoleFlows, clock: clock)
         let priorityRecords = node.priorityRecords ?? node.records
         workloads = WorkloadService(
             node.workloads, records: node.records, forShrinking: priorityRecords, bytesMax: settings.workloadsMemory,
             leader: leader, clock: clock, logger: logger)
         workloadHosts = HostResolver(workloads, queries: queries)
         pods = PodWatcher(
-            try podClient(settings), service: workloads, records: node.records, copiedLabels: settings.workloadsKubernetesLabels)
-        let snmp = snmpConfiguration(settings) { node.cluster?.hasReplayedAgents ?? (settings.replay != nil || settings.demo != .no) }
+            try podClient(settings), service: workloads, records: node.records,
+            copiedLabels: settings.workloadsKubernetesLabels)
+        let snmp = snmpConfiguration(settings) {
+            node.cluster?.hasReplayedAgents ?? (settings.replay != nil || settings.demo != .no)
+        }
         poller = SNMPPoller(snmp, queries: queries, clock: clock, logger: logger, publish: node.publishDeviceNames)
         fabricMonitor = FabricMonitor(
             queries: queries, records: priorityRecords, leader: leader, collector: { node.collectorStatus },
             logger: logger, pfcReversed: settings.pfcReversed,
             reportedNeighbors: { [poller] in await poller.devices })
         gpuJobs = GPUJobMonitor(queries: queries, fabric: fabricMonitor, workloads: node.workloads)
-        fabricThresholds = FabricThresholds(queries: queries, events: node.events, leader: leader, logEvents: node.logEvents)
+        fabricThresholds = FabricThresholds(
+            queries: queries, events: node.events, leader: leader, logEvents: node.logEvents)
 
         let notifications = try NotificationSettings(settings)
         let notifier = Notifier(notifications.transport.send, clock: clock, logger: logger)
@@ -102,7 +112,8 @@ struct ControlPlane: Sendable {
         protector = Protector(
             Protector.Dependencies(
                 queries: queries, definitions: definitions, events: node.events, logEvents: node.logEvents,
-                datagrams: { node.ingest().datagramsReceived }, prefixes: settings.protect, notifier: attacks, speaker: node.speaker,
+                datagrams: { node.ingest().datagramsReceived }, prefixes: settings.protect, notifier: attacks,
+                speaker: node.speaker,
                 followerLosses: node.followerLosses),
             clock: clock, logger: logger)
         let sources = AlertSources(
@@ -116,8 +127,10 @@ struct ControlPlane: Sendable {
         jobs = [
             definitions.addressDatabaseJob, definitions.expiryJob { await node.speaker?.connected ?? [] },
             TemporaryFlows.expiryJob(of: [scrapedFlows, consoleFlows]),
-            workloads.job, workloadRetentionJob(settings, workloads, history: queries.history), workloadHosts.job, pods.job,
-            TenantPortResolver(queries: queries, publish: node.publishTenantPorts).job, poller.job, fabricMonitor.job, adoption?.job,
+            workloads.job, workloadRetentionJob(settings, workloads, history: queries.history), workloadHosts.job,
+            pods.job,
+            TenantPortResolver(queries: queries, publish: node.publishTenantPorts).job, poller.job, fabricMonitor.job,
+            adoption?.job,
             fabricMonitor.samplingJob, gpuJobs.job, fabricThresholds.job, protector.job, alerts.job,
             EventPins(events: node.events, queries: queries).job,
         ].compactMap(\.self)
@@ -135,13 +148,17 @@ extension ControlPlane.Node {
         status.dropped = counters.droppedByKernel
         // The time of a capture waits for its ingest node.
         guard let cluster, !clock.isCapture else { return status }
-        for member in cluster.snapshot?.members ?? [] where member.join.role == .worker && !member.heartbeat.isDraining {
+        for member in cluster.snapshot?.members ?? [] where member.join.role == .worker && !member.heartbeat.isDraining
+        {
             status.workers[member.join.name] = member.state != .gone
         }
-        status.ingestNodes = (cluster.snapshot?.members ?? []).filter { $0.join.role == .ingest && !$0.heartbeat.isDraining }.map {
+        status.ingestNodes = (cluster.snapshot?.members ?? []).filter {
+            $0.join.role == .ingest && !$0.heartbeat.isDraining
+        }.map {
             member in
             CollectorStatus.IngestNode(
-                name: member.join.name, isReceiving: member.state == .up && member.heartbeat.lagMilliseconds < Self.lagMax)
+                name: member.join.name,
+                isReceiving: member.state == .up && member.heartbeat.lagMilliseconds < Self.lagMax)
         }
         return status
     }

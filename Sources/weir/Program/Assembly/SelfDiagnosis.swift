@@ -33,13 +33,22 @@ actor SelfDiagnosis {
 
     private func diagnose() async -> Outcome {
         defer { running = nil }
-        if previous.map({ $0.time.duration(to: .now) > .seconds(30) }) ?? true { previous = await look().map { ($0, .now) } }
+        if previous.map({ $0.time.duration(to: .now) > .seconds(30) }) ?? true {
+            previous = await look().map { ($0, .now) }
+        }
         if let previous { try? await Task.sleep(until: previous.time + .seconds(1)) }
-        guard let before = previous?.look, let now = await look() else { return (json([.notReady("The cluster", "/agents/json")]), nil) }
+        guard let before = previous?.look, let now = await look() else {
+            return (json([.notReady("The cluster", "/agents/json")]), nil)
+        }
         previous = (now, .now)
-        let own = node.listener(), port = (own ?? node.cluster?.snapshot?.members.compactMap(\.listener).first)?.port
-        var findings = ServerJudgement.securityFindings(before: before, now: now) + ServerJudgement(before: before, now: now).findings()
-        findings += ServerJudgement.forwardingFindings(before: before, now: now) + AgentJudgement(before: before, now: now).findings()
+        let own = node.listener()
+        let port = (own ?? node.cluster?.snapshot?.members.compactMap(\.listener).first)?.port
+        var findings =
+            ServerJudgement.securityFindings(before: before, now: now)
+            + ServerJudgement(before: before, now: now).findings()
+        findings +=
+            ServerJudgement.forwardingFindings(before: before, now: now)
+            + AgentJudgement(before: before, now: now).findings()
         findings += NameDiagnosis(snmp: await get("/snmp/ALL/json"), agents: nil).findings()
         findings += NameDiagnosis.findings(unmatched: await get("/topology/unmatched/json"), agents: nil)
         if let own {
@@ -57,7 +66,9 @@ actor SelfDiagnosis {
     private func json(_ findings: [Finding], port: Int? = nil) -> JSONValue {
         .array(
             (findings.filter { $0.weight == .fault } + findings.filter { $0.weight == .hint }).map { finding in
-                let advice = ["port ", "HOST:"].reduce(finding.advice) { $0.replacing("\($1)6343", with: "\($1)\(port ?? 6343)") }
+                let advice = ["port ", "HOST:"].reduce(finding.advice) {
+                    $0.replacing("\($1)6343", with: "\($1)\(port ?? 6343)")
+                }
                 return .members([
                     "severity": .string(finding.weight == .fault ? "fault" : "hint"), "summary": .string(finding.what),
                     "advice": .string(advice),
@@ -67,12 +78,16 @@ actor SelfDiagnosis {
 
     private func look() async -> ServerLook? {
         guard let agents = await get("/agents/json"), let analyzer = await get("/analyzer/json") else { return nil }
-        return ServerLook(agents: agents, analyzer: analyzer, cluster: await get("/cluster/json"), warnings: await get("/warnings/json"))
+        return ServerLook(
+            agents: agents, analyzer: analyzer, cluster: await get("/cluster/json"),
+            warnings: await get("/warnings/json"))
     }
 
     /// With the role `read`, so that the findings reveal nothing that a reader could not request.
     private func get(_ path: String) async -> JSONValue? {
-        let response = await router.dispatch(HTTPRequest(method: "GET", path: path), as: .anonymous(role: .read, address: nil)).response
+        let response = await router.dispatch(
+            HTTPRequest(method: "GET", path: path), as: .anonymous(role: .read, address: nil)
+        ).response
         guard response.status == 200 else { return nil }
         var bytes: [UInt8] = []
         switch response.body {

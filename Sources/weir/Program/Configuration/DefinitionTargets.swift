@@ -9,6 +9,7 @@ extension ExecutorPool {
     func definitionTargets(catalogue: Catalogue) -> DefinitionService.Targets {
         let thresholds = ActiveThresholds(catalogue: catalogue)
         return DefinitionService.Targets(
-            setTopology: setTopology, setFlows: setFlows, setThresholds: { [self] in await setThresholds(thresholds.update(to: $0)) })
+            setTopology: setTopology, setFlows: setFlows,
+            setThresholds: { [self] in await setThresholds(thresholds.update(to: $0)) })
     }
 }

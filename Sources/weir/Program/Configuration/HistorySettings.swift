@@ -11,14 +11,17 @@ func historyMemory(_ settings: Settings) -> Int { settings.historyMemory ?? min(
 
 func checkHistory(_ settings: Settings) throws {
     let bytes = historyMemory(settings)
-    guard bytes > 0 || settings.historyDir == nil else { throw CommandError("--history-dir requires a --history-memory above 0") }
+    guard bytes > 0 || settings.historyDir == nil else {
+        throw CommandError("--history-dir requires a --history-memory above 0")
+    }
     guard bytes == 0 || bytes >= 256 << 10 else { throw CommandError("--history-memory must be 0 or at least 256K") }
     guard settings.historyDiskMax == 0 || settings.historyDiskMax >= 1 << 20 else {
         throw CommandError("--history-disk-max must be 0 or at least 1M")
     }
     // Near the memory limit agents are evicted, and the history is not.
     guard bytes <= memoryMax(settings) / 4 * 3 else {
-        throw CommandError("--history-memory must not exceed three quarters of --memory-max (\(memoryMax(settings) >> 20)M)")
+        throw CommandError(
+            "--history-memory must not exceed three quarters of --memory-max (\(memoryMax(settings) >> 20)M)")
     }
 }
 
@@ -31,7 +34,9 @@ private func historyDirectory(_ settings: Settings) -> String? {
 }
 
 /// nil if the history is disabled.
-func historyService(_ settings: Settings, clock: StateClock = StateClock(.machine), logger: Logger) throws -> HistoryService? {
+func historyService(_ settings: Settings, clock: StateClock = StateClock(.machine), logger: Logger) throws
+    -> HistoryService?
+{
     try checkHistory(settings)
     guard historyMemory(settings) > 0 else { return nil }
     let directory = historyDirectory(settings)

@@ -11,5 +11,6 @@ func bgpSpeaker(
     _ settings: Settings, _ logger: Logger, deliver: @escaping @Sendable (AgentRoutes?) async -> Void = { _ in }
 ) -> Speaker? {
     guard settings.bgpStart else { return nil }
-    return Speaker(Speaker.Configuration(address: settings.bgpAddress, port: settings.bgpPort), logger: logger, deliver: deliver)
+    return Speaker(
+        Speaker.Configuration(address: settings.bgpAddress, port: settings.bgpPort), logger: logger, deliver: deliver)
 }

@@ -1,4 +1,5 @@
-// What the settings say about notifications. Creating it reads all their files, so that a start fails on one that is unusable.
+// What the settings say about notifications. Creating it reads all their files, so that a start fails on one that is
+// unusable.
 
 internal import Bytes
 internal import DataFiles
@@ -23,21 +24,28 @@ struct NotificationSettings {
                 throw CommandError("cannot read the template from \(path): \(error.text)")
             }
         }
-        guard settings.notifyCert != nil || settings.notifyKey == nil else { throw CommandError("--notify-key requires --notify-cert") }
+        guard settings.notifyCert != nil || settings.notifyKey == nil else {
+            throw CommandError("--notify-key requires --notify-cert")
+        }
         if let url = settings.httpExternalURL,
             !url.hasPrefix("http://") && !url.hasPrefix("https://") || url.utf8.contains(where: " ?#|".utf8.contains)
         {
             throw CommandError("--http-external-url: expected a URL without a query, such as https://weir.example.com")
         }
-        let certificate = settings.notifyCert.map { ClientCertificate(certificatePath: $0, keyPath: settings.notifyKey ?? $0) }
+        let certificate = settings.notifyCert.map {
+            ClientCertificate(certificatePath: $0, keyPath: settings.notifyKey ?? $0)
+        }
         do {
-            let transport = try NotificationTransport(authoritiesFile: settings.notifyCA, certificate: certificate, hostName: machineName())
+            let transport = try NotificationTransport(
+                authoritiesFile: settings.notifyCA, certificate: certificate, hostName: machineName())
             self.transport = transport
             receivers = try settings.notify.enumerated().map { index, url in
                 var receiver = Notifier.Destination("--notify[\(index)]", try NotificationAddress(url))
                 try transport.check(receiver.address)
                 // The rest of a webhook's URL is a secret.
-                receiver.failure = ("Failed to send attack notification", ["address": "\(NotificationTransport.origin(of: url))"])
+                receiver.failure = (
+                    "Failed to send attack notification", ["address": "\(NotificationTransport.origin(of: url))"]
+                )
                 return receiver
             }
         } catch {

@@ -28,12 +28,14 @@ func accessPolicy(_ settings: Settings, store: (any ClusterStore)?, logger: Logg
 private func trustedProxy(_ settings: Settings) -> TrustedProxy? {
     guard !settings.authProxy.isEmpty else { return nil }
     let groupRoles = settings.authProxyRoles.compactMap { text -> (group: String, role: Role)? in
-        guard let equals = text.lastIndex(of: "="), let role = Role(rawValue: String(text[equals...].dropFirst())) else { return nil }
+        guard let equals = text.lastIndex(of: "="), let role = Role(rawValue: String(text[equals...].dropFirst()))
+        else { return nil }
         return (String(text[..<equals]), role)
     }
     return TrustedProxy(
         addresses: settings.authProxy, userHeader: settings.authProxyUserHeader,
-        groupsHeader: settings.authProxyGroupsHeader, groupRoles: groupRoles, defaultRole: Role(rawValue: settings.authProxyDefaultRole))
+        groupsHeader: settings.authProxyGroupsHeader, groupRoles: groupRoles,
+        defaultRole: Role(rawValue: settings.authProxyDefaultRole))
 }
 
 func publicTLS(_ settings: Settings) -> PeerTLS? {
@@ -42,7 +44,9 @@ func publicTLS(_ settings: Settings) -> PeerTLS? {
 }
 
 func clusterSecret(_ settings: Settings, logger: Logger) throws -> ClusterSecret? {
-    try settings.clusterSecretFile.map { try ClusterSecret(path: $0, isOptional: settings.clusterSecretOptional, logger: logger) }
+    try settings.clusterSecretFile.map {
+        try ClusterSecret(path: $0, isOptional: settings.clusterSecretOptional, logger: logger)
+    }
 }
 
 func allowLists(_ settings: Settings) -> AllowLists {
@@ -71,7 +75,12 @@ func warnAboutOpenPorts(_ settings: Settings, _ access: AccessPolicy.Configurati
             """)
     }
     if access.usersPath != nil, !access.usesTLS, !access.isLoopbackOnly, access.proxy == nil {
-        logger.warning("Passwords and tokens are sent unencrypted. Set --http-tls-cert and --http-tls-key, or terminate TLS in a proxy")
+        logger.warning(
+            """
+            Passwords and tokens are sent unencrypted. Set --http-tls-cert and --http-tls-key, or terminate TLS in a \
+            proxy
+            """
+        )
     }
     let hasSecret = settings.clusterSecretFile != nil && !settings.clusterSecretOptional
     if settings.command == .coordinator, settings.bgpStart || access.hasUsers, !hasSecret, peerTLS(settings) == nil {

@@ -23,7 +23,8 @@ struct JSONLogHandler: LogHandler {
         JSONLogHandler.write(event.level, event.message.description, fields)
     }
 
-    /// Every value is a string, whatever it looks like: a field keeps one type, and text from outside cannot add fields.
+    /// Every value is a string, whatever it looks like: a field keeps one type, and text from outside cannot add
+    /// fields.
     static func write(_ level: Logger.Level, _ message: String, _ fields: Logger.Metadata = [:]) {
         var json = JSONWriter(indent: 0)
         json.object { json in

@@ -1,5 +1,5 @@
-// Returning memory to the system. The allocator keeps what is freed for later use: after a burst of large answers that would be many
-// times what the process needs.
+// Returning memory to the system. The allocator keeps what is freed for later use: after a burst of large answers that
+// would be many times what the process needs.
 
 internal import Datagrams
 internal import Supervision
@@ -15,7 +15,8 @@ func memoryTrimmingJob(after server: HTTPServer) -> Job {
     return Job("memory-trimming", every: .seconds(5)) { _ in
         let releasedBytes = server.counters.releasedBytes
         state.withLock { state in
-            // Several times: on a busy machine, cancelled requests free their memory long after it was counted as released.
+            // Several times: on a busy machine, cancelled requests free their memory long after it was counted as
+            // released.
             if releasedBytes - state.trimmedBytes >= worthwhileBytes { state = (releasedBytes, 4) }
             guard state.trimsLeft > 0 else { return }
             state.trimsLeft -= 1

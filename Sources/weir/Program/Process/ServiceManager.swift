@@ -1,4 +1,5 @@
-// Tells systemd that the service is ready, with the protocol of sd_notify(3): `systemctl start` and `restart` wait for it.
+// Tells systemd that the service is ready, with the protocol of sd_notify(3): `systemctl start` and `restart` wait for
+// it.
 
 internal import Glibc
 
@@ -17,6 +18,8 @@ func tellServiceManagerReady() {
     defer { close(descriptor) }
     let message = Array("READY=1".utf8)
     _ = withUnsafePointer(to: &address) { pointer in
-        pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) { sendto(descriptor, message, message.count, 0, $0, size) }
+        pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
+            sendto(descriptor, message, message.count, 0, $0, size)
+        }
     }
 }

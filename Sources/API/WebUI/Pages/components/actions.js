@@ -1,9 +1,9 @@
 // @ts-check
 // Changes on the server: confirmation before, and the reason if they fail.
 
-import {send} from '../data/api.js';
-import {viewColumn} from './columns.js';
-import {button, byId, element, render, sentence} from './elements.js';
+import { send } from '../data/api.js';
+import { viewColumn } from './columns.js';
+import { button, byId, element, render, sentence } from './elements.js';
 
 /**
  * Shows a modal dialog. Cancel has the focus, so that Enter does no harm.
@@ -12,21 +12,37 @@ import {button, byId, element, render, sentence} from './elements.js';
  * @returns {Promise<boolean>}
  */
 export function confirmed(action, question, consequence, fields) {
-  const dialog = element('dialog', {class: 'panel confirm', 'aria-label': question},
-    element('form', {method: 'dialog'}, element('h2', {}, sentence(question)), element('p', {}, sentence(consequence)), fields,
-      element('div', {class: 'buttons more'}, element('button', {autofocus: true}, 'Cancel'), element('button', {class: 'danger', value: 'yes'}, action))));
+  const dialog = element(
+    'dialog',
+    { class: 'panel confirm', 'aria-label': question },
+    element(
+      'form',
+      { method: 'dialog' },
+      element('h2', {}, sentence(question)),
+      element('p', {}, sentence(consequence)),
+      fields,
+      element(
+        'div',
+        { class: 'buttons more' },
+        element('button', { autofocus: true }, 'Cancel'),
+        element('button', { class: 'danger', value: 'yes' }, action),
+      ),
+    ),
+  );
   // Enter in a field would press the first button, which is Cancel.
-  fields?.addEventListener('keydown', event => {
+  fields?.addEventListener('keydown', (event) => {
     if (event.key !== 'Enter' || !(event.target instanceof HTMLInputElement)) return;
     event.preventDefault();
     dialog.close('yes');
   });
   document.body.append(dialog);
   dialog.showModal();
-  return new Promise(resolve => dialog.addEventListener('close', () => {
-    dialog.remove();
-    resolve(dialog.returnValue === 'yes');
-  }));
+  return new Promise((resolve) =>
+    dialog.addEventListener('close', () => {
+      dialog.remove();
+      resolve(dialog.returnValue === 'yes');
+    })
+  );
 }
 
 /**
@@ -40,7 +56,7 @@ export async function change(request, reload, refusal = byId('refusal')) {
     return true;
   } catch (error) {
     render(refusal, error instanceof Error ? error.message : String(error));
-    refusal.scrollIntoView({block: 'nearest'});
+    refusal.scrollIntoView({ block: 'nearest' });
     return false;
   } finally {
     reload();
@@ -52,6 +68,14 @@ export async function change(request, reload, refusal = byId('refusal')) {
  * @param {string} noun @param {string} consequence @param {(name: string) => string} path @param {() => void} reload
  * @returns {import('./columns.js').Column<any>}
  */
-export const deleteColumn = (noun, consequence, path, reload) => viewColumn('', undefined, ({name}) => button('Delete', async () => {
-  if (await confirmed('Delete', `Delete the ${noun} '${name}'?`, consequence)) await change(() => send(path(name), {method: 'DELETE'}), reload);
-}, {class: 'small', 'data-needs': path(name).startsWith('bgp/') ? 'protect' : 'write', 'aria-label': `Delete ${name}`}));
+export const deleteColumn = (noun, consequence, path, reload) =>
+  viewColumn('', undefined, ({ name }) =>
+    button('Delete', async () => {
+      if (await confirmed('Delete', `Delete the ${noun} '${name}'?`, consequence)) {
+        await change(() => send(path(name), { method: 'DELETE' }), reload);
+      }
+    }, {
+      class: 'small',
+      'data-needs': path(name).startsWith('bgp/') ? 'protect' : 'write',
+      'aria-label': `Delete ${name}`,
+    }));

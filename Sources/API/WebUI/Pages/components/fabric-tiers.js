@@ -1,7 +1,7 @@
 // @ts-check
 // Arranges the nodes of a topology in rows. Pure: names and neighbours in, rows of names out.
 
-import {natural} from '../format.js';
+import { natural } from '../format.js';
 
 /** @typedef {Map<string, Set<string>>} Neighbours */
 
@@ -9,12 +9,17 @@ import {natural} from '../format.js';
 const adjacent = (neighbours, node) => neighbours.get(node) ?? new Set();
 
 /** What operators call the tiers of a fabric, from the top down; the first word that a name has counts. */
-const roles = [/super-?_?spine|core|backbone/i, /spine|agg|dist/i, /leaf|access|edge|border|(?<![a-z])tor(?![a-z])/i, /host|server/i];
+const roles = [
+  /super-?_?spine|core|backbone/i,
+  /spine|agg|dist/i,
+  /leaf|access|edge|border|(?<![a-z])tor(?![a-z])/i,
+  /host|server/i,
+];
 
 /** @param {string[]} nodes @param {{node1: string, node2: string}[]} links @returns {Neighbours} */
 export function neighboursOf(nodes, links) {
-  const neighbours = new Map(nodes.map(node => [node, new Set()]));
-  for (const {node1, node2} of links) {
+  const neighbours = new Map(nodes.map((node) => [node, new Set()]));
+  for (const { node1, node2 } of links) {
     if (node1 === node2) continue;
     neighbours.get(node1)?.add(node2);
     neighbours.get(node2)?.add(node1);
@@ -23,19 +28,22 @@ export function neighboursOf(nodes, links) {
 }
 
 /**
- * Rows from the top down, each a list of names from left to right. Parts that no link joins stand side by side. `lineMax`
- * is how many nodes have room beside one another: rows of nodes in a row are no longer, tiers may be.
+ * Rows from the top down, each a list of names from left to right. Parts that no link joins stand side by side.
+ * `lineMax` is how many nodes have room beside one another: rows of nodes in a row are no longer, tiers may be.
  * @param {Neighbours} neighbours @param {number} lineMax
  */
 export function rowsOf(neighbours, lineMax) {
-  const parts = components([...neighbours.keys()].sort(natural.compare), neighbours).map(part => {
+  const parts = components([...neighbours.keys()].sort(natural.compare), neighbours).map((part) => {
     const levels = levelsByRole(part, neighbours);
     if (levels) return tiers(part, neighbours, levels);
-    if (part.every(node => adjacent(neighbours, node).size <= 2)) return chain(part, neighbours, lineMax);
+    if (part.every((node) => adjacent(neighbours, node).size <= 2)) return chain(part, neighbours, lineMax);
     return tiers(part, neighbours, levelsByLinks(part, neighbours));
   });
-  const height = Math.max(0, ...parts.map(rows => rows.length));
-  return Array.from({length: height}, (_, index) => parts.flatMap(rows => rows[index - height + rows.length] ?? []));
+  const height = Math.max(0, ...parts.map((rows) => rows.length));
+  return Array.from(
+    { length: height },
+    (_, index) => parts.flatMap((rows) => rows[index - height + rows.length] ?? []),
+  );
 }
 
 /** @param {string[]} nodes @param {Neighbours} neighbours */
@@ -49,50 +57,73 @@ function components(nodes, neighbours) {
   return found;
 }
 
-/** All that links lead to, wave by wave; `seen` grows. @param {string[]} start @param {Neighbours} neighbours @param {Set<string>} seen */
+/**
+ * All that links lead to, wave by wave; `seen` grows.
+ * @param {string[]} start
+ * @param {Neighbours} neighbours
+ * @param {Set<string>} seen
+ */
 function reached(start, neighbours, seen) {
   const waves = [];
   for (let wave = start; wave.length > 0;) {
     for (const node of wave) seen.add(node);
     waves.push(wave);
-    wave = [...new Set(wave.flatMap(node => [...adjacent(neighbours, node)]))].filter(node => !seen.has(node));
+    wave = [...new Set(wave.flatMap((node) => [...adjacent(neighbours, node)]))].filter((node) => !seen.has(node));
   }
   return waves;
 }
 
 // --- Levels: 0 is the lowest ----------------------------------------------------------------------------------------
 
-/** By the roles that the names tell; undefined when they do not tell two apart. What has no such name hangs below its neighbours. @param {string[]} nodes @param {Neighbours} neighbours */
+/**
+ * By the roles that the names tell; undefined when they do not tell two apart. What has no such name hangs below its
+ * neighbours.
+ * @param {string[]} nodes
+ * @param {Neighbours} neighbours
+ */
 function levelsByRole(nodes, neighbours) {
   const levels = new Map();
   for (const node of nodes) {
-    const role = roles.findIndex(word => word.test(node));
+    const role = roles.findIndex((word) => word.test(node));
     if (role >= 0) levels.set(node, roles.length - role);
   }
   if (new Set(levels.values()).size < 2) return undefined;
   const [, ...waves] = reached([...levels.keys()], neighbours, new Set());
   for (const wave of waves) {
-    const placed = wave.map(node => [node, Math.min(...[...adjacent(neighbours, node)].map(other => levels.get(other) ?? Infinity)) - 1]);
+    const placed = wave.map((node) => [
+      node,
+      Math.min(...[...adjacent(neighbours, node)].map((other) => levels.get(other) ?? Infinity)) - 1,
+    ]);
     for (const [node, level] of placed) levels.set(node, level);
   }
   return levels;
 }
 
-/** The nodes with the fewest links are the edge; every other node stands one level above its lowest neighbour. @param {string[]} nodes @param {Neighbours} neighbours */
+/**
+ * The nodes with the fewest links are the edge; every other node stands one level above its lowest neighbour.
+ * @param {string[]} nodes
+ * @param {Neighbours} neighbours
+ */
 function levelsByLinks(nodes, neighbours) {
   const count = (/** @type {string} */ node) => adjacent(neighbours, node).size;
   const fewest = Math.min(...nodes.map(count));
-  const edge = nodes.filter(node => count(node) === fewest);
+  const edge = nodes.filter((node) => count(node) === fewest);
   const waves = edge.length < nodes.length ? reached(edge, neighbours, new Set()) : halves(nodes, neighbours);
-  return new Map(waves.flatMap((wave, level) => wave.map(node => [node, level])));
+  return new Map(waves.flatMap((wave, level) => wave.map((node) => [node, level])));
 }
 
-/** Where all have equally many: two sides with all links between them, if there are, else two halves. @param {string[]} nodes @param {Neighbours} neighbours */
+/**
+ * Where all have equally many: two sides with all links between them, if there are, else two halves.
+ * @param {string[]} nodes
+ * @param {Neighbours} neighbours
+ */
 function halves(nodes, neighbours) {
   /** @type {string[][]} */
   const sides = [[], []];
   reached([nodes[0]], neighbours, new Set()).forEach((wave, index) => sides[index % 2].push(...wave));
-  const isApart = sides.every(side => side.every(node => !side.some(other => adjacent(neighbours, node).has(other))));
+  const isApart = sides.every((side) =>
+    side.every((node) => !side.some((other) => adjacent(neighbours, node).has(other)))
+  );
   const middle = Math.ceil(nodes.length / 2);
   return isApart ? [sides[1], sides[0]] : [nodes.slice(middle), nodes.slice(0, middle)];
 }
@@ -107,10 +138,14 @@ function halves(nodes, neighbours) {
 function tiers(nodes, neighbours, levels) {
   const rows = [], position = new Map();
   for (const level of [...new Set(levels.values())].sort((a, b) => a - b)) {
-    const middles = new Map(nodes.filter(node => levels.get(node) === level).map(node => {
-      const below = [...adjacent(neighbours, node)].filter(other => position.has(other)).map(other => position.get(other));
-      return [node, below.length ? below.reduce((sum, value) => sum + value, 0) / below.length : 0.5];
-    }));
+    const middles = new Map(
+      nodes.filter((node) => levels.get(node) === level).map((node) => {
+        const below = [...adjacent(neighbours, node)].filter((other) => position.has(other)).map((other) =>
+          position.get(other)
+        );
+        return [node, below.length ? below.reduce((sum, value) => sum + value, 0) / below.length : 0.5];
+      }),
+    );
     // Equal middles, as in a full mesh, leave the order of names.
     const row = [...middles.keys()].sort((a, b) => {
       const difference = Number(middles.get(a)) - Number(middles.get(b));
@@ -122,12 +157,20 @@ function tiers(nodes, neighbours, levels) {
   return rows;
 }
 
-/** Nodes in a row stand in a row, and a ring in two; where there is no room the row turns round. @param {string[]} nodes @param {Neighbours} neighbours @param {number} lineMax */
+/**
+ * Nodes in a row stand in a row, and a ring in two; where there is no room the row turns round.
+ * @param {string[]} nodes
+ * @param {Neighbours} neighbours
+ * @param {number} lineMax
+ */
 function chain(nodes, neighbours, lineMax) {
-  const ends = nodes.filter(node => adjacent(neighbours, node).size < 2);
+  const ends = nodes.filter((node) => adjacent(neighbours, node).size < 2);
   const order = [ends[0] ?? nodes[0]];
   const seen = new Set(order);
-  for (let next; (next = [...adjacent(neighbours, order[order.length - 1])].find(node => !seen.has(node))) !== undefined;) {
+  for (
+    let next;
+    (next = [...adjacent(neighbours, order[order.length - 1])].find((node) => !seen.has(node))) !== undefined;
+  ) {
     order.push(next);
     seen.add(next);
   }

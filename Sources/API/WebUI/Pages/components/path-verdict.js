@@ -1,39 +1,85 @@
 // @ts-check
 // Whether the network is at fault between two hosts, from `/fabric/verdict/json`.
 
-import {scaled} from '../format.js';
-import {loadHostsOf} from '../data/hosts.js';
-import {incidentURL} from '../data/urls.js';
-import {element, muted, render, sentence, verdict} from './elements.js';
-import {hostLink, valueText} from './mentions.js';
-import {problemURL} from './problem-table.js';
+import { scaled } from '../format.js';
+import { loadHostsOf } from '../data/hosts.js';
+import { incidentURL } from '../data/urls.js';
+import { element, muted, render, sentence, verdict } from './elements.js';
+import { hostLink, valueText } from './mentions.js';
+import { problemURL } from './problem-table.js';
 
-/** @typedef {{source?: string, destination?: string, protocol?: number, destinationPort?: number, bitsPerSecond: number}} Flow */
-/** @typedef {import('../data/fabric.js').Problem & {incident?: string, packetsPerSecond?: number, flows?: Flow[]}} Finding */
+/**
+ * @typedef {{source?: string, destination?: string, protocol?: number, destinationPort?: number, bitsPerSecond:
+ *   number}} Flow
+ */
+/**
+ * @typedef {import('../data/fabric.js').Problem & {incident?: string, packetsPerSecond?: number, flows?: Flow[]}}
+ *   Finding
+ */
 /** @typedef {{status: string, summary: string, findings: Finding[], unchecked: string[]}} Direction */
 
 /** @type {Record<string, string>} */
-const levels = {ok: 'good', problem: 'warn'};
+const levels = { ok: 'good', problem: 'warn' };
 const findingsMax = 8, flowsMax = 5;
 
 /** @param {Flow} flow */
-const flowItem = ({source = '', destination = '', protocol, destinationPort, bitsPerSecond}) => element('li', {}, hostLink(source), ' → ', hostLink(destination),
-  `, ${valueText('transport', String(protocol ?? ''))} ${valueText('service', String(destinationPort ?? ''))}: ${scaled(bitsPerSecond, 'bit/s')}`);
+const flowItem = ({ source = '', destination = '', protocol, destinationPort, bitsPerSecond }) =>
+  element(
+    'li',
+    {},
+    hostLink(source),
+    ' → ',
+    hostLink(destination),
+    `, ${valueText('transport', String(protocol ?? ''))} ${valueText('service', String(destinationPort ?? ''))}: ${
+      scaled(bitsPerSecond, 'bit/s')
+    }`,
+  );
 
 /** @param {Finding} finding */
-const findingItem = finding => element('li', {}, element('a', {href: problemURL(finding)}, sentence(finding.summary)),
-  finding.packetsPerSecond && !finding.summary.includes(' per second') ? ` (${scaled(finding.packetsPerSecond, 'pps')})` : null,
-  finding.incident && [' · ', element('a', {href: incidentURL(finding.incident)}, 'incident')],
-  finding.flows?.length ? [element('div', {}, 'Filled by these flows (means of the time range):'), element('ul', {}, finding.flows.slice(0, flowsMax).map(flowItem))] : null);
+const findingItem = (finding) =>
+  element(
+    'li',
+    {},
+    element('a', { href: problemURL(finding) }, sentence(finding.summary)),
+    finding.packetsPerSecond && !finding.summary.includes(' per second')
+      ? ` (${scaled(finding.packetsPerSecond, 'pps')})`
+      : null,
+    finding.incident && [' · ', element('a', { href: incidentURL(finding.incident) }, 'incident')],
+    finding.flows?.length
+      ? [
+        element('div', {}, 'Filled by these flows (means of the time range):'),
+        element('ul', {}, finding.flows.slice(0, flowsMax).map(flowItem)),
+      ]
+      : null,
+  );
 
 /** @param {string} title @param {Direction} direction */
-const directionView = (title, {status, summary, findings, unchecked}) => element('div', {id: title.toLowerCase()}, verdict(
-  findings.some(finding => finding.severity === 'critical') ? 'bad' : levels[status] ?? '', `${title}: ${summary}`,
-  findings.length > 0 && element('ul', {}, findings.slice(0, findingsMax).map(findingItem), findings.length > findingsMax && element('li', {}, `and ${findings.length - findingsMax} more`)),
-  unchecked.length > 0 && element('div', {class: 'more'}, muted('Limits of this check:'), element('ul', {class: 'muted'}, unchecked.map(text => element('li', {}, sentence(text)))))));
+const directionView = (title, { status, summary, findings, unchecked }) =>
+  element(
+    'div',
+    { id: title.toLowerCase() },
+    verdict(
+      findings.some((finding) => finding.severity === 'critical') ? 'bad' : levels[status] ?? '',
+      `${title}: ${summary}`,
+      findings.length > 0 &&
+        element(
+          'ul',
+          {},
+          findings.slice(0, findingsMax).map(findingItem),
+          findings.length > findingsMax && element('li', {}, `and ${findings.length - findingsMax} more`),
+        ),
+      unchecked.length > 0 &&
+        element(
+          'div',
+          { class: 'more' },
+          muted('Limits of this check:'),
+          element('ul', { class: 'muted' }, unchecked.map((text) => element('li', {}, sentence(text)))),
+        ),
+    ),
+  );
 
 /** @param {HTMLElement} place @param {{forward: Direction, reverse: Direction}} response */
-export async function showVerdict(place, {forward, reverse}) {
-  await loadHostsOf([...forward.findings, ...reverse.findings].flatMap(finding => finding.flows ?? []));
+export async function showVerdict(place, { forward, reverse }) {
+  await loadHostsOf([...forward.findings, ...reverse.findings].flatMap((finding) => finding.flows ?? []));
   render(place, directionView('Forward', forward), directionView('Return', reverse));
 }

@@ -1,7 +1,7 @@
 // @ts-check
 // Withholds the controls that the server would refuse. They name their role in `data-needs`.
 
-import {element} from './elements.js';
+import { element } from './elements.js';
 
 const roles = ['read', 'write', 'protect', 'admin'];
 
@@ -16,10 +16,12 @@ export function applyPermissions(caller) {
   for (const role of ['write', 'protect']) {
     if (!caller.readOnly && (canPrompt || roles.indexOf(caller.role) >= roles.indexOf(role))) continue;
     document.body.classList.add(`lacks-${role}`);
-    const reason = caller.readOnly ? 'This server is read-only.' : `Changes require the role ${role}; yours is ${caller.role}.`;
+    const reason = caller.readOnly
+      ? 'This server is read-only.'
+      : `Changes require the role ${role}; yours is ${caller.role}.`;
     for (const form of document.querySelectorAll(`:is(form, section)[data-needs=${role}]`)) {
       for (const field of form.querySelectorAll('input, select, textarea, button')) field.setAttribute('disabled', '');
-      form.append(element('p', {class: 'muted denied'}, reason));
+      form.append(element('p', { class: 'muted denied' }, reason));
     }
   }
 }

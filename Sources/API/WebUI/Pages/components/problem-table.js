@@ -1,39 +1,39 @@
 // @ts-check
 // Fabric problems. Each leads to its link, port or switch, and its start time to that page at that moment.
 
-import {around, range} from '../data/time-range.js';
-import {jobURL, linkURL, pageURL, portURL} from '../data/urls.js';
-import {currentProblems} from '../data/fabric.js';
-import {withIncidentSeverity} from '../data/incidents.js';
-import {isOfJob} from '../data/jobs.js';
-import {exported, locationColumn, table, timeColumn, viewColumn, wide} from './columns.js';
-import {badge, element, sentence} from './elements.js';
-import {locationLinks} from './mentions.js';
-import {refresh} from './refresh.js';
+import { around, range } from '../data/time-range.js';
+import { jobURL, linkURL, pageURL, portURL } from '../data/urls.js';
+import { currentProblems } from '../data/fabric.js';
+import { withIncidentSeverity } from '../data/incidents.js';
+import { isOfJob } from '../data/jobs.js';
+import { exported, locationColumn, table, timeColumn, viewColumn, wide } from './columns.js';
+import { badge, element, sentence } from './elements.js';
+import { locationLinks } from './mentions.js';
+import { refresh } from './refresh.js';
 
 /** @typedef {import('../data/fabric.js').Problem} Problem */
 
 /** @type {Record<string, string>} */
-const levels = {critical: 'bad', warning: 'warn'};
+const levels = { critical: 'bad', warning: 'warn' };
 /** The evidence for these is at both ends of a link. */
 const cableKinds = ['link_down', 'link_flapping', 'silent_loss', 'optical_power', 'errors', 'pfc_pause'];
 const itemsMax = 8;
 
 /** `PFC pause` for `pfc_pause`. @param {string} kind */
-export const kindText = kind => kind.replaceAll('_', ' ').replace(/\b(pfc|ecmp|lag)\b/, word => word.toUpperCase());
+export const kindText = (kind) => kind.replaceAll('_', ' ').replace(/\b(pfc|ecmp|lag)\b/, (word) => word.toUpperCase());
 
 /** @param {string} severity */
-export const severityBadge = severity => badge(severity, levels[severity] ?? '');
+export const severityBadge = (severity) => badge(severity, levels[severity] ?? '');
 
 /** @param {{kind: string, severity: string}} problem */
-export const isLostWorker = ({kind, severity}) => kind === 'collector_down' && severity === 'warning';
+export const isLostWorker = ({ kind, severity }) => kind === 'collector_down' && severity === 'warning';
 
 /** @param {Problem} problem @param {import('../data/urls.js').Range} [times] */
-export function problemURL({kind, severity, location}, times) {
-  const {agent, ifindex} = location ?? {};
-  if (isLostWorker({kind, severity})) return pageURL('cluster');
+export function problemURL({ kind, severity, location }, times) {
+  const { agent, ifindex } = location ?? {};
+  if (isLostWorker({ kind, severity })) return pageURL('cluster');
   if (kind === 'collector_down') return pageURL('health', {}, times);
-  if (isOfJob({kind})) return jobURL(location.node ?? '', times);
+  if (isOfJob({ kind })) return jobURL(location.node ?? '', times);
   if (kind === 'ddos_attack') return pageURL('protection');
   if (!agent && kind === 'threshold') return pageURL('events');
   if (!agent || kind === 'miscabling') return pageURL('topology', {}, times);
@@ -41,42 +41,71 @@ export function problemURL({kind, severity, location}, times) {
 }
 
 /** Where PFC pauses start. @param {Problem} problem */
-export const originNote = ({origin}) => origin &&
-  element('div', {class: 'origin'}, origin.sender === 'neighbor' ? 'Origin: the device attached to ' : 'Origin: congestion at ', locationLinks(origin));
+export const originNote = ({ origin }) =>
+  origin &&
+  element(
+    'div',
+    { class: 'origin' },
+    origin.sender === 'neighbor' ? 'Origin: the device attached to ' : 'Origin: congestion at ',
+    locationLinks(origin),
+  );
 
 /** @param {Problem} problem */
-const problemLink = problem => [element('a', {href: problemURL(problem)}, sentence(problem.summary)), originNote(problem)];
+const problemLink = (
+  problem,
+) => [element('a', { href: problemURL(problem) }, sentence(problem.summary)), originNote(problem)];
 
-/** A short list. A problem that is not among the known ones is shown by its ID. @param {string[]} ids @param {Problem[]} known */
-export const problemItems = (ids, known) => element('ul', {}, ids.slice(0, itemsMax).map(id => {
-  const problem = known.find(problem => problem.id === id);
-  return element('li', {}, problem ? problemLink(problem) : sentence(`${id} (no longer observed)`));
-}), ids.length > itemsMax && element('li', {}, `and ${ids.length - itemsMax} more`));
+/**
+ * A short list. A problem that is not among the known ones is shown by its ID.
+ * @param {string[]} ids
+ * @param {Problem[]} known
+ */
+export const problemItems = (ids, known) =>
+  element(
+    'ul',
+    {},
+    ids.slice(0, itemsMax).map((id) => {
+      const problem = known.find((problem) => problem.id === id);
+      return element('li', {}, problem ? problemLink(problem) : sentence(`${id} (no longer observed)`));
+    }),
+    ids.length > itemsMax && element('li', {}, `and ${ids.length - itemsMax} more`),
+  );
 
 /**
  * @param {HTMLElement} place @param {{label: string, empty?: () => Node | null}} options
  * @returns {import('./columns.js').Table<Problem>}
  */
-export const problemTable = (place, {label, empty}) => table(place, {
-  label, empty, limit: 5, key: (/** @type {Problem} */ problem) => problem.id,
-  columns: [
-    viewColumn('Severity', problem => problem.severity, problem => severityBadge(problem.severity)),
-    viewColumn('Problem', problem => problem.summary, problemLink),
-    exported({title: 'Kind', text: problem => problem.kind}), exported(locationColumn('Location', problem => problem.location)),
-    wide(locationColumn('Other end', problem => problem.peer)),
-    timeColumn('Start', problem => problem.start, problem => problemURL(problem, around(problem.start, problem.end))),
-  ],
-});
+export const problemTable = (place, { label, empty }) =>
+  table(place, {
+    label,
+    empty,
+    limit: 5,
+    key: (/** @type {Problem} */ problem) => problem.id,
+    columns: [
+      viewColumn('Severity', (problem) => problem.severity, (problem) => severityBadge(problem.severity)),
+      viewColumn('Problem', (problem) => problem.summary, problemLink),
+      exported({ title: 'Kind', text: (problem) => problem.kind }),
+      exported(locationColumn('Location', (problem) => problem.location)),
+      wide(locationColumn('Other end', (problem) => problem.peer)),
+      timeColumn('Start', (problem) =>
+        problem.start, (problem) =>
+        problemURL(problem, around(problem.start, problem.end))),
+    ],
+  });
 
 /**
- * Fills a section with the current problems at some locations, and hides it while there are none or the range is in the past.
+ * Fills a section with the current problems at some locations, and hides it while there are none or the range is in the
+ * past.
  * @param {HTMLElement} section @param {(location: import('../data/fabric.js').Location) => boolean} isRelevant
  */
 export function showProblemsAt(section, isRelevant) {
-  const problems = problemTable(section.appendChild(element('div')), {label: 'Problems'});
-  return refresh(section, async signal => {
+  const problems = problemTable(section.appendChild(element('div')), { label: 'Problems' });
+  return refresh(section, async (signal) => {
     const all = range.isOpen ? (await currentProblems(signal)).problems : [];
-    const relevant = await withIncidentSeverity(all.filter(({location, peer}) => isRelevant(location) || peer && isRelevant(peer)), signal);
+    const relevant = await withIncidentSeverity(
+      all.filter(({ location, peer }) => isRelevant(location) || peer && isRelevant(peer)),
+      signal,
+    );
     section.hidden = relevant.length === 0;
     problems.show(relevant);
   });

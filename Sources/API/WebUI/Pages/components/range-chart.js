@@ -1,64 +1,79 @@
 // @ts-check
-// A chart of the time range, with bands for incidents. Dragging across it selects a shorter range and explains what changed.
+// A chart of the time range, with bands for incidents. Dragging across it selects a shorter range and explains what
+// changed.
 
-import {write} from '../address.js';
-import {TimeChart} from '../chart.js';
-import {count, dateTime, duration} from '../format.js';
-import {isRate} from '../data/flows.js';
-import {bandsWithin, onBands} from '../data/incidents.js';
-import {range} from '../data/time-range.js';
-import {parameter} from '../data/urls.js';
-import {alertURL} from '../data/view-alerts.js';
-import {button, element, render} from './elements.js';
-import {explain} from './explanation.js';
+import { write } from '../address.js';
+import { TimeChart } from '../chart.js';
+import { count, dateTime, duration } from '../format.js';
+import { isRate } from '../data/flows.js';
+import { bandsWithin, onBands } from '../data/incidents.js';
+import { range } from '../data/time-range.js';
+import { parameter } from '../data/urls.js';
+import { alertURL } from '../data/view-alerts.js';
+import { button, element, render } from './elements.js';
+import { explain } from './explanation.js';
 
 /** @typedef {import('../data/history.js').Timeline} Timeline */
-/** @typedef {{label: string, kind: string, colour: string, values: import('../data/history.js').Points, isRule?: boolean}} Series */
+/**
+ * @typedef {{label: string, kind: string, colour: string, values: import('../data/history.js').Points, isRule?:
+ *   boolean}} Series
+ */
 /** @typedef {import('../data/view-alerts.js').Subject} Subject */
 
 export class RangeChart {
-  #chart; #place; #tools = element('div', {class: 'chart-tools'});
+  #chart;
+  #place;
+  #tools = element('div', { class: 'chart-tools' });
   /** @type {(() => void) | undefined} */
   #redraw;
 
   /** @param {HTMLElement} place @param {string} label @param {(value: number) => string} format */
   constructor(place, label, format) {
     this.#place = place;
-    this.#chart = new TimeChart(place, /** @type {any} */ ({label, format, time: dateTime, onZoom: this.#select}));
+    this.#chart = new TimeChart(place, /** @type {any} */ ({ label, format, time: dateTime, onZoom: this.#select }));
     place.append(this.#tools);
   }
 
   /** @param {import('../data/time-range.js').Interval} interval */
-  #select = interval => {
+  #select = (interval) => {
     range.setFixed(interval);
-    write({explain: this.#place.id}, {explain: ''});
+    write({ explain: this.#place.id }, { explain: '' });
   };
 
   /** @param {Timeline} timeline @param {Series[]} series @param {Subject} [subject] what to explain and to alert on */
-  show({from, to, step, times, gaps}, series, subject = {}) {
+  show({ from, to, step, times, gaps }, series, subject = {}) {
     // By now the page has set the scope.
     if (!this.#redraw) onBands(() => this.#redraw?.());
     this.#chart.gap = 3 * step;
-    this.#redraw = () => this.#chart.show({times, series, gaps, start: from, end: to, events: bandsWithin(from, to)});
+    this.#redraw = () => this.#chart.show({ times, series, gaps, start: from, end: to, events: bandsWithin(from, to) });
     this.#redraw();
     const flows = subject.flows && isRate(subject.flows) ? subject.flows : undefined, url = alertURL(subject, series);
     if (flows && parameter('explain') === this.#place.id) explain(this.#place, flows);
-    render(this.#tools, flows && button('What changed?', () => {
-      this.#select(range.interval);
-      explain(this.#place, flows);
-    }, {class: 'link', title: 'Compare this range with the time before. To explain a spike, drag across it.'}),
-    url && element('a', {href: url, 'data-needs': 'write'}, 'Alert on this'));
+    render(
+      this.#tools,
+      flows && button('What changed?', () => {
+        this.#select(range.interval);
+        explain(this.#place, flows);
+      }, { class: 'link', title: 'Compare this range with the time before. To explain a spike, drag across it.' }),
+      url && element('a', { href: url, 'data-needs': 'write' }, 'Alert on this'),
+    );
   }
 }
 
 /** What limits the accuracy of a result; empty if nothing does. @param {Timeline} timeline */
-export function caveats({from, to, gaps, oneIn = 1, truncated}) {
-  const past = gaps.map(gap => ({...gap, length: Math.min(gap.to, Date.now()) - gap.from})).filter(gap => gap.length >= 1_000);
+export function caveats({ from, to, gaps, oneIn = 1, truncated }) {
+  const past = gaps.map((gap) => ({ ...gap, length: Math.min(gap.to, Date.now()) - gap.from })).filter((gap) =>
+    gap.length >= 1_000
+  );
   /** @param {boolean} isPartial */
-  const total = isPartial => past.filter(gap => gap.missingShards < gap.shards === isPartial).reduce((sum, gap) => sum + gap.length, 0);
+  const total = (isPartial) =>
+    past.filter((gap) => gap.missingShards < gap.shards === isPartial).reduce((sum, gap) => sum + gap.length, 0);
   const missing = total(false), partial = total(true);
   return [
-    missing > 0 && (missing >= to - from ? 'Nothing was recorded in this range.' : `Nothing was recorded for ${duration(missing)} of this range.`),
+    missing > 0 &&
+    (missing >= to - from
+      ? 'Nothing was recorded in this range.'
+      : `Nothing was recorded for ${duration(missing)} of this range.`),
     partial > 0 && `Partial data: some shards are missing for ${duration(partial)}.`,
     oneIn > 1 && `Estimated from 1 in ${count(oneIn)} datagrams.`,
     truncated && 'There were too many flows or ports to rank them all. Their sum may be too low.',

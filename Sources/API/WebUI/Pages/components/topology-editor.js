@@ -1,38 +1,50 @@
 // @ts-check
 // Adopts, imports, edits and deletes the configured topology.
 
-import {request} from '../server.js';
-import {send} from '../data/api.js';
-import {change, confirmed} from './actions.js';
-import {button, byId, notice, render} from './elements.js';
+import { request } from '../server.js';
+import { send } from '../data/api.js';
+import { change, confirmed } from './actions.js';
+import { button, byId, notice, render } from './elements.js';
 
 const consequence = 'The EDGE and CORE selectors, fabric-wide flows and DDoS detection use the configured topology.';
 
 /** @param {File} file @returns {Promise<string | null>} the server's warnings about skipped entries */
 async function importFile(file) {
-  const response = await request('topology/import/json', {method: 'PUT', body: file});
-  if (!response.ok) throw new Error((await response.json().catch(() => null))?.error?.message ?? `status ${response.status}`);
+  const response = await request('topology/import/json', { method: 'PUT', body: file });
+  if (!response.ok) {
+    throw new Error((await response.json().catch(() => null))?.error?.message ?? `status ${response.status}`);
+  }
   return response.headers.get('warning');
 }
 
 /**
  * @param {() => void} reload
- * @returns {(configured: {version?: number, links?: object}, source: string, isMiscabled: boolean) => void} shows the current state
+ * @returns {(configured: {version?: number, links?: object}, source: string, isMiscabled: boolean) => void} shows the
+ *   current state
  */
 export function topologyEditor(reload) {
-  const editor = /** @type {HTMLTextAreaElement} */ (byId('document')), picker = /** @type {HTMLInputElement} */ (byId('file'));
+  const editor = /** @type {HTMLTextAreaElement} */ (byId('document')),
+    picker = /** @type {HTMLInputElement} */ (byId('file'));
   let isEdited = false, hasLinks = false;
   /** @param {() => Promise<unknown>} action */
-  const apply = action => change(async () => {
-    await action();
-    isEdited = false;
-  }, reload);
-  const adopt = () => apply(() => send('topology/discovered/json', {method: 'POST'}));
+  const apply = (action) =>
+    change(async () => {
+      await action();
+      isEdited = false;
+    }, reload);
+  const adopt = () => apply(() => send('topology/discovered/json', { method: 'POST' }));
 
-  editor.addEventListener('input', () => { isEdited = true; });
-  byId('put').addEventListener('click', () => apply(() => send('topology/json', {method: 'PUT', body: JSON.parse(editor.value)})));
+  editor.addEventListener('input', () => {
+    isEdited = true;
+  });
+  byId('put').addEventListener(
+    'click',
+    () => apply(() => send('topology/json', { method: 'PUT', body: JSON.parse(editor.value) })),
+  );
   byId('remove').addEventListener('click', async () => {
-    if (await confirmed('Delete', 'Delete the configured topology?', consequence)) await apply(() => send('topology/json', {method: 'DELETE'}));
+    if (await confirmed('Delete', 'Delete the configured topology?', consequence)) {
+      await apply(() => send('topology/json', { method: 'DELETE' }));
+    }
   });
   picker.addEventListener('change', async () => {
     const [file] = picker.files ?? [];
@@ -42,16 +54,34 @@ export function topologyEditor(reload) {
     picker.value = '';
   });
 
-  return ({version, ...document}, source, isMiscabled) => {
+  return ({ version, ...document }, source, isMiscabled) => {
     hasLinks = Object.keys(document.links ?? {}).length > 0;
-    if (!isEdited && editor.dataset.version !== String(version)) [editor.value, editor.dataset.version] = [JSON.stringify(document, null, 1), String(version)];
+    if (!isEdited && editor.dataset.version !== String(version)) {
+      [editor.value, editor.dataset.version] = [JSON.stringify(document, null, 1), String(version)];
+    }
     const accept = async () => {
-      if (await confirmed('Adopt', 'Adopt the discovered links?', 'Configured links that they contradict are removed, and no longer reported as miscabled.')) await adopt();
+      if (
+        await confirmed(
+          'Adopt',
+          'Adopt the discovered links?',
+          'Configured links that they contradict are removed, and no longer reported as miscabled.',
+        )
+      ) await adopt();
     };
-    render(byId('adoption'), source === 'discovered'
-      ? notice('These links were discovered from sFlow.', 'Adopt them to retain idle links, detect miscabling and count traffic at the edge. ',
-        button('Adopt topology', adopt, {id: 'adopt', class: 'small main', 'data-needs': 'write'}))
-      : isMiscabled && notice('The discovered links differ from the configured ones.', 'The Overview lists the differences. ',
-        button('Adopt discovered links', accept, {id: 'adopt', class: 'small', 'data-needs': 'write'})));
+    render(
+      byId('adoption'),
+      source === 'discovered'
+        ? notice(
+          'These links were discovered from sFlow.',
+          'Adopt them to retain idle links, detect miscabling and count traffic at the edge. ',
+          button('Adopt topology', adopt, { id: 'adopt', class: 'small main', 'data-needs': 'write' }),
+        )
+        : isMiscabled &&
+          notice(
+            'The discovered links differ from the configured ones.',
+            'The Overview lists the differences. ',
+            button('Adopt discovered links', accept, { id: 'adopt', class: 'small', 'data-needs': 'write' }),
+          ),
+    );
   };
 }

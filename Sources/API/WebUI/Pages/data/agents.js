@@ -1,16 +1,18 @@
 // @ts-check
 // The statistics of an agent, as `/agents/json` reports them.
 
-import {count} from '../format.js';
+import { count } from '../format.js';
 
 /**
- * @typedef {Record<`sFlow${string}`, any> & {hostName?: string, lastSeen: number, uptime: number, faults?: Record<string, number>}} Agent
+ * @typedef {Record<`sFlow${string}`, any> & {hostName?: string, lastSeen: number, uptime: number, faults?:
+ *   Record<string, number>}} Agent
  */
 
 /** The share of its datagrams that did not arrive. @param {Record<`sFlow${string}`, any>} agent */
-export function lossPercent({sFlowDatagramsReceived: received, sFlowDatagramsLost: lost}) {
+export function lossPercent({ sFlowDatagramsReceived: received, sFlowDatagramsLost: lost }) {
   return received + lost > 0 ? 100 * lost / (received + lost) : null;
 }
 
 /** @param {Agent} agent */
-export const faultsText = agent => Object.entries(agent.faults ?? {}).map(([reason, number]) => `${reason}: ${count(number)}`).join(', ');
+export const faultsText = (agent) =>
+  Object.entries(agent.faults ?? {}).map(([reason, number]) => `${reason}: ${count(number)}`).join(', ');

@@ -1,10 +1,13 @@
 // @ts-check
 // Typed requests to the REST API.
 
-import {ask, ServerError} from '../server.js';
+import { ask, ServerError } from '../server.js';
 
 /** @typedef {Record<string, string | number | boolean | string[] | undefined>} Parameters */
-/** @typedef {{method?: string, body?: unknown, signal?: AbortSignal, patience?: number, onHeaders?: (headers: Headers) => void}} Options */
+/**
+ * @typedef {{method?: string, body?: unknown, signal?: AbortSignal, patience?: number, onHeaders?: (headers: Headers)
+ *   => void}} Options
+ */
 
 /** @type {(path: string, options?: Options) => Promise<any>} */
 export const send = /** @type {any} */ (ask);
@@ -14,7 +17,9 @@ export const send = /** @type {any} */ (ask);
  * @param {string} path @param {Parameters} parameters
  */
 export function withQuery(path, parameters) {
-  const pairs = Object.entries(parameters).flatMap(([name, value]) => [value ?? ''].flat().map(item => [name, String(item)]));
+  const pairs = Object.entries(parameters).flatMap(([name, value]) =>
+    [value ?? ''].flat().map((item) => [name, String(item)])
+  );
   const query = new URLSearchParams(pairs.filter(([, value]) => value !== '')).toString();
   return query ? `${path}?${query}` : path;
 }
@@ -24,19 +29,23 @@ const scanTimeout = 90_000;
 
 /** @param {string} path @param {Parameters} [parameters] @param {AbortSignal} [signal] */
 export const get = (path, parameters = {}, signal = undefined) =>
-  send(withQuery(path, parameters), {signal, patience: /^(history|fabric|jobs?)\//.test(path) ? scanTimeout : undefined});
+  send(withQuery(path, parameters), {
+    signal,
+    patience: /^(history|fabric|jobs?)\//.test(path) ? scanTimeout : undefined,
+  });
 
 /**
  * The result of a request, or null if the server responds with 404.
  * @template T @param {Promise<T>} request @returns {Promise<T | null>}
  */
-export const unlessMissing = request => request.catch(error => {
-  if (error instanceof ServerError && error.status === 404) return null;
-  throw error;
-});
+export const unlessMissing = (request) =>
+  request.catch((error) => {
+    if (error instanceof ServerError && error.status === 404) return null;
+    throw error;
+  });
 
 /**
  * The members of an object that is keyed by name, as rows.
  * @param {Record<string, object>} object @returns {any[]}
  */
-export const namedRows = object => Object.entries(object).map(([name, body]) => ({...body, name}));
+export const namedRows = (object) => Object.entries(object).map(([name, body]) => ({ ...body, name }));

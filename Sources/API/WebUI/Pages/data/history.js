@@ -1,9 +1,9 @@
 // @ts-check
 // Requests to the history for the current time range.
 
-import {segment} from '../server.js';
-import {get, unlessMissing, withQuery} from './api.js';
-import {range, setServerTime} from './time-range.js';
+import { segment } from '../server.js';
+import { get, unlessMissing, withQuery } from './api.js';
+import { range, setServerTime } from './time-range.js';
 
 /** @typedef {import('./api.js').Parameters} Parameters */
 /** @typedef {(number | null)[]} Points */
@@ -18,14 +18,15 @@ import {range, setServerTime} from './time-range.js';
  * @property {boolean} [truncated]
  */
 /**
- * @typedef {{metricName: string, agent: string, dataSource: string, ifname?: string, mean: number | null, max: number | null,
- *   points: Points, maxPoints: Points}} PortSeries
+ * @typedef {{metricName: string, agent: string, dataSource: string, ifname?: string, mean: number | null, max: number |
+ *   null, points: Points, maxPoints: Points}} PortSeries
  */
 
 let isDisabled = false;
 
 /** @param {string} path @param {Parameters} [parameters] */
-export const historyPath = (path, parameters = {}) => withQuery(`history/${path}/json`, {...range.parameters, step: range.step, ...parameters});
+export const historyPath = (path, parameters = {}) =>
+  withQuery(`history/${path}/json`, { ...range.parameters, step: range.step, ...parameters });
 
 /**
  * @param {string} path @param {Parameters} parameters @param {AbortSignal} signal
@@ -36,11 +37,11 @@ export async function queryHistory(path, parameters, signal) {
   const response = isDisabled ? null : await unlessMissing(get(historyPath(path, parameters), {}, signal));
   isDisabled = response === null;
   if (!response) return null;
-  const {from, to, step} = response;
+  const { from, to, step } = response;
   if (isLive) setServerTime(to);
   // A step that has barely begun has too few samples for a rate.
   const length = Math.max(1, Math.round((to - from) / step));
-  return {...response, times: Array.from({length}, (_, index) => Math.min(to, from + (index + 0.5) * step))};
+  return { ...response, times: Array.from({ length }, (_, index) => Math.min(to, from + (index + 0.5) * step)) };
 }
 
 /**
@@ -56,13 +57,16 @@ export const portKey = (agent, ifindex) => `${agent} ${ifindex}`;
 /**
  * The means over the range, by `portKey` and metric. Beyond `count` ports, those with the smallest mean are missing.
  * @param {string} agents @param {string[]} metrics @param {AbortSignal} signal
- * @returns {Promise<Map<string, {agent: string, ifindex: string, port?: string, means: Record<string, number | null>}>>}
+ * @returns {Promise<Map<string, {agent: string, ifindex: string, port?: string, means: Record<string, number |
+ *   null>}>>}
  */
 export async function portMeans(agents, metrics, signal, count = 10_000) {
   const ports = new Map();
-  for (const series of (await portHistory(agents, metrics, {n: count, step: range.length}, signal))?.series ?? []) {
+  for (const series of (await portHistory(agents, metrics, { n: count, step: range.length }, signal))?.series ?? []) {
     const key = portKey(series.agent, series.dataSource);
-    if (!ports.has(key)) ports.set(key, {agent: series.agent, ifindex: series.dataSource, port: series.ifname, means: {}});
+    if (!ports.has(key)) {
+      ports.set(key, { agent: series.agent, ifindex: series.dataSource, port: series.ifname, means: {} });
+    }
     ports.get(key).means[series.metricName] = series.mean;
   }
   return ports;

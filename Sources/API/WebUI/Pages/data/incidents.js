@@ -1,10 +1,10 @@
 // @ts-check
 // The incidents and configuration changes that the server has recorded.
 
-import {Poll} from '../server.js';
-import {get, unlessMissing, withQuery} from './api.js';
-import {lookUp} from './names.js';
-import {range, setServerTime} from './time-range.js';
+import { Poll } from '../server.js';
+import { get, unlessMissing, withQuery } from './api.js';
+import { lookUp } from './names.js';
+import { range, setServerTime } from './time-range.js';
 
 /** @typedef {import('./fabric.js').Problem} Problem */
 /** @typedef {Problem & {state: string, secondary?: boolean}} Symptom */
@@ -19,26 +19,38 @@ import {range, setServerTime} from './time-range.js';
 const incidentsMax = 500;
 
 /** @param {Scope} scope */
-export const eventsPath = scope => withQuery('incidents/json', {...scope, ...range.parameters, brief: true, maxIncidents: incidentsMax});
+export const eventsPath = (scope) =>
+  withQuery('incidents/json', { ...scope, ...range.parameters, brief: true, maxIncidents: incidentsMax });
 
-/** During a rolling upgrade, the leader may not have this route yet. @param {Scope} scope @param {AbortSignal} signal @returns {Promise<Events>} */
+/**
+ * During a rolling upgrade, the leader may not have this route yet.
+ * @param {Scope} scope
+ * @param {AbortSignal} signal
+ * @returns {Promise<Events>}
+ */
 export async function eventsInRange(scope, signal) {
   const events = await unlessMissing(get(eventsPath(scope), {}, signal));
   if (events?.time) setServerTime(events.time);
-  return events ?? {incidents: [], changes: [], count: 0, complete: false};
+  return events ?? { incidents: [], changes: [], count: 0, complete: false };
 }
 
 /** `Changed threshold busy`. @param {Change} change */
-export function changeText({method, path, user}) {
+export function changeText({ method, path, user }) {
   // Unlike decodeURIComponent, this tolerates malformed escapes.
-  const subject = new URLSearchParams(`p=${path.replace(/[&+]/g, encodeURIComponent)}`).get('p')?.replace(/^\/|\/json(\?.*)?$/g, '').replaceAll('/', ' ');
+  const subject = new URLSearchParams(`p=${path.replace(/[&+]/g, encodeURIComponent)}`).get('p')?.replace(
+    /^\/|\/json(\?.*)?$/g,
+    '',
+  ).replaceAll('/', ' ');
   return `${method === 'DELETE' ? 'Deleted' : 'Changed'} ${subject}${user ? ` (${user})` : ''}`;
 }
 
 /** @typedef {{from: number, to: number, colour: string, label: string}} Band */
 
-/** All charts of a page share one request. @type {{scope: Scope, bands: Band[], poll?: Poll, listeners: (() => void)[]}} */
-const shared = {scope: {}, bands: [], listeners: []};
+/**
+ * All charts of a page share one request.
+ * @type {{scope: Scope, bands: Band[], poll?: Poll, listeners: (() => void)[]}}
+ */
+const shared = { scope: {}, bands: [], listeners: [] };
 
 /** Limits the bands of this page's charts to some switches or ports. @param {Scope} scope */
 export function setBandScope(scope) {
@@ -48,19 +60,31 @@ export function setBandScope(scope) {
 }
 
 /** The most severe last. @param {number} start @param {number} end @returns {Band[]} */
-export const bandsWithin = (start, end) => shared.bands.filter(({from, to}) => from <= end && to >= start)
-  .map(band => ({...band, from: Math.max(band.from, start), to: Math.min(band.to, end)}));
+export const bandsWithin = (start, end) =>
+  shared.bands.filter(({ from, to }) => from <= end && to >= start)
+    .map((band) => ({ ...band, from: Math.max(band.from, start), to: Math.min(band.to, end) }));
 
 /** @param {() => void} listener is called when the bands have been loaded */
 export function onBands(listener) {
   shared.listeners.push(listener);
   if (shared.poll) return;
   shared.poll = new Poll(10_000, async (/** @type {AbortSignal} */ signal) => {
-    const {incidents, changes} = await eventsInRange(shared.scope, signal);
+    const { incidents, changes } = await eventsInRange(shared.scope, signal);
     shared.bands = [
-      ...changes.map(change => ({from: change.time, to: change.time, colour: '--accent', label: changeText(change)})),
-      ...Object.entries({info: '--other', warning: '--caution', critical: '--alarm'}).flatMap(([severity, colour]) =>
-        incidents.filter(incident => incident.severity === severity).map(({start, end = Infinity, summary}) => ({from: start, to: end, colour, label: summary}))),
+      ...changes.map((change) => ({
+        from: change.time,
+        to: change.time,
+        colour: '--accent',
+        label: changeText(change),
+      })),
+      ...Object.entries({ info: '--other', warning: '--caution', critical: '--alarm' }).flatMap(([severity, colour]) =>
+        incidents.filter((incident) => incident.severity === severity).map(({ start, end = Infinity, summary }) => ({
+          from: start,
+          to: end,
+          colour,
+          label: summary,
+        }))
+      ),
     ];
     for (const notify of shared.listeners) notify();
   });
@@ -68,20 +92,31 @@ export function onBands(listener) {
 }
 
 /** Why incidents may be missing; empty if none are. @param {Events} events */
-export const incompleteness = ({complete, count, incidents}) => [
-  !complete && 'Stored incidents could not be read, so some may be missing.', count > incidents.length && `These are the ${incidents.length} most severe of ${count} incidents.`,
-].filter(Boolean).join(' ');
+export const incompleteness = ({ complete, count, incidents }) =>
+  [
+    !complete && 'Stored incidents could not be read, so some may be missing.',
+    count > incidents.length && `These are the ${incidents.length} most severe of ${count} incidents.`,
+  ].filter(Boolean).join(' ');
 
 /**
- * Gives problems the severity of their incidents, which falls only after some minutes, so that panels do not contradict each other.
+ * Gives problems the severity of their incidents, which falls only after some minutes, so that panels do not contradict
+ * each other.
  * @param {Problem[]} problems @param {AbortSignal} signal
  */
 export async function withIncidentSeverity(problems, signal) {
-  if (problems.every(problem => problem.severity === 'critical')) return problems;
+  if (problems.every((problem) => problem.severity === 'critical')) return problems;
   /** @type {Incident[]} */
-  const critical = (await lookUp('incidents/json', {from: '-1s', severity: 'critical', brief: true, maxIncidents: incidentsMax}, signal))?.incidents ?? [];
-  const subject = (/** @type {Problem} */ {kind, location}) => `${kind} ${location?.agent} ${location?.ifindex}`;
-  const raised = new Set(critical.filter(incident => incident.severity === 'critical' && !incident.end && incident.location?.agent).map(subject));
-  return problems.map(problem => raised.has(subject(problem)) ? {...problem, severity: 'critical'} : problem)
+  const critical = (await lookUp(
+    'incidents/json',
+    { from: '-1s', severity: 'critical', brief: true, maxIncidents: incidentsMax },
+    signal,
+  ))?.incidents ?? [];
+  const subject = (/** @type {Problem} */ { kind, location }) => `${kind} ${location?.agent} ${location?.ifindex}`;
+  const raised = new Set(
+    critical.filter((incident) => incident.severity === 'critical' && !incident.end && incident.location?.agent).map(
+      subject,
+    ),
+  );
+  return problems.map((problem) => raised.has(subject(problem)) ? { ...problem, severity: 'critical' } : problem)
     .sort((a, b) => Number(b.severity === 'critical') - Number(a.severity === 'critical'));
 }

@@ -1,56 +1,70 @@
 // @ts-check
 // GPU jobs. A value that the server does not know is null.
 
-import {segment} from '../server.js';
-import {addressText} from './addresses.js';
-import {withQuery} from './api.js';
-import {lookUp} from './names.js';
-import {range} from './time-range.js';
+import { segment } from '../server.js';
+import { addressText } from './addresses.js';
+import { withQuery } from './api.js';
+import { lookUp } from './names.js';
+import { range } from './time-range.js';
 
 /** @typedef {import('./fabric.js').Location} Location */
 /** @typedef {{gpuUtilization: number | null, gpuWatts: number | null}} GPUs */
 /**
- * @typedef {GPUs & {id: string, source: string, status: string, reason?: string, addresses: string[], hosts: string[], problems: string[],
- *   bitsPerSecond: number | null, stepSeconds: number | null, baselineSeconds: number | null, ecnPercent: number | null,
- *   cnpPerSecond: number | null, nakSamples: number, samples: number, timestamps: boolean, lastSeen: number}} Job
+ * @typedef {GPUs & {id: string, source: string, status: string, reason?: string, addresses: string[], hosts: string[],
+ *   problems: string[], bitsPerSecond: number | null, stepSeconds: number | null, baselineSeconds: number | null,
+ *   ecnPercent: number | null, cnpPerSecond: number | null, nakSamples: number, samples: number, timestamps: boolean,
+ *   lastSeen: number}} Job
  */
-/** @typedef {{from: number, to: number, current: boolean, oneIn: number, truncated: boolean, gaps: import('./history.js').Timeline['gaps']}} Coverage */
+/**
+ * @typedef {{from: number, to: number, current: boolean, oneIn: number, truncated: boolean, gaps:
+ *   import('./history.js').Timeline['gaps']}} Coverage
+ */
 /** @typedef {{from: number, step: number, points: import('./history.js').Points}} Series */
 /** @typedef {GPUs & {name: string, agent: string, gpuProcesses: number | null}} Server */
 /** @typedef {{address: string, host?: string, ports: Location[]}} NIC */
 /**
- * @typedef {{location: Location, link?: string, peer?: Location, sentBitsPerSecond: number | null, pfcSentPerSecond: number | null,
- *   pfcReceivedPerSecond: number | null}} Port
+ * @typedef {{location: Location, link?: string, peer?: Location, sentBitsPerSecond: number | null, pfcSentPerSecond:
+ *   number | null, pfcReceivedPerSecond: number | null}} Port
  */
 /**
- * @typedef {Job & Coverage & {series: Record<string, Series>, steps: {from: number, to: number, seconds: number}[], servers: Server[],
- *   nics: NIC[], ports: Port[]}} JobDetails
+ * @typedef {Job & Coverage & {series: Record<string, Series>, steps: {from: number, to: number, seconds: number}[],
+ *   servers: Server[], nics: NIC[], ports: Port[]}} JobDetails
  */
 
 /** Unit: milliseconds. */
 const defaultLength = 300_000, lifetime = 15_000;
 
 /** The server has the default interval ready, and analyzes any other on request. @param {string} [id] of one job */
-export const jobsPath = id => withQuery(id ? `job/${segment(id)}/json` : 'jobs/json', range.isLive && range.length === defaultLength ? {} : range.parameters);
+export const jobsPath = (id) =>
+  withQuery(
+    id ? `job/${segment(id)}/json` : 'jobs/json',
+    range.isLive && range.length === defaultLength ? {} : range.parameters,
+  );
 
 /** The location of such a problem or incident is the job's ID. @param {{kind: string}} problem */
-export const isOfJob = ({kind}) => kind === 'job_slowed' || kind === 'job_stalled';
+export const isOfJob = ({ kind }) => kind === 'job_slowed' || kind === 'job_stalled';
 
 /** The IDs of the network problems on its paths. @param {Job} job */
-export const pathProblems = job => job.problems.filter(id => !isOfJob({kind: id.split(':')[0]}));
+export const pathProblems = (job) => job.problems.filter((id) => !isOfJob({ kind: id.split(':')[0] }));
 
 /** A stalled job takes no steps, whatever was last measured. @param {Job} job */
-export const stepOf = job => job.status === 'stalled' ? null : job.stepSeconds;
+export const stepOf = (job) => job.status === 'stalled' ? null : job.stepSeconds;
 
 /** @type {{time: number, jobs: Job[]} | null} */
 let directory = null;
 
-/** The current jobs with this text in their ID, or with this host or address. @param {string} text @param {AbortSignal} signal */
+/**
+ * The current jobs with this text in their ID, or with this host or address.
+ * @param {string} text
+ * @param {AbortSignal} signal
+ */
 export async function findJobs(text, signal) {
   if (!directory || performance.now() - directory.time > lifetime) {
-    directory = {jobs: (await lookUp('jobs/json', {}, signal))?.jobs ?? [], time: performance.now()};
+    directory = { jobs: (await lookUp('jobs/json', {}, signal))?.jobs ?? [], time: performance.now() };
   }
   const wanted = text.toLowerCase(), address = addressText(text);
-  return directory.jobs.filter(({id, hosts, addresses}) =>
-    id.toLowerCase().includes(wanted) || hosts.some(host => host.toLowerCase() === wanted) || addresses.some(own => addressText(own) === address));
+  return directory.jobs.filter(({ id, hosts, addresses }) =>
+    id.toLowerCase().includes(wanted) || hosts.some((host) => host.toLowerCase() === wanted) ||
+    addresses.some((own) => addressText(own) === address)
+  );
 }

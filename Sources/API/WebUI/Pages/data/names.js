@@ -1,9 +1,9 @@
 // @ts-check
 // The names of agents and ports. Only those that a page shows are requested.
 
-import {segment, ServerError} from '../server.js';
-import {isIP} from './addresses.js';
-import {get} from './api.js';
+import { segment, ServerError } from '../server.js';
+import { isIP } from './addresses.js';
+import { get } from './api.js';
 
 const batchSize = 50, entriesMax = 2_000;
 
@@ -11,16 +11,18 @@ const batchSize = 50, entriesMax = 2_000;
  * Some names come from the leader. While it is away, pages show addresses instead of failing.
  * @param {string} path @param {import('./api.js').Parameters} parameters @param {AbortSignal} [signal]
  */
-export const lookUp = (path, parameters, signal) => get(path, parameters, signal).catch(error => {
-  if (error instanceof ServerError) return null;
-  throw error;
-});
+export const lookUp = (path, parameters, signal) =>
+  get(path, parameters, signal).catch((error) => {
+    if (error instanceof ServerError) return null;
+    throw error;
+  });
 
 /** @template T */
 export class AddressCache {
   /** The most recently loaded last. @type {Map<string, {value: T | undefined, time: number}>} */
   #entries = new Map();
-  #fetch; #lifetime;
+  #fetch;
+  #lifetime;
 
   /** @param {(agents: string[]) => Promise<Map<string, T>>} fetch @param {number} [lifetime] in milliseconds */
   constructor(fetch, lifetime = 60_000) {
@@ -29,18 +31,21 @@ export class AddressCache {
   }
 
   /** @param {string} agent */
-  get(agent) { return this.#entries.get(agent)?.value; }
+  get(agent) {
+    return this.#entries.get(agent)?.value;
+  }
 
   /** @param {(string | undefined)[]} agents what is not an IP address is ignored */
   async load(agents) {
     const now = performance.now();
-    const stale = [...new Set(agents)].flatMap(agent =>
-      agent && isIP(agent) && now - (this.#entries.get(agent)?.time ?? -Infinity) > this.#lifetime ? [agent] : []);
+    const stale = [...new Set(agents)].flatMap((agent) =>
+      agent && isIP(agent) && now - (this.#entries.get(agent)?.time ?? -Infinity) > this.#lifetime ? [agent] : []
+    );
     for (let start = 0; start < stale.length; start += batchSize) {
       const batch = stale.slice(start, start + batchSize), found = await this.#fetch(batch);
       for (const agent of batch) {
         this.#entries.delete(agent);
-        this.#entries.set(agent, {value: found.get(agent), time: now});
+        this.#entries.set(agent, { value: found.get(agent), time: now });
       }
     }
     for (const agent of [...this.#entries.keys()].slice(0, -entriesMax)) this.#entries.delete(agent);
@@ -48,24 +53,29 @@ export class AddressCache {
 }
 
 /** @type {AddressCache<string>} */
-const hostNames = new AddressCache(async agents =>
-  new Map(Object.entries(await get('agents/json', {agent: agents})).map(([address, agent]) => [address, agent.hostName])));
+const hostNames = new AddressCache(async (agents) =>
+  new Map(
+    Object.entries(await get('agents/json', { agent: agents })).map(([address, agent]) => [address, agent.hostName]),
+  )
+);
 
 /** @type {AddressCache<Map<string, string>>} */
-const portNames = new AddressCache(async agents => {
-  const found = new Map(agents.map(agent => [agent, new Map()]));
-  for (const [cell] of await get(`table/${segment(agents.join(';'))}/ifname/json`)) found.get(cell.agent)?.set(cell.dataSource, cell.metricValue);
+const portNames = new AddressCache(async (agents) => {
+  const found = new Map(agents.map((agent) => [agent, new Map()]));
+  for (const [cell] of await get(`table/${segment(agents.join(';'))}/ifname/json`)) {
+    found.get(cell.agent)?.set(cell.dataSource, cell.metricValue);
+  }
   return found;
 });
 
 /** @param {(string | undefined)[]} agents */
-export const loadHostNames = agents => hostNames.load(agents);
+export const loadHostNames = (agents) => hostNames.load(agents);
 
 /** Loads the names of agents and of their ports. @param {(string | undefined)[]} agents */
-export const loadNames = agents => Promise.all([hostNames.load(agents), portNames.load(agents)]);
+export const loadNames = (agents) => Promise.all([hostNames.load(agents), portNames.load(agents)]);
 
 /** @param {string} agent */
-export const hostName = agent => hostNames.get(agent);
+export const hostName = (agent) => hostNames.get(agent);
 
 /** @param {string} agent @param {string} ifindex */
 export const portName = (agent, ifindex) => portNames.get(agent)?.get(ifindex);

@@ -1,9 +1,9 @@
 // @ts-check
 // Finds the other end of a port's cable.
 
-import {get} from './api.js';
-import {keyOf, links, peersOf} from './fabric.js';
-import {range} from './time-range.js';
+import { get } from './api.js';
+import { keyOf, links, peersOf } from './fabric.js';
+import { range } from './time-range.js';
 
 /** @typedef {import('./fabric.js').End} End */
 
@@ -15,36 +15,51 @@ const cache = new Map();
 const lifetime = 120_000;
 
 /**
- * The switch port through which traffic to an address leaves the monitored network, if there is exactly one. It locates a host that
- * sends too little to be sampled.
+ * The switch port through which traffic to an address leaves the monitored network, if there is exactly one. It locates
+ * a host that sends too little to be sampled.
  * @param {string} address @param {AbortSignal} signal @returns {Promise<End | undefined>}
  */
 export async function lastPortTowards(address, signal) {
-  /** @type {{hops: {hop: number, agent: string, node: string, branches: {output?: End & {peer?: End}, samples: number}[]}[]}} */
-  const {hops} = await get('fabric/path/json', {destination: address, ...range.parameters}, signal);
-  const exits = hops.filter(({hop}) => hop === hops.at(-1)?.hop).flatMap(({agent, node, branches}) =>
-    branches.flatMap(({output, samples}) => output ? [{agent, node, ...output, samples}] : []));
-  const isCertain = new Set(exits.map(keyOf)).size === 1 && exits.reduce((sum, exit) => sum + exit.samples, 0) >= samplesMin;
+  /**
+   * @type {{hops: {hop: number, agent: string, node: string, branches: {output?: End & {peer?: End}, samples:
+   *   number}[]}[]}}
+   */
+  const { hops } = await get('fabric/path/json', { destination: address, ...range.parameters }, signal);
+  const exits = hops.filter(({ hop }) => hop === hops.at(-1)?.hop).flatMap(({ agent, node, branches }) =>
+    branches.flatMap(({ output, samples }) => output ? [{ agent, node, ...output, samples }] : [])
+  );
+  const isCertain = new Set(exits.map(keyOf)).size === 1 &&
+    exits.reduce((sum, exit) => sum + exit.samples, 0) >= samplesMin;
   return isCertain && !exits[0].peer ? exits[0] : undefined;
 }
 
-/** The switch port of an agent that is a server with one interface. @param {string} agent @param {AbortSignal} signal */
+/**
+ * The switch port of an agent that is a server with one interface.
+ * @param {string} agent
+ * @param {AbortSignal} signal
+ */
 async function switchPortOf(agent, signal) {
   const key = JSON.stringify([agent, range.query]), known = cache.get(key);
   if (known && performance.now() - known.time < lifetime) return known.port;
-  const status = (await get('agents/json', {agent}, signal))[agent];
-  const port = status?.sFlowFlowDatasources <= 1 && status.sFlowCounterDatasources <= 2 ? await lastPortTowards(agent, signal) : undefined;
+  const status = (await get('agents/json', { agent }, signal))[agent];
+  const port = status?.sFlowFlowDatasources <= 1 && status.sFlowCounterDatasources <= 2
+    ? await lastPortTowards(agent, signal)
+    : undefined;
   if (cache.size >= entriesMax) cache.clear();
-  cache.set(key, {time: performance.now(), port: port?.agent === agent ? undefined : port});
+  cache.set(key, { time: performance.now(), port: port?.agent === agent ? undefined : port });
   return cache.get(key)?.port;
 }
 
-/** The other end of these ports and of their neighbors, by `keyOf`. @param {End[]} ports the most important first @param {AbortSignal} signal */
+/**
+ * The other end of these ports and of their neighbors, by `keyOf`.
+ * @param {End[]} ports the most important first
+ * @param {AbortSignal} signal
+ */
 export async function neighborsOf(ports, signal) {
-  const peers = peersOf(await links(ports.flatMap(port => port.agent ?? []), signal));
-  for (const port of ports.filter(port => !peers.has(keyOf(port))).slice(0, lookupsMax)) {
+  const peers = peersOf(await links(ports.flatMap((port) => port.agent ?? []), signal));
+  for (const port of ports.filter((port) => !peers.has(keyOf(port))).slice(0, lookupsMax)) {
     const switchPort = peers.has(keyOf(port)) ? undefined : await switchPortOf(port.agent ?? '', signal);
-    if (switchPort) peers.set(keyOf(port), switchPort).set(keyOf(switchPort), {...port, server: true});
+    if (switchPort) peers.set(keyOf(port), switchPort).set(keyOf(switchPort), { ...port, server: true });
   }
   return peers;
 }

@@ -1,23 +1,25 @@
 // @ts-check
-// Finds the pages for an address, a prefix, a pair of hosts, a filter, or the name of a host, job, workload, switch, port or service.
+// Finds the pages for an address, a prefix, a pair of hosts, a filter, or the name of a host, job, workload, switch,
+// port or service.
 
-import {dateTime, natural} from '../format.js';
-import {segment} from '../server.js';
-import {addressText, isIP, isMAC, isPrefix} from './addresses.js';
-import {get} from './api.js';
-import {narrowed} from './flow-language.js';
-import {addressesNamed, findHosts} from './hosts.js';
-import {findJobs} from './jobs.js';
-import {portNumber} from './services.js';
-import {around, range} from './time-range.js';
-import {hostURL, jobURL, pageURL, pathURL, portURL, switchURL} from './urls.js';
-import {findWorkloads} from './workloads.js';
+import { dateTime, natural } from '../format.js';
+import { segment } from '../server.js';
+import { addressText, isIP, isMAC, isPrefix } from './addresses.js';
+import { get } from './api.js';
+import { narrowed } from './flow-language.js';
+import { addressesNamed, findHosts } from './hosts.js';
+import { findJobs } from './jobs.js';
+import { portNumber } from './services.js';
+import { around, range } from './time-range.js';
+import { hostURL, jobURL, pageURL, pathURL, portURL, switchURL } from './urls.js';
+import { findWorkloads } from './workloads.js';
 
 /** @typedef {{kind: string, text: string, detail?: string, url: string}} Result */
 /** @typedef {{address: string, name: string, isSwitch: boolean}} Agent */
 
 const resultsMax = 12, jobsMax = 6;
-const filterSyntax = /^(tcp|udp|icmp|arp|ip6)$|^(tcp|udp|src|dst|host|net|port|portrange|vlan|not)\s+\S|^\w+!?[=~]|\s(and|or)\s/i;
+const filterSyntax =
+  /^(tcp|udp|icmp|arp|ip6)$|^(tcp|udp|src|dst|host|net|port|portrange|vlan|not)\s+\S|^\w+!?[=~]|\s(and|or)\s/i;
 /** A server reports itself and a few interfaces. */
 const serverSourcesMax = 5;
 /** Unit: milliseconds. */
@@ -29,10 +31,12 @@ let directory = null;
 async function allAgents(signal) {
   if (!directory || performance.now() - directory.time > lifetime) {
     const agents = Object.entries(await get('agents/json', {}, signal)).map(([address, agent]) => ({
-      address, name: agent.hostName || address,
-      isSwitch: agent.sFlowCounterDatasources > serverSourcesMax || agent.sFlowFlowDatasources > 2 || agent.sFlowCounterDatasources === 0,
+      address,
+      name: agent.hostName || address,
+      isSwitch: agent.sFlowCounterDatasources > serverSourcesMax || agent.sFlowFlowDatasources > 2 ||
+        agent.sFlowCounterDatasources === 0,
     }));
-    directory = {time: performance.now(), agents: agents.sort((a, b) => natural.compare(a.name, b.name))};
+    directory = { time: performance.now(), agents: agents.sort((a, b) => natural.compare(a.name, b.name)) };
   }
   return directory.agents;
 }
@@ -41,36 +45,57 @@ async function allAgents(signal) {
 function matchingAgents(agents, text) {
   const wanted = text.toLowerCase();
   /** @param {Agent} agent */
-  const isExact = ({name, address}) => [name, name.split('.')[0], address].some(known => known.toLowerCase() === wanted);
-  const partial = isIP(text) ? [] : agents.filter(agent => agent.name.toLowerCase().includes(wanted) || agent.address.startsWith(text));
+  const isExact = ({ name, address }) =>
+    [name, name.split('.')[0], address].some((known) => known.toLowerCase() === wanted);
+  const partial = isIP(text)
+    ? []
+    : agents.filter((agent) => agent.name.toLowerCase().includes(wanted) || agent.address.startsWith(text));
   return [...new Set([...agents.filter(isExact), ...partial])];
 }
 
 /** @param {Agent} agent @returns {Result} */
-const agentResult = ({address, name, isSwitch}) =>
-  ({kind: isSwitch ? 'Switch' : 'Host', text: name, detail: address, url: isSwitch ? switchURL(address) : hostURL(address)});
+const agentResult = ({ address, name, isSwitch }) => ({
+  kind: isSwitch ? 'Switch' : 'Host',
+  text: name,
+  detail: address,
+  url: isSwitch ? switchURL(address) : hostURL(address),
+});
 
-/** Its flows, at its own time if it ended before the range. @param {import('./workloads.js').Assignment} workload @returns {Result} */
-function workloadResult({name, start, end}) {
-  const filter = ['sourceworkload', 'destinationworkload'].map(key => narrowed('', key, name)).join(' or ');
+/**
+ * Its flows, at its own time if it ended before the range.
+ * @param {import('./workloads.js').Assignment} workload
+ * @returns {Result}
+ */
+function workloadResult({ name, start, end }) {
+  const filter = ['sourceworkload', 'destinationworkload'].map((key) => narrowed('', key, name)).join(' or ');
   const times = end && end < range.interval.from ? around(start, end) : undefined;
-  return {kind: 'Workload', text: name, detail: end ? `until ${dateTime(end)}` : undefined, url: pageURL('flows', {filter}, times)};
+  return {
+    kind: 'Workload',
+    text: name,
+    detail: end ? `until ${dateTime(end)}` : undefined,
+    url: pageURL('flows', { filter }, times),
+  };
 }
 
 /**
  * Ports by name or description. Metric filters are case-sensitive, so the usual spellings are tried.
- * @param {string} selector @param {string} text @param {Agent[]} agents @param {AbortSignal} signal @returns {Promise<Result[]>}
+ * @param {string} selector @param {string} text @param {Agent[]} agents @param {AbortSignal} signal @returns
+ *   {Promise<Result[]>}
  */
 async function matchingPorts(selector, text, agents, signal) {
   const word = text.replace(/[*?[\]\\,;]/g, '?'), lower = word.toLowerCase();
   const spellings = [...new Set([word, lower, word.toUpperCase(), lower[0].toUpperCase() + lower.slice(1)])];
-  const partial = spellings.map(spelling => `*${spelling}*`);
+  const partial = spellings.map((spelling) => `*${spelling}*`);
   const path = `table/${segment(selector)}/sort:ifindex:${resultsMax},null:ifname,null:ifalias/json`;
   /** @type {any[][][]} */
-  const tables = await Promise.all([{ifname: spellings}, {ifname: partial}, {ifalias: partial}].map(filter => get(path, filter, signal)));
-  return tables.flat().map(([{agent, dataSource}, name, alias]) => ({
-    kind: 'Port', text: `${agents.find(({address}) => address === agent)?.name ?? agent} ${name?.metricValue ?? dataSource}`,
-    detail: alias?.metricValue, url: portURL(agent, dataSource),
+  const tables = await Promise.all(
+    [{ ifname: spellings }, { ifname: partial }, { ifalias: partial }].map((filter) => get(path, filter, signal)),
+  );
+  return tables.flat().map(([{ agent, dataSource }, name, alias]) => ({
+    kind: 'Port',
+    text: `${agents.find(({ address }) => address === agent)?.name ?? agent} ${name?.metricValue ?? dataSource}`,
+    detail: alias?.metricValue,
+    url: portURL(agent, dataSource),
   }));
 }
 
@@ -78,28 +103,52 @@ async function matchingPorts(selector, text, agents, signal) {
 export async function search(text, signal) {
   const words = text.split(/\s*(?:->|→|>|,)\s*|\s+(?:to\s+)?/).filter(Boolean), [first, second] = words;
   if (words.length === 0) return [];
-  const isEnd = async (/** @type {string} */ word) => isIP(word) || isPrefix(word) || (await addressesNamed(word, signal)).length > 0;
+  const isEnd = async (/** @type {string} */ word) =>
+    isIP(word) || isPrefix(word) || (await addressesNamed(word, signal)).length > 0;
   if (words.length === 2 && await isEnd(second) && await isEnd(first)) {
-    return [{kind: 'Path', text: `${first} → ${second}`, url: pathURL(first, second)}];
+    return [{ kind: 'Path', text: `${first} → ${second}`, url: pathURL(first, second) }];
   }
-  const flows = {kind: 'Flows', text, url: pageURL('flows', {filter: text})};
-  const host = {kind: 'Host', text, url: hostURL(text)};
+  const flows = { kind: 'Flows', text, url: pageURL('flows', { filter: text }) };
+  const host = { kind: 'Host', text, url: hostURL(text) };
   if (isPrefix(text) || filterSyntax.test(text)) return [flows];
   if (isMAC(text)) return [host, flows];
   const agents = await allAgents(signal), named = matchingAgents(agents, text);
-  const jobs = (await findJobs(text, signal)).slice(0, jobsMax).map(({id, status}) => ({kind: 'Job', text: id, detail: status, url: jobURL(id, {})}));
+  const jobs = (await findJobs(text, signal)).slice(0, jobsMax).map(({ id, status }) => ({
+    kind: 'Job',
+    text: id,
+    detail: status,
+    url: jobURL(id, {}),
+  }));
   if (isIP(text)) {
-    const exported = named.map(agent => ({...agentResult(agent), kind: agent.isSwitch ? 'Switch' : 'Agent', url: switchURL(agent.address)}));
+    const exported = named.map((agent) => ({
+      ...agentResult(agent),
+      kind: agent.isSwitch ? 'Switch' : 'Agent',
+      url: switchURL(agent.address),
+    }));
     return named[0]?.isSwitch ? [...exported, host, flows] : [host, flows, ...exported, ...jobs];
   }
-  const [, device, port] = text.match(/^([^\s:]+)[\s:]+(.+)$/) ?? [], owner = device ? matchingAgents(agents, device)[0] : undefined;
+  const [, device, port] = text.match(/^([^\s:]+)[\s:]+(.+)$/) ?? [],
+    owner = device ? matchingAgents(agents, device)[0] : undefined;
   const [ports, hosts, workloads] = await Promise.all([
-    matchingPorts(owner?.address ?? 'ALL', owner ? port : text, agents, signal), findHosts(text, signal), findWorkloads({search: text}, signal)]);
+    matchingPorts(owner?.address ?? 'ALL', owner ? port : text, agents, signal),
+    findHosts(text, signal),
+    findWorkloads({ search: text }, signal),
+  ]);
   const results = [
     ...named.slice(0, resultsMax).map(agentResult),
-    ...hosts.filter(({agent}) => !named.some(({address}) => address === agent)).map(({id, name = id}) => ({kind: 'Host', text: name, detail: addressText(id), url: hostURL(id)})),
-    ...jobs, ...workloads.map(workloadResult), ...portNumber(text) ? [{...flows, detail: `port ${portNumber(text)}`}] : [], ...ports,
+    ...hosts.filter(({ agent }) => !named.some(({ address }) => address === agent)).map(({ id, name = id }) => ({
+      kind: 'Host',
+      text: name,
+      detail: addressText(id),
+      url: hostURL(id),
+    })),
+    ...jobs,
+    ...workloads.map(workloadResult),
+    ...portNumber(text) ? [{ ...flows, detail: `port ${portNumber(text)}` }] : [],
+    ...ports,
   ];
-  const isExact = (/** @type {Result} */ result) => Number([result.text, result.text.split('.')[0]].some(name => name.toLowerCase() === text.toLowerCase()));
-  return [...new Map(results.map(result => [result.url, result])).values()].sort((a, b) => isExact(b) - isExact(a)).slice(0, resultsMax);
+  const isExact = (/** @type {Result} */ result) =>
+    Number([result.text, result.text.split('.')[0]].some((name) => name.toLowerCase() === text.toLowerCase()));
+  return [...new Map(results.map((result) => [result.url, result])).values()].sort((a, b) => isExact(b) - isExact(a))
+    .slice(0, resultsMax);
 }

@@ -4,24 +4,31 @@
 /** @typedef {{from: number, to: number}} Interval Milliseconds since the epoch. */
 
 /** @type {Record<string, number>} */
-const units = {s: 1e3, m: 6e4, h: 36e5, d: 864e5, w: 6048e5};
+const units = { s: 1e3, m: 6e4, h: 36e5, d: 864e5, w: 6048e5 };
 /** A page may have its own, as in `<body data-timed="-5m">`. */
 const defaultLength = relativeLength(document.body.dataset.timed ?? '') || 15 * units.m;
 const lengthMin = 10 * units.s, lengthMax = 400 * units.d;
-const steps = [1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 21_600, 43_200, 86_400, 345_600].map(step => step * 1e3);
+const steps = [1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 21_600, 43_200, 86_400, 345_600].map(
+  (step) => step * 1e3,
+);
 const pointsMax = 120;
 /** Half the range that shows one moment. */
 const margin = 5 * units.m;
 /** How long the server's time is extrapolated from a response. */
 const clockLifetime = 30 * units.s;
 
-/** The server's clock differs from the browser's by years if it replays a capture. @type {{time: number, readAt: number} | null} */
+/**
+ * The server's clock differs from the browser's by years if it replays a capture.
+ * @type {{time: number, readAt: number} | null}
+ */
 let clock = null;
 
 export const serverTime = () => clock ? Math.round(clock.time + performance.now() - clock.readAt) : Date.now();
 
 /** @param {number} time the server's current time */
-export function setServerTime(time) { clock = {time, readAt: performance.now()}; }
+export function setServerTime(time) {
+  clock = { time, readAt: performance.now() };
+}
 
 /** @param {string} text */
 function relativeLength(text) {
@@ -41,13 +48,15 @@ function read() {
   const query = new URLSearchParams(location.search);
   // Links of version 0.1 have `window`, in seconds.
   const from = query.get('from') ?? `-${query.get('window')}s`, to = absoluteTime(query.get('to') ?? '');
-  const length = Number.isNaN(to) && from.startsWith('-') ? relativeLength(from) : (to || serverTime()) - absoluteTime(from);
-  return {length: length > 0 ? Math.min(Math.max(length, lengthMin), lengthMax) : defaultLength, to: to || null};
+  const length = Number.isNaN(to) && from.startsWith('-')
+    ? relativeLength(from)
+    : (to || serverTime()) - absoluteTime(from);
+  return { length: length > 0 ? Math.min(Math.max(length, lengthMin), lengthMax) : defaultLength, to: to || null };
 }
 
 /** @param {number} length */
 function relativeText(length) {
-  const unit = ['d', 'h', 'm'].find(unit => length % units[unit] === 0) ?? 's';
+  const unit = ['d', 'h', 'm'].find((unit) => length % units[unit] === 0) ?? 's';
   return `-${Math.round(length / units[unit])}${unit}`;
 }
 
@@ -62,36 +71,53 @@ function write(query) {
 }
 
 /** @param {number} length */
-const liveQuery = length => length === defaultLength ? {} : {from: relativeText(length)};
+const liveQuery = (length) => length === defaultLength ? {} : { from: relativeText(length) };
 
 export const range = {
-  get isLive() { return read().to === null; },
-  get length() { return read().length; },
+  get isLive() {
+    return read().to === null;
+  },
+  get length() {
+    return read().length;
+  },
   /** Whether more data can arrive for it. */
-  get isOpen() { return (read().to ?? Infinity) > Date.now() - units.m; },
-  get step() { return steps.find(step => this.length / step <= pointsMax) ?? steps[steps.length - 1]; },
+  get isOpen() {
+    return (read().to ?? Infinity) > Date.now() - units.m;
+  },
+  get step() {
+    return steps.find((step) => this.length / step <= pointsMax) ?? steps[steps.length - 1];
+  },
 
   /** @returns {Interval} */
   get interval() {
-    const {length, to} = read(), end = to ?? serverTime();
-    return {from: Math.max(0, end - length), to: end};
+    const { length, to } = read(), end = to ?? serverTime();
+    return { from: Math.max(0, end - length), to: end };
   },
 
   /** For links to other pages. @returns {{from?: string | number, to?: number}} */
-  get query() { return this.isLive ? liveQuery(this.length) : this.interval; },
+  get query() {
+    return this.isLive ? liveQuery(this.length) : this.interval;
+  },
 
-  /** For API requests. A live range starts at a multiple of the step, so that the points of a chart do not change at each refresh. */
+  /**
+   * For API requests. A live range starts at a multiple of the step, so that the points of a chart do not change at
+   * each refresh.
+   */
   get parameters() {
     if (!this.isLive) return this.interval;
     const hasClock = clock !== null && performance.now() - clock.readAt < clockLifetime;
-    return {from: hasClock ? Math.floor(this.interval.from / this.step) * this.step : relativeText(this.length)};
+    return { from: hasClock ? Math.floor(this.interval.from / this.step) * this.step : relativeText(this.length) };
   },
 
   /** @param {number} length */
-  setLive(length) { write(liveQuery(length)); },
+  setLive(length) {
+    write(liveQuery(length));
+  },
 
   /** @param {Interval} interval */
-  setFixed({from, to}) { write({from: Math.max(0, Math.round(from)), to: Math.round(to)}); },
+  setFixed({ from, to }) {
+    write({ from: Math.max(0, Math.round(from)), to: Math.round(to) });
+  },
 
   /** Also called for the browser's back and forward buttons. @param {() => void} listener */
   onChange(listener) {
@@ -99,8 +125,13 @@ export const range = {
   },
 };
 
-/** The range that shows a moment, or an episode with enough of its context. @param {number} start @param {number} [end] @returns {Interval} */
+/**
+ * The range that shows a moment, or an episode with enough of its context.
+ * @param {number} start
+ * @param {number} [end]
+ * @returns {Interval}
+ */
 export function around(start, end) {
   const context = end === undefined ? margin : Math.max(30 * units.s, Math.round((end - start) / 2));
-  return {from: start - context, to: (end ?? start) + context};
+  return { from: start - context, to: (end ?? start) + context };
 }

@@ -1,23 +1,26 @@
 // @ts-check
 // All agents, with their problems and the state of their sFlow export.
 
-import {read, write} from '../address.js';
-import {count, duration, natural, percent} from '../format.js';
-import {showCurl} from '../frame.js';
-import {faultsText, lossPercent} from '../data/agents.js';
-import {get} from '../data/api.js';
-import {currentProblems} from '../data/fabric.js';
-import {parameter, switchURL} from '../data/urls.js';
-import {exported, nameColumn, numberColumn, table, viewColumn, wide} from '../components/columns.js';
-import {badge, byId, notice, render} from '../components/elements.js';
-import {refresh} from '../components/refresh.js';
+import { read, write } from '../address.js';
+import { count, duration, natural, percent } from '../format.js';
+import { showCurl } from '../frame.js';
+import { faultsText, lossPercent } from '../data/agents.js';
+import { get } from '../data/api.js';
+import { currentProblems } from '../data/fabric.js';
+import { parameter, switchURL } from '../data/urls.js';
+import { exported, nameColumn, numberColumn, table, viewColumn, wide } from '../components/columns.js';
+import { badge, byId, notice, render } from '../components/elements.js';
+import { refresh } from '../components/refresh.js';
 
-/** @typedef {import('../data/agents.js').Agent & {address: string, rate: number | null, problems: import('../data/fabric.js').Problem[]}} Row */
+/**
+ * @typedef {import('../data/agents.js').Agent & {address: string, rate: number | null, problems:
+ *   import('../data/fabric.js').Problem[]}} Row
+ */
 
 // Links of version 0.1, and those of alerts, select an agent here.
 if (parameter('agent')) location.replace(switchURL(parameter('agent')));
 
-const defaults = {find: '', sort: '0', down: ''};
+const defaults = { find: '', sort: '0', down: '' };
 let state = read(defaults);
 /** Unit: milliseconds. Hosts send a datagram or two in half a minute. */
 const rateLength = 30_000, silentAfter = 60_000;
@@ -28,57 +31,80 @@ const snapshots = [];
 
 /** @param {object} changes */
 function remember(changes) {
-  state = {...state, ...changes};
+  state = { ...state, ...changes };
   write(state, defaults);
 }
 
 /** @param {Row} row @returns {[text: string, level: string]} */
-function stateOf({problems, lastSeen}) {
-  if (problems.some(problem => problem.kind === 'switch_silent') || lastSeen > silentAfter) return ['silent', 'bad'];
+function stateOf({ problems, lastSeen }) {
+  if (problems.some((problem) => problem.kind === 'switch_silent') || lastSeen > silentAfter) return ['silent', 'bad'];
   if (problems.length === 0) return ['reporting', ''];
-  return [`${problems.length} ${problems.length > 1 ? 'problems' : 'problem'}`, problems[0].severity === 'critical' ? 'bad' : 'warn'];
+  return [
+    `${problems.length} ${problems.length > 1 ? 'problems' : 'problem'}`,
+    problems[0].severity === 'critical' ? 'bad' : 'warn',
+  ];
 }
 
 /** @type {import('../components/columns.js').Table<Row>} */
 const agents = table(byId('agents'), {
-  label: 'Devices', key: row => row.address, sort: {column: Number(state.sort) || 0, isDescending: state.down === 'y'},
-  onSort: sort => remember({sort: String(sort.column), down: sort.isDescending ? 'y' : ''}),
+  label: 'Devices',
+  key: (row) => row.address,
+  sort: { column: Number(state.sort) || 0, isDescending: state.down === 'y' },
+  onSort: (sort) => remember({ sort: String(sort.column), down: sort.isDescending ? 'y' : '' }),
   columns: [
-    nameColumn('Device', row => row.hostName || row.address, row => switchURL(row.address)), {title: 'Address', text: row => row.address},
-    wide(numberColumn('Data sources', row => Math.max(row.sFlowFlowDatasources, row.sFlowCounterDatasources), count)),
-    wide(numberColumn('Datagrams/s', row => row.rate)), wide(numberColumn('Flow samples', row => row.sFlowFlowSamples, count)),
-    exported(numberColumn('Counter samples', row => row.sFlowCounterSamples, count)), wide(numberColumn('Lost', lossPercent, percent, '%')),
-    wide(numberColumn('Agent drops', row => row.sFlowFlowDrops, count)), numberColumn('Last seen', row => row.lastSeen, duration, 'ms'),
-    wide(numberColumn('Uptime', row => row.uptime, duration, 'ms')), wide(nameColumn('Decode errors', faultsText)),
-    viewColumn('State', row => stateOf(row)[0], row => badge(...stateOf(row))),
+    nameColumn('Device', (row) => row.hostName || row.address, (row) => switchURL(row.address)),
+    { title: 'Address', text: (row) => row.address },
+    wide(numberColumn('Data sources', (row) => Math.max(row.sFlowFlowDatasources, row.sFlowCounterDatasources), count)),
+    wide(numberColumn('Datagrams/s', (row) => row.rate)),
+    wide(numberColumn('Flow samples', (row) => row.sFlowFlowSamples, count)),
+    exported(numberColumn('Counter samples', (row) => row.sFlowCounterSamples, count)),
+    wide(numberColumn('Lost', lossPercent, percent, '%')),
+    wide(numberColumn('Agent drops', (row) => row.sFlowFlowDrops, count)),
+    numberColumn('Last seen', (row) => row.lastSeen, duration, 'ms'),
+    wide(numberColumn('Uptime', (row) => row.uptime, duration, 'ms')),
+    wide(nameColumn('Decode errors', faultsText)),
+    viewColumn('State', (row) => stateOf(row)[0], (row) => badge(...stateOf(row))),
   ],
-  empty: () => state.find ? notice(`No name or address contains '${state.find.slice(0, 60)}'.`) : notice('No agents.', 'See the Overview for the cause and the next step.'),
+  empty: () =>
+    state.find
+      ? notice(`No name or address contains '${state.find.slice(0, 60)}'.`)
+      : notice('No agents.', 'See the Overview for the cause and the next step.'),
 });
 
 function show() {
-  const wanted = state.find.toLowerCase(), silent = rows.filter(row => stateOf(row)[0] === 'silent').length;
-  agents.show(rows.filter(row => [row.address, row.hostName ?? ''].some(text => text.toLowerCase().includes(wanted))));
+  const wanted = state.find.toLowerCase(), silent = rows.filter((row) => stateOf(row)[0] === 'silent').length;
+  agents.show(
+    rows.filter((row) => [row.address, row.hostName ?? ''].some((text) => text.toLowerCase().includes(wanted))),
+  );
   render(byId('count'), count(rows.length), silent > 0 && `, ${count(silent)} silent`);
 }
 
 const filter = /** @type {HTMLInputElement} */ (byId('find'));
 filter.value = state.find;
 filter.addEventListener('input', () => {
-  remember({find: filter.value});
+  remember({ find: filter.value });
   show();
 });
 
-refresh(byId('devices'), async signal => {
+refresh(byId('devices'), async (signal) => {
   /** @type {[Record<string, import('../data/agents.js').Agent>, Awaited<ReturnType<typeof currentProblems>>]} */
   const [all, report] = await Promise.all([get('agents/json', {}, signal), currentProblems(signal)]);
-  const time = performance.now(), problems = Map.groupBy(report.problems, problem => problem.location.agent);
+  const time = performance.now(), problems = Map.groupBy(report.problems, (problem) => problem.location.agent);
   while (snapshots.length > 1 && time - snapshots[1].time > rateLength) snapshots.shift();
   const first = snapshots[0];
-  snapshots.push({time, received: new Map(Object.entries(all).map(([address, agent]) => [address, agent.sFlowDatagramsReceived]))});
+  snapshots.push({
+    time,
+    received: new Map(Object.entries(all).map(([address, agent]) => [address, agent.sFlowDatagramsReceived])),
+  });
   rows = Object.entries(all).map(([address, agent]) => {
     const increase = agent.sFlowDatagramsReceived - (first?.received.get(address) ?? NaN);
-    return {...agent, address, rate: increase >= 0 ? 1_000 * increase / (time - first.time) : null, problems: problems.get(address) ?? []};
+    return {
+      ...agent,
+      address,
+      rate: increase >= 0 ? 1_000 * increase / (time - first.time) : null,
+      problems: problems.get(address) ?? [],
+    };
   }).sort((a, b) => natural.compare(a.address, b.address));
   show();
-}, {interval: 4_000, isTimed: false});
+}, { interval: 4_000, isTimed: false });
 showCurl([['All agents', 'agents/json']]);

@@ -1,41 +1,57 @@
 // @ts-check
 // Where packets are dropped, and why.
 
-import {scaled} from '../format.js';
-import {showCurl} from '../frame.js';
-import {get, withQuery} from '../data/api.js';
-import {portHistory} from '../data/history.js';
-import {loadHostsOf} from '../data/hosts.js';
-import {range} from '../data/time-range.js';
-import {dropFlowTable, dropPortTable, dropReasonTable} from '../components/drop-tables.js';
-import {byId, render} from '../components/elements.js';
-import {legendEntry} from '../components/heat-map.js';
-import {caveats, RangeChart} from '../components/range-chart.js';
-import {refresh} from '../components/refresh.js';
+import { scaled } from '../format.js';
+import { showCurl } from '../frame.js';
+import { get, withQuery } from '../data/api.js';
+import { portHistory } from '../data/history.js';
+import { loadHostsOf } from '../data/hosts.js';
+import { range } from '../data/time-range.js';
+import { dropFlowTable, dropPortTable, dropReasonTable } from '../components/drop-tables.js';
+import { byId, render } from '../components/elements.js';
+import { legendEntry } from '../components/heat-map.js';
+import { caveats, RangeChart } from '../components/range-chart.js';
+import { refresh } from '../components/refresh.js';
 
 const metrics = ['ifindiscards', 'ifoutdiscards'], labels = ['input', 'output'];
-const chart = new RangeChart(byId('chart'), 'Discards', value => scaled(value, 'pps'));
+const chart = new RangeChart(byId('chart'), 'Discards', (value) => scaled(value, 'pps'));
 render(byId('legend'), labels.map((label, index) => legendEntry(`c${index}`, label)));
 
-refresh(byId('counters'), async signal => {
-  const counters = await portHistory('ALL', metrics.map(metric => `sum:${metric}`), {}, signal);
+refresh(byId('counters'), async (signal) => {
+  const counters = await portHistory('ALL', metrics.map((metric) => `sum:${metric}`), {}, signal);
   byId('counters').hidden = !counters;
   if (!counters) return;
-  chart.show(counters, counters.series.map(({points}, index) => ({label: labels[index], kind: 'area', colour: `--c${index}`, values: points})),
-    {metrics, isAggregate: true, flows: {keys: ['reason'], unit: 'frames', dropped: true}});
+  chart.show(
+    counters,
+    counters.series.map(({ points }, index) => ({
+      label: labels[index],
+      kind: 'area',
+      colour: `--c${index}`,
+      values: points,
+    })),
+    { metrics, isAggregate: true, flows: { keys: ['reason'], unit: 'frames', dropped: true } },
+  );
   render(byId('counters-note'), 'Sum of all port counters. ', caveats(counters));
-}, {interval: 10_000});
+}, { interval: 10_000 });
 
-const reasons = dropReasonTable(byId('reasons')), ports = dropPortTable(byId('ports')), flows = dropFlowTable(byId('flows'), 15);
+const reasons = dropReasonTable(byId('reasons')),
+  ports = dropPortTable(byId('ports')),
+  flows = dropFlowTable(byId('flows'), 15);
 
-refresh(byId('details'), async signal => {
+refresh(byId('details'), async (signal) => {
   const path = withQuery('fabric/drops/json', range.parameters), drops = await get(path, {}, signal);
   await loadHostsOf(drops.flows);
   reasons.show(drops.reasons);
   flows.show(drops.flows);
   ports.show(drops.ports);
   render(byId('ports-note'), drops.history.enabled ? 'mean of the range' : 'counters of the latest poll');
-  render(byId('reasons-note'), !drops.history.enabled ? 'not available: the history is disabled'
-    : `ranked by estimated rate, because agents limit notifications${drops.history.complete ? '' : '; part of this range was not recorded'}`);
+  render(
+    byId('reasons-note'),
+    !drops.history.enabled
+      ? 'not available: the history is disabled'
+      : `ranked by estimated rate, because agents limit notifications${
+        drops.history.complete ? '' : '; part of this range was not recorded'
+      }`,
+  );
   showCurl([['Drops', path]]);
-}, {interval: 5_000});
+}, { interval: 5_000 });

@@ -1,42 +1,42 @@
 // @ts-check
 // The flow explorer: any keys, value and filter over the time range.
 
-import {onReturn, read, write} from '../address.js';
-import {complete} from '../completion.js';
-import {natural} from '../format.js';
-import {showCurl} from '../frame.js';
-import {segment} from '../server.js';
-import {addressText, isIP} from '../data/addresses.js';
-import {get, namedRows, send} from '../data/api.js';
-import {explorerState, narrowed, shortKeys, splitKeys} from '../data/flow-language.js';
-import {byHost, definitionOf, flowsPath, isWholeHostKey, topFlows} from '../data/flows.js';
-import {hostOf} from '../data/hosts.js';
-import {loadNames} from '../data/names.js';
-import {pageURL} from '../data/urls.js';
-import {change, confirmed, deleteColumn} from '../components/actions.js';
-import {nameColumn, table, wide} from '../components/columns.js';
-import {button, byId, element, formById, notice, render} from '../components/elements.js';
-import {FlowPanel} from '../components/flow-panel.js';
-import {locationLinks} from '../components/mentions.js';
-import {refresh} from '../components/refresh.js';
-import {drawSankey} from '../components/sankey.js';
+import { onReturn, read, write } from '../address.js';
+import { complete } from '../completion.js';
+import { natural } from '../format.js';
+import { showCurl } from '../frame.js';
+import { segment } from '../server.js';
+import { addressText, isIP } from '../data/addresses.js';
+import { get, namedRows, send } from '../data/api.js';
+import { explorerState, narrowed, shortKeys, splitKeys } from '../data/flow-language.js';
+import { byHost, definitionOf, flowsPath, isWholeHostKey, topFlows } from '../data/flows.js';
+import { hostOf } from '../data/hosts.js';
+import { loadNames } from '../data/names.js';
+import { pageURL } from '../data/urls.js';
+import { change, confirmed, deleteColumn } from '../components/actions.js';
+import { nameColumn, table, wide } from '../components/columns.js';
+import { button, byId, element, formById, notice, render } from '../components/elements.js';
+import { FlowPanel } from '../components/flow-panel.js';
+import { locationLinks } from '../components/mentions.js';
+import { refresh } from '../components/refresh.js';
+import { drawSankey } from '../components/sankey.js';
 
 /** With a `name` and no `keys`, the page shows that definition. Without a `mode`, the query decides. */
-const defaults = {keys: '', unit: 'bits', filter: '', agents: 'ALL', mode: '', dropped: '', name: '', view: 'chart'};
+const defaults = { keys: '', unit: 'bits', filter: '', agents: 'ALL', mode: '', dropped: '', name: '', view: 'chart' };
 /** @typedef {typeof defaults} State */
 
 /** @type {Record<string, Partial<State>>} */
 const presets = {
-  Talkers: {keys: 'source'},
-  Conversations: {keys: 'source,destination,service'},
-  Services: {keys: 'transport,service'},
-  Workloads: {keys: 'sourceworkload,destinationworkload'},
-  Drops: {keys: 'reason,agent,source,destination', unit: 'frames', mode: 'sum', dropped: 'true'},
-  RoCE: {keys: 'source,destination,ibbtopname', filter: 'udpdestinationport=4791'},
+  Talkers: { keys: 'source' },
+  Conversations: { keys: 'source,destination,service' },
+  Services: { keys: 'transport,service' },
+  Workloads: { keys: 'sourceworkload,destinationworkload' },
+  Drops: { keys: 'reason,agent,source,destination', unit: 'frames', mode: 'sum', dropped: 'true' },
+  RoCE: { keys: 'source,destination,ibbtopname', filter: 'udpdestinationport=4791' },
 };
 
 /** @param {string} name */
-const definitionPath = name => `flow/${segment(name)}/json`;
+const definitionPath = (name) => `flow/${segment(name)}/json`;
 const [form, fields] = formById('query');
 /** The state that was read from a definition, which may have no keys. @type {State | null} */
 let loaded = null;
@@ -50,81 +50,145 @@ let result = null;
 /** @returns {State} */
 function readState() {
   const given = /** @type {State} */ (read(defaults));
-  return given.keys || given.name ? given : {...given, ...presets.Conversations};
+  return given.keys || given.name ? given : { ...given, ...presets.Conversations };
 }
 
 /** @param {Partial<State>} changes */
 function go(changes) {
-  state = {...state, name: '', ...changes};
+  state = { ...state, name: '', ...changes };
   write(state, defaults, true);
   showForm();
   reload();
 }
 
 /** @param {string} key @param {string} value */
-const addFilter = (key, value) => go({filter: narrowed(state.filter, key, ...isWholeHostKey(key) ? hostOf(value).addresses.map(addressText) : [value])});
+const addFilter = (key, value) =>
+  go({
+    filter: narrowed(state.filter, key, ...isWholeHostKey(key) ? hostOf(value).addresses.map(addressText) : [value]),
+  });
 
 /** Retains the user's filter, but not that of another preset. @param {Partial<State>} preset */
 function applyPreset(preset) {
-  const filter = preset.filter ?? (Object.values(presets).some(other => other.filter === state.filter) ? '' : state.filter);
-  go({unit: 'bits', dropped: '', mode: '', ...preset, filter});
+  const filter = preset.filter ??
+    (Object.values(presets).some((other) => other.filter === state.filter) ? '' : state.filter);
+  go({ unit: 'bits', dropped: '', mode: '', ...preset, filter });
 }
 
 function showForm() {
   for (const name of /** @type {const} */ (['unit', 'mode'])) {
-    const values = [...fields[name].querySelectorAll('option')].map(option => option.value);
+    const values = [...fields[name].querySelectorAll('option')].map((option) => option.value);
     if (!values.includes(state[name])) fields[name].append(element('option', {}, state[name]));
   }
-  for (const name of /** @type {const} */ (['keys', 'unit', 'filter', 'agents', 'mode'])) fields[name].value = state[name];
+  for (const name of /** @type {const} */ (['keys', 'unit', 'filter', 'agents', 'mode'])) {
+    fields[name].value = state[name];
+  }
   fields.dropped.checked = Boolean(state.dropped);
-  render(byId('presets'), Object.entries(presets).map(([title, preset]) =>
-    button(title, () => applyPreset(preset), {'data-preset': title, 'aria-pressed': String(preset.keys === state.keys)})));
-  render(byId('views'), Object.entries({chart: 'Time series', sankey: 'Sankey'}).map(([view, title]) =>
-    button(title, () => go({view, name: state.name}), {'data-view': view, 'aria-pressed': String(view === state.view)})));
+  render(
+    byId('presets'),
+    Object.entries(presets).map(([title, preset]) =>
+      button(title, () => applyPreset(preset), {
+        'data-preset': title,
+        'aria-pressed': String(preset.keys === state.keys),
+      })
+    ),
+  );
+  render(
+    byId('views'),
+    Object.entries({ chart: 'Time series', sankey: 'Sankey' }).map(([view, title]) =>
+      button(title, () => go({ view, name: state.name }), {
+        'data-view': view,
+        'aria-pressed': String(view === state.view),
+      })
+    ),
+  );
   byId('chart').hidden = state.view === 'sankey';
   byId('sankey').hidden = state.view !== 'sankey';
 }
 
-form.addEventListener('submit', event => {
+form.addEventListener('submit', (event) => {
   event.preventDefault();
-  const [keys, unit, filter, agents, mode] = ['keys', 'unit', 'filter', 'agents', 'mode'].map(name => fields[name].value.trim());
-  go({keys, unit, filter, agents: agents || 'ALL', mode, dropped: fields.dropped.checked ? 'true' : ''});
+  const [keys, unit, filter, agents, mode] = ['keys', 'unit', 'filter', 'agents', 'mode'].map((name) =>
+    fields[name].value.trim()
+  );
+  go({ keys, unit, filter, agents: agents || 'ALL', mode, dropped: fields.dropped.checked ? 'true' : '' });
 });
 for (const name of ['unit', 'mode', 'dropped']) fields[name].addEventListener('change', () => form.requestSubmit());
-for (const name of ['keys', 'filter']) complete(fields[name], () => [...[...shortKeys].map(([text, key]) => ({text, note: key.description})), ...knownKeys]);
+for (const name of ['keys', 'filter']) {
+  complete(
+    fields[name],
+    () => [...[...shortKeys].map(([text, key]) => ({ text, note: key.description })), ...knownKeys],
+  );
+}
 
 // The flows
 
-const currentQuery = () =>
-  ({keys: splitKeys(state.keys), unit: state.unit, filter: state.filter, agents: state.agents, mode: state.mode, dropped: Boolean(state.dropped), count: 100});
+const currentQuery = () => ({
+  keys: splitKeys(state.keys),
+  unit: state.unit,
+  filter: state.filter,
+  agents: state.agents,
+  mode: state.mode,
+  dropped: Boolean(state.dropped),
+  count: 100,
+});
 
 function noFlows() {
-  const keys = splitKeys(state.keys), seen = new Set([...shortKeys.keys(), ...knownKeys.map(key => key.text)]);
-  const absent = knownKeys.length > 0 ? keys.filter(key => /^\w+$/.test(key) && !seen.has(key)) : [];
-  if (state.dropped) return notice('No drop notifications match.', 'Many switches do not send them. ', element('a', {href: pageURL('drops')}, 'Drops'), ' also shows the discard counters.');
-  if (keys.includes('reason')) return notice('No samples match.', 'Most switches report reasons in ', button('drop notifications', () => go({dropped: 'true', unit: 'frames'}), {class: 'link'}), '.');
-  if (['edge', 'core'].includes(state.mode)) return notice('No samples match.', `The aggregation '${state.mode}' needs a configured topology.`);
-  return notice('No samples match in this time range.', absent.length > 0 ? `These keys do not occur in the traffic: ${absent.join(', ')}. ` : '',
-    'A sample counts only if it has every key and matches the filter.');
+  const keys = splitKeys(state.keys), seen = new Set([...shortKeys.keys(), ...knownKeys.map((key) => key.text)]);
+  const absent = knownKeys.length > 0 ? keys.filter((key) => /^\w+$/.test(key) && !seen.has(key)) : [];
+  if (state.dropped) {
+    return notice(
+      'No drop notifications match.',
+      'Many switches do not send them. ',
+      element('a', { href: pageURL('drops') }, 'Drops'),
+      ' also shows the discard counters.',
+    );
+  }
+  if (keys.includes('reason')) {
+    return notice(
+      'No samples match.',
+      'Most switches report reasons in ',
+      button('drop notifications', () => go({ dropped: 'true', unit: 'frames' }), { class: 'link' }),
+      '.',
+    );
+  }
+  if (['edge', 'core'].includes(state.mode)) {
+    return notice('No samples match.', `The aggregation '${state.mode}' needs a configured topology.`);
+  }
+  return notice(
+    'No samples match in this time range.',
+    absent.length > 0 ? `These keys do not occur in the traffic: ${absent.join(', ')}. ` : '',
+    'A sample counts only if it has every key and matches the filter.',
+  );
 }
 
-const panel = new FlowPanel({label: 'Top flows', chart: byId('chart'), table: byId('flows'), limit: 20, onFilter: addFilter, empty: noFlows});
+const panel = new FlowPanel({
+  label: 'Top flows',
+  chart: byId('chart'),
+  table: byId('flows'),
+  limit: 20,
+  onFilter: addFilter,
+  empty: noFlows,
+});
 
-function showSankey() { if (result && state.view === 'sankey') drawSankey(byId('sankey'), byHost(result), panel, addFilter); }
+function showSankey() {
+  if (result && state.view === 'sankey') drawSankey(byId('sankey'), byHost(result), panel, addFilter);
+}
 
-const reload = refresh(byId('results'), async signal => {
+const reload = refresh(byId('results'), async (signal) => {
   if (state.name && !state.keys && state !== loaded) {
     const defined = explorerState(await get(definitionPath(state.name), {}, signal));
-    state = loaded = {...state, ...defined, mode: state.mode || defined.mode};
+    state = loaded = { ...state, ...defined, mode: state.mode || defined.mode };
     showForm();
   }
-  const query = currentQuery(), ifindex = state.filter.match(/\b(?:in|out)putifindex=(\d+)/)?.[1], isPort = ifindex && isIP(state.agents);
+  const query = currentQuery(),
+    ifindex = state.filter.match(/\b(?:in|out)putifindex=(\d+)/)?.[1],
+    isPort = ifindex && isIP(state.agents);
   [result] = await Promise.all([topFlows(query, signal), loadNames(isPort ? [state.agents] : [])]);
   const shown = panel.show(result).then(showSankey);
-  render(byId('what'), state.name, isPort && [' on ', locationLinks({agent: state.agents, ifindex})]);
+  render(byId('what'), state.name, isPort && [' on ', locationLinks({ agent: state.agents, ifindex })]);
   showCurl([
-    ['Top flows', flowsPath({...query, mode: result.mode})],
-    ['Define it, for live queries and thresholds', 'flow/example/json', {method: 'PUT', body: definitionOf(query)}],
+    ['Top flows', flowsPath({ ...query, mode: result.mode })],
+    ['Define it, for live queries and thresholds', 'flow/example/json', { method: 'PUT', body: definitionOf(query) }],
   ]);
   await shown;
 });
@@ -133,43 +197,64 @@ addEventListener('resize', showSankey);
 // Definitions
 
 /** Pages and Prometheus scrapes create these, and remove them again. @param {string} name */
-const isAutomatic = name => /^(web-|prometheus_\d+$)/.test(name);
+const isAutomatic = (name) => /^(web-|prometheus_\d+$)/.test(name);
 
 const definitions = table(byId('definitions'), {
-  label: 'Definitions', key: row => row.name, limit: 20,
+  label: 'Definitions',
+  key: (row) => row.name,
+  limit: 20,
   columns: [
-    nameColumn('Name', row => row.name, row => pageURL('flows', {name: row.name})), nameColumn('Keys', row => row.keys ?? ''),
-    wide(nameColumn('Value', row => row.value)), wide(nameColumn('Filter', row => row.filter ?? '')),
-    deleteColumn('flow definition', 'Thresholds, scripts and dashboards that use it stop working.', definitionPath, () => reloadDefinitions()),
+    nameColumn('Name', (row) => row.name, (row) => pageURL('flows', { name: row.name })),
+    nameColumn('Keys', (row) => row.keys ?? ''),
+    wide(nameColumn('Value', (row) => row.value)),
+    wide(nameColumn('Filter', (row) => row.filter ?? '')),
+    deleteColumn(
+      'flow definition',
+      'Thresholds, scripts and dashboards that use it stop working.',
+      definitionPath,
+      () => reloadDefinitions(),
+    ),
   ],
-  empty: () => element('p', {class: 'muted'}, 'None. This page needs no definition; thresholds, scripts and Prometheus do.'),
+  empty: () =>
+    element('p', { class: 'muted' }, 'None. This page needs no definition; thresholds, scripts and Prometheus do.'),
 });
 
-const reloadDefinitions = refresh(byId('saved'), async signal => {
+const reloadDefinitions = refresh(byId('saved'), async (signal) => {
   const rows = namedRows(await get('flow/json', {}, signal));
-  definitions.show(rows.sort((a, b) => Number(isAutomatic(a.name)) - Number(isAutomatic(b.name)) || natural.compare(a.name, b.name)));
-}, {interval: 10_000, isTimed: false});
+  definitions.show(
+    rows.sort((a, b) => Number(isAutomatic(a.name)) - Number(isAutomatic(b.name)) || natural.compare(a.name, b.name)),
+  );
+}, { interval: 10_000, isTimed: false });
 
 const [saveForm, saveFields] = formById('save');
-saveForm.addEventListener('submit', event => {
+saveForm.addEventListener('submit', (event) => {
   event.preventDefault();
   const name = saveFields.name.value, path = definitionPath(name);
   change(async () => {
     const exists = name in await get('flow/json');
-    if (exists && !await confirmed('Replace', `Replace the flow definition '${name}'?`, 'Thresholds, scripts and dashboards that use it get other results.')) return;
-    await send(path, {method: 'PUT', body: definitionOf(currentQuery())});
+    if (
+      exists &&
+      !await confirmed(
+        'Replace',
+        `Replace the flow definition '${name}'?`,
+        'Thresholds, scripts and dashboards that use it get other results.',
+      )
+    ) return;
+    await send(path, { method: 'PUT', body: definitionOf(currentQuery()) });
     saveForm.reset();
   }, reloadDefinitions);
 });
 
 /** @type {Record<string, string> | null} */
 let descriptions = null;
-refresh(form, async signal => {
+refresh(form, async (signal) => {
   descriptions ??= await get('flowkeys/descriptions/json', {}, signal);
   // The first source of a key, without its reference to the specification.
-  knownKeys = Object.keys(await get('flowkeys/json', {}, signal)).map(text =>
-    ({text, note: descriptions?.[text.replace(/\.\d+$/, '')]?.replace(/ \(.*/, '') ?? ''}));
-}, {interval: 30_000, isTimed: false});
+  knownKeys = Object.keys(await get('flowkeys/json', {}, signal)).map((text) => ({
+    text,
+    note: descriptions?.[text.replace(/\.\d+$/, '')]?.replace(/ \(.*/, '') ?? '',
+  }));
+}, { interval: 30_000, isTimed: false });
 
 onReturn(() => {
   state = readState();

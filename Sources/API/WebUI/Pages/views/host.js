@@ -1,102 +1,153 @@
 // @ts-check
 // One host, by IP or MAC address: where it is attached, its peers and services, and its dropped packets.
 
-import {name} from '../dom.js';
-import {nothing} from '../format.js';
-import {showCurl} from '../frame.js';
-import {addressText, isIP, isMAC} from '../data/addresses.js';
-import {get, withQuery} from '../data/api.js';
-import {keyOf} from '../data/fabric.js';
-import {addressCondition} from '../data/flow-language.js';
-import {flowsPath, flowsThrough, topFlows} from '../data/flows.js';
-import {hostOf, loadHosts, loadHostsOf, namesOf} from '../data/hosts.js';
-import {lastPortTowards} from '../data/neighbors.js';
-import {range} from '../data/time-range.js';
-import {pageURL, parameter, switchURL} from '../data/urls.js';
-import {locationColumn, table, timeColumn, viewColumn, wide} from '../components/columns.js';
-import {dropFlowTable} from '../components/drop-tables.js';
-import {badge, byId, element, notice, render, setTitle} from '../components/elements.js';
-import {FlowPanel} from '../components/flow-panel.js';
-import {showIncidentsInRange} from '../components/incident-table.js';
-import {hostLink} from '../components/mentions.js';
-import {showProblemsAt} from '../components/problem-table.js';
-import {refresh} from '../components/refresh.js';
+import { name } from '../dom.js';
+import { nothing } from '../format.js';
+import { showCurl } from '../frame.js';
+import { addressText, isIP, isMAC } from '../data/addresses.js';
+import { get, withQuery } from '../data/api.js';
+import { keyOf } from '../data/fabric.js';
+import { addressCondition } from '../data/flow-language.js';
+import { flowsPath, flowsThrough, topFlows } from '../data/flows.js';
+import { hostOf, loadHosts, loadHostsOf, namesOf } from '../data/hosts.js';
+import { lastPortTowards } from '../data/neighbors.js';
+import { range } from '../data/time-range.js';
+import { pageURL, parameter, switchURL } from '../data/urls.js';
+import { locationColumn, table, timeColumn, viewColumn, wide } from '../components/columns.js';
+import { dropFlowTable } from '../components/drop-tables.js';
+import { badge, byId, element, notice, render, setTitle } from '../components/elements.js';
+import { FlowPanel } from '../components/flow-panel.js';
+import { showIncidentsInRange } from '../components/incident-table.js';
+import { hostLink } from '../components/mentions.js';
+import { showProblemsAt } from '../components/problem-table.js';
+import { refresh } from '../components/refresh.js';
 
 /**
- * @typedef {{location: import('../data/fabric.js').Location, attached: boolean, mac?: string, address?: string, vlan?: number,
- *   name?: string, lastSeen?: number}} Observation
+ * @typedef {{location: import('../data/fabric.js').Location, attached: boolean, mac?: string, address?: string, vlan?:
+ *   number, name?: string, lastSeen?: number}} Observation
  */
 
 const address = parameter('address');
 byId('main').ariaBusy = 'true';
 await loadHosts([address]);
 byId('main').ariaBusy = 'false';
-const {addresses} = hostOf(address);
-const sent = addressCondition('source', ...addresses), received = addressCondition('destination', ...addresses), either = `${sent}|${received}`;
+const { addresses } = hostOf(address);
+const sent = addressCondition('source', ...addresses),
+  received = addressCondition('destination', ...addresses),
+  either = `${sent}|${received}`;
 /** @type {Observation[]} */
 let observations = [];
 
-/** @param {string} id @param {string} label @param {import('../data/flows.js').FlowQuery} query @param {{source?: string, destination?: string}} [ends] */
+/**
+ * @param {string} id
+ * @param {string} label
+ * @param {import('../data/flows.js').FlowQuery} query
+ * @param {{source?: string, destination?: string}} [ends]
+ */
 function showFlows(id, label, query, ends) {
-  const panel = new FlowPanel({label, table: byId(`${id}-flows`), chart: byId(`${id}-chart`) ?? undefined, ends, limit: 6});
-  return refresh(byId(id), async signal => {
-    const switches = observations.flatMap(row => row.attached || !row.lastSeen ? row.location.agent ?? [] : []);
+  const panel = new FlowPanel({
+    label,
+    table: byId(`${id}-flows`),
+    chart: byId(`${id}-chart`) ?? undefined,
+    ends,
+    limit: 6,
+  });
+  return refresh(byId(id), async (signal) => {
+    const switches = observations.flatMap((row) => row.attached || !row.lastSeen ? row.location.agent ?? [] : []);
     const result = await (switches.length > 0 ? flowsThrough(switches, query, signal) : topFlows(query, signal));
-    const {keys, filter, mode, agents} = result.query;
-    render(byId(`${id}-note`), element('a', {href: pageURL('flows', {keys: keys.join(','), filter, mode, agents})}, 'Explore'));
+    const { keys, filter, mode, agents } = result.query;
+    render(
+      byId(`${id}-note`),
+      element('a', { href: pageURL('flows', { keys: keys.join(','), filter, mode, agents }) }, 'Explore'),
+    );
     await panel.show(result);
-  }, {interval: 5_000});
+  }, { interval: 5_000 });
 }
 
 /** @param {(() => void)[]} dependents are run again when the host is found at another port */
 function showLocation(dependents) {
   /** @param {string} title @param {(row: Observation) => string | undefined} value */
-  const addressColumn = (title, value) => viewColumn(title, (/** @type {Observation} */ row) => value(row) ?? '', row => hostLink(value(row) ?? nothing));
+  const addressColumn = (title, value) =>
+    viewColumn(title, (/** @type {Observation} */ row) => value(row) ?? '', (row) => hostLink(value(row) ?? nothing));
   /** @param {Observation} row */
-  const attachment = row => row.attached ? 'attached' : row.lastSeen ? 'behind a router or switch' : 'last port towards it';
+  const attachment = (row) =>
+    row.attached ? 'attached' : row.lastSeen ? 'behind a router or switch' : 'last port towards it';
   /** @type {import('../components/columns.js').Table<Observation>} */
   const locations = table(byId('locations'), {
-    label: 'Location', key: row => `${keyOf(row.location)} ${row.mac} ${row.vlan}`, limit: 5,
+    label: 'Location',
+    key: (row) => `${keyOf(row.location)} ${row.mac} ${row.vlan}`,
+    limit: 5,
     columns: [
-      locationColumn('Port', row => row.location), viewColumn('Attachment', attachment, row => badge(attachment(row), row.attached ? 'good' : '')),
-      isMAC(address) ? addressColumn('IP address', row => row.address) : addressColumn('MAC address', row => row.mac),
-      wide({title: 'VLAN', text: row => String(row.vlan ?? '')}), wide(timeColumn('Last seen', row => row.lastSeen)),
+      locationColumn('Port', (row) => row.location),
+      viewColumn('Attachment', attachment, (row) => badge(attachment(row), row.attached ? 'good' : '')),
+      isMAC(address)
+        ? addressColumn('IP address', (row) => row.address)
+        : addressColumn('MAC address', (row) => row.mac),
+      wide({ title: 'VLAN', text: (row) => String(row.vlan ?? '') }),
+      wide(timeColumn('Last seen', (row) => row.lastSeen)),
     ],
-    empty: () => notice('No packet from this address was sampled in this time range.', 'A quiet host may appear in a longer range.'),
+    empty: () =>
+      notice(
+        'No packet from this address was sampled in this time range.',
+        'A quiet host may appear in a longer range.',
+      ),
   });
-  const reloadProblems = showProblemsAt(byId('problems'), location =>
-    observations.some(row => row.location.agent === location.agent && (location.ifindex ?? row.location.ifindex) === row.location.ifindex));
-  const reloadIncidents = showIncidentsInRange(byId('incidents'), () =>
-    observations.length > 0 ? {agent: observations.flatMap(row => row.location.agent ?? []), ifindex: observations.flatMap(row => row.location.ifindex ?? [])} : null);
-  refresh(byId('location'), async signal => {
-    const ports = () => observations.map(row => keyOf(row.location)).sort().join(), before = ports();
-    [{locations: observations}] = await Promise.all([get('fabric/host/json', {address, ...range.parameters}, signal), loadHosts([address])]);
+  const reloadProblems = showProblemsAt(
+    byId('problems'),
+    (location) =>
+      observations.some((row) =>
+        row.location.agent === location.agent && (location.ifindex ?? row.location.ifindex) === row.location.ifindex
+      ),
+  );
+  const reloadIncidents = showIncidentsInRange(
+    byId('incidents'),
+    () =>
+      observations.length > 0
+        ? {
+          agent: observations.flatMap((row) => row.location.agent ?? []),
+          ifindex: observations.flatMap((row) => row.location.ifindex ?? []),
+        }
+        : null,
+  );
+  refresh(byId('location'), async (signal) => {
+    const ports = () => observations.map((row) => keyOf(row.location)).sort().join(), before = ports();
+    [{ locations: observations }] = await Promise.all([
+      get('fabric/host/json', { address, ...range.parameters }, signal),
+      loadHosts([address]),
+    ]);
     const port = observations.length === 0 && isIP(address) ? await lastPortTowards(address, signal) : undefined;
-    if (port) observations = [{location: port, attached: false}];
+    if (port) observations = [{ location: port, attached: false }];
     locations.show(observations);
-    if (ports() !== before) for (const reload of [reloadProblems, reloadIncidents, ...dependents]) reload();
-    const known = namesOf(address) || observations.find(row => row.name)?.name, {agent} = hostOf(address);
-    const others = addresses.map(addressText).filter(other => other !== addressText(address));
-    render(byId('subtitle'), known && name(known), others.length > 0 && ` · includes ${others.join(', ')}`,
-      agent && [' · ', element('a', {href: switchURL(agent)}, 'interfaces and metrics')]);
-    showCurl([['Location', withQuery('fabric/host/json', {address})], ['Sent', flowsPath({keys: ['destination'], filter: sent})]]);
-  }, {interval: 15_000});
+    if (ports() !== before) { for (const reload of [reloadProblems, reloadIncidents, ...dependents]) reload(); }
+    const known = namesOf(address) || observations.find((row) => row.name)?.name, { agent } = hostOf(address);
+    const others = addresses.map(addressText).filter((other) => other !== addressText(address));
+    render(
+      byId('subtitle'),
+      known && name(known),
+      others.length > 0 && ` · includes ${others.join(', ')}`,
+      agent && [' · ', element('a', { href: switchURL(agent) }, 'interfaces and metrics')],
+    );
+    showCurl([['Location', withQuery('fabric/host/json', { address })], [
+      'Sent',
+      flowsPath({ keys: ['destination'], filter: sent }),
+    ]]);
+  }, { interval: 15_000 });
 }
 
 if (isIP(address) || isMAC(address)) {
   setTitle(addressText(address));
   render(byId('title'), addressText(address));
   showLocation([
-    showFlows('sent', 'Sent to', {keys: ['destination'], filter: sent}, {source: address}),
-    showFlows('received', 'Received from', {keys: ['source'], filter: received}, {destination: address}),
-    showFlows('services', 'Services', {keys: ['transport', 'service'], filter: either}),
+    showFlows('sent', 'Sent to', { keys: ['destination'], filter: sent }, { source: address }),
+    showFlows('received', 'Received from', { keys: ['source'], filter: received }, { destination: address }),
+    showFlows('services', 'Services', { keys: ['transport', 'service'], filter: either }),
   ]);
   const drops = dropFlowTable(byId('drop-flows'), 5);
-  refresh(byId('drops'), async signal => {
-    const {flows} = await get('fabric/drops/json', {filter: either, ...range.parameters}, signal);
+  refresh(byId('drops'), async (signal) => {
+    const { flows } = await get('fabric/drops/json', { filter: either, ...range.parameters }, signal);
     await loadHostsOf(flows);
     drops.show(flows);
-  }, {interval: 15_000});
+  }, { interval: 15_000 });
 } else {
   render(byId('main'), notice('No host is selected.', 'Search for an IP or MAC address.'));
 }

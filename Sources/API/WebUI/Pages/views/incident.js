@@ -1,37 +1,41 @@
 // @ts-check
 // One incident: its cause and symptoms, the affected traffic, and who was notified. Notifications link here.
 
-import {count, dateTime, nothing, scaled} from '../format.js';
-import {showCurl} from '../frame.js';
-import {segment} from '../server.js';
-import {isIP, withAddressText} from '../data/addresses.js';
-import {get, unlessMissing} from '../data/api.js';
-import {currentProblems, keyOf} from '../data/fabric.js';
-import {allOf, explorerState} from '../data/flow-language.js';
-import {byHost, flowsThrough, topFlows} from '../data/flows.js';
-import {hostText} from '../data/hosts.js';
-import {setBandScope} from '../data/incidents.js';
-import {isOfJob} from '../data/jobs.js';
-import {around} from '../data/time-range.js';
-import {incidentURL, isPort, pageURL, parameter, timelineURL} from '../data/urls.js';
-import {copyButton} from '../components/clipboard.js';
-import {exported, nameColumn, table, timeColumn, viewColumn, wide} from '../components/columns.js';
-import {badge, byId, element, figure, link, notice, render, sentence, setTitle} from '../components/elements.js';
-import {FlowPanel} from '../components/flow-panel.js';
-import {incidentButtons, incidentState, lengthOf, lengthText, stateBadge} from '../components/incident-table.js';
-import {locationLinks, valueText} from '../components/mentions.js';
-import {originNote, problemItems, problemURL, severityBadge} from '../components/problem-table.js';
-import {refresh} from '../components/refresh.js';
+import { count, dateTime, nothing, scaled } from '../format.js';
+import { showCurl } from '../frame.js';
+import { segment } from '../server.js';
+import { isIP, withAddressText } from '../data/addresses.js';
+import { get, unlessMissing } from '../data/api.js';
+import { currentProblems, keyOf } from '../data/fabric.js';
+import { allOf, explorerState } from '../data/flow-language.js';
+import { byHost, flowsThrough, topFlows } from '../data/flows.js';
+import { hostText } from '../data/hosts.js';
+import { setBandScope } from '../data/incidents.js';
+import { isOfJob } from '../data/jobs.js';
+import { around } from '../data/time-range.js';
+import { incidentURL, isPort, pageURL, parameter, timelineURL } from '../data/urls.js';
+import { copyButton } from '../components/clipboard.js';
+import { exported, nameColumn, table, timeColumn, viewColumn, wide } from '../components/columns.js';
+import { badge, byId, element, figure, link, notice, render, sentence, setTitle } from '../components/elements.js';
+import { FlowPanel } from '../components/flow-panel.js';
+import { incidentButtons, incidentState, lengthOf, lengthText, stateBadge } from '../components/incident-table.js';
+import { locationLinks, valueText } from '../components/mentions.js';
+import { originNote, problemItems, problemURL, severityBadge } from '../components/problem-table.js';
+import { refresh } from '../components/refresh.js';
 
 /** @typedef {import('../data/incidents.js').Symptom} Symptom */
 /** @typedef {import('../data/flows.js').FlowQuery} FlowQuery */
 /** @typedef {{destination: string, status: string, severity?: string, time?: number}} Delivery */
 /**
- * @typedef {import('../data/incidents.js').Incident & {notifications?: Delivery[], pending?: string[], labels?: Record<string, string>,
- *   topFlows?: {key: string, bitsPerSecond: number}[], traffic?: {agents: string, filter?: string}}} Details
+ * @typedef {import('../data/incidents.js').Incident & {notifications?: Delivery[], pending?: string[], labels?:
+ *   Record<string, string>, topFlows?: {key: string, bitsPerSecond: number}[], traffic?: {agents: string, filter?:
+ *   string}}} Details
  */
 
-const id = parameter('id'), path = `incidents/${segment(id)}/json`, keys = ['source', 'destination', 'service'], ticketFlowsMax = 5;
+const id = parameter('id'),
+  path = `incidents/${segment(id)}/json`,
+  keys = ['source', 'destination', 'service'],
+  ticketFlowsMax = 5;
 /** @type {Details} */
 let incident;
 /** The largest affected flows, as text. @type {string[]} */
@@ -39,100 +43,169 @@ let affected = [];
 
 const roleOf = (/** @type {Symptom} */ symptom) => symptom.secondary ? 'effect' : 'cause';
 /** @returns {Delivery[]} */
-const deliveries = () => [...incident.notifications ?? [], ...(incident.pending ?? []).map(destination => ({destination, status: 'not delivered yet'}))];
+const deliveries = () => [
+  ...incident.notifications ?? [],
+  ...(incident.pending ?? []).map((destination) => ({ destination, status: 'not delivered yet' })),
+];
 /** They outlive the history. */
-const storedFlows = () => (incident.topFlows ?? []).map(flow => `${flow.key}, ${scaled(flow.bitsPerSecond, 'bit/s')}`);
+const storedFlows = () =>
+  (incident.topFlows ?? []).map((flow) => `${flow.key}, ${scaled(flow.bitsPerSecond, 'bit/s')}`);
 
 /** Times are in UTC, because a ticket is read in other time zones. */
 function ticketText() {
   const utc = (/** @type {number} */ time) => `${new Date(time).toISOString().slice(0, 19)}Z`;
   /** @param {string} title @param {string[]} lines */
-  const list = (title, lines) => lines.length > 0 ? ['', `${title}:`, ...lines.map(line => `- ${line}`)] : [];
-  const {severity, summary, state, reason, start, end, acknowledgement} = incident;
+  const list = (title, lines) => lines.length > 0 ? ['', `${title}:`, ...lines.map((line) => `- ${line}`)] : [];
+  const { severity, summary, state, reason, start, end, acknowledgement } = incident;
   return [
-    `[${severity}] ${summary}`, `State: ${state}${reason ? ` (${reason})` : ''}${acknowledgement ? `, acknowledged by ${acknowledgement.user}` : ''}`,
-    `Start: ${utc(start)}`, ...end ? [`End: ${utc(end)} (${lengthText(end - start)})`] : [],
-    ...list('Cause and symptoms', incident.symptoms.map(symptom => `${symptom.summary} (${roleOf(symptom)}, ${symptom.state})`)),
+    `[${severity}] ${summary}`,
+    `State: ${state}${reason ? ` (${reason})` : ''}${
+      acknowledgement ? `, acknowledged by ${acknowledgement.user}` : ''
+    }`,
+    `Start: ${utc(start)}`,
+    ...end ? [`End: ${utc(end)} (${lengthText(end - start)})`] : [],
+    ...list(
+      'Cause and symptoms',
+      incident.symptoms.map((symptom) => `${symptom.summary} (${roleOf(symptom)}, ${symptom.state})`),
+    ),
     ...list('Affected traffic', affected.length > 0 ? affected : storedFlows()),
-    ...list('Notifications', deliveries().map(({destination, status, time}) => `${destination}: ${status}${time ? ` at ${utc(time)}` : ''}`)), '', incidentURL(id),
-  ].map(line => withAddressText(line).replace(/[\p{Cc}\p{Cf}]/gu, ' ')).join('\n');
+    ...list(
+      'Notifications',
+      deliveries().map(({ destination, status, time }) => `${destination}: ${status}${time ? ` at ${utc(time)}` : ''}`),
+    ),
+    '',
+    incidentURL(id),
+  ].map((line) => withAddressText(line).replace(/[\p{Cc}\p{Cf}]/gu, ' ')).join('\n');
 }
 
 /** @type {import('../components/columns.js').Table<Symptom>} */
 const symptoms = table(byId('symptoms'), {
-  label: 'Symptoms', key: symptom => `${symptom.summary} ${symptom.start}`, limit: 8, empty: () => notice('No symptoms were retained.'),
+  label: 'Symptoms',
+  key: (symptom) => `${symptom.summary} ${symptom.start}`,
+  limit: 8,
+  empty: () => notice('No symptoms were retained.'),
   columns: [
-    {title: 'Role', text: roleOf}, viewColumn('Symptom', symptom => symptom.summary, symptom => element('a', {href: problemURL(symptom)}, sentence(symptom.summary))),
-    viewColumn('State', symptom => symptom.state, symptom => stateBadge(symptom.state)), exported(timeColumn('Start', symptom => symptom.start)),
+    { title: 'Role', text: roleOf },
+    viewColumn(
+      'Symptom',
+      (symptom) => symptom.summary,
+      (symptom) => element('a', { href: problemURL(symptom) }, sentence(symptom.summary)),
+    ),
+    viewColumn('State', (symptom) => symptom.state, (symptom) => stateBadge(symptom.state)),
+    exported(timeColumn('Start', (symptom) => symptom.start)),
   ],
 });
 /** @type {import('../components/columns.js').Table<Delivery>} */
 const notifications = table(byId('notifications'), {
-  label: 'Notifications', key: row => JSON.stringify(row), limit: 8,
+  label: 'Notifications',
+  key: (row) => JSON.stringify(row),
+  limit: 8,
   columns: [
-    nameColumn('Destination', row => row.destination), viewColumn('Message', row => row.status, row => badge(row.status, row.time ? '' : 'warn')),
-    wide({title: 'Severity', text: row => row.severity ?? ''}), timeColumn('Delivered', row => row.time),
+    nameColumn('Destination', (row) => row.destination),
+    viewColumn('Message', (row) => row.status, (row) => badge(row.status, row.time ? '' : 'warn')),
+    wide({ title: 'Severity', text: (row) => row.severity ?? '' }),
+    timeColumn('Delivered', (row) => row.time),
   ],
-  empty: () => notice('No notification is recorded.', incident.muted ? 'This incident is muted. ' : '', element('a', {href: pageURL('alerts')}, 'Alerts'), ' has the destinations and mutes.'),
+  empty: () =>
+    notice(
+      'No notification is recorded.',
+      incident.muted ? 'This incident is muted. ' : '',
+      element('a', { href: pageURL('alerts') }, 'Alerts'),
+      ' has the destinations and mutes.',
+    ),
 });
 
 /**
  * For a threshold on a flow, the flows of its definition; otherwise the traffic at the incident's location.
  * @param {Details} details @param {AbortSignal} signal @returns {Promise<FlowQuery | undefined>}
  */
-async function trafficOf({kind, count, labels = {}, traffic}, signal) {
+async function trafficOf({ kind, count, labels = {}, traffic }, signal) {
   const definition = kind === 'threshold' && (await get('flow/json', {}, signal))[labels.metric];
-  if (!definition) return traffic && {keys, ...traffic};
+  if (!definition) return traffic && { keys, ...traffic };
   // A fabric-wide flow has no location, and a group has several.
   const place = count === 1 && labels.agent !== '0.0.0.0' ? traffic : undefined;
-  return {keys, agents: place?.agents, filter: allOf(explorerState(definition, labels.flowKey).filter, place?.filter), dropped: definition.dropped || undefined};
+  return {
+    keys,
+    agents: place?.agents,
+    filter: allOf(explorerState(definition, labels.flowKey).filter, place?.filter),
+    dropped: definition.dropped || undefined,
+  };
 }
 
 /** @param {FlowQuery} query */
 function showTraffic(query) {
-  const {agents = 'ALL'} = query;
-  const {agent, ifindex} = incident.location ?? {};
-  setBandScope({agent, ifindex: agent && isPort(ifindex) ? ifindex : undefined});
-  const panel = new FlowPanel({label: 'Affected traffic', chart: byId('chart'), table: byId('flows'), empty: () =>
-    notice('The history has no samples for this time range.', storedFlows().map(flow => element('div', {}, 'At the start: ', sentence(flow))))});
+  const { agents = 'ALL' } = query;
+  const { agent, ifindex } = incident.location ?? {};
+  setBandScope({ agent, ifindex: agent && isPort(ifindex) ? ifindex : undefined });
+  const panel = new FlowPanel({
+    label: 'Affected traffic',
+    chart: byId('chart'),
+    table: byId('flows'),
+    empty: () =>
+      notice(
+        'The history has no samples for this time range.',
+        storedFlows().map((flow) => element('div', {}, 'At the start: ', sentence(flow))),
+      ),
+  });
   byId('traffic').hidden = false;
-  refresh(byId('traffic'), async signal => {
+  refresh(byId('traffic'), async (signal) => {
     const result = await (isIP(agents) ? flowsThrough([agents], query, signal) : topFlows(query, signal));
     await panel.show(result);
-    affected = byHost(result).flows.slice(0, ticketFlowsMax).map(({values: [source, destination, service], peak}) =>
-      `${hostText(source)} -> ${hostText(destination)}, port ${valueText('service', service)}, up to ${scaled(peak, 'bit/s')}`);
-    render(byId('traffic-note'), isIP(agents) && incident.count > 1 && ['only at ', locationLinks(incident.location), ' · '],
-      element('a', {href: pageURL('flows', {...result.query, keys: keys.join(',')})}, 'Explore'));
-  }, {interval: 5_000});
+    affected = byHost(result).flows.slice(0, ticketFlowsMax).map(({ values: [source, destination, service], peak }) =>
+      `${hostText(source)} -> ${hostText(destination)}, port ${valueText('service', service)}, up to ${
+        scaled(peak, 'bit/s')
+      }`
+    );
+    render(
+      byId('traffic-note'),
+      isIP(agents) && incident.count > 1 && ['only at ', locationLinks(incident.location), ' · '],
+      element('a', { href: pageURL('flows', { ...result.query, keys: keys.join(',') }) }, 'Explore'),
+    );
+  }, { interval: 5_000 });
 }
 
-/** A job's suspects, or the origin of PFC pauses. Only current problems have them. @param {Details} details @param {AbortSignal} signal */
+/**
+ * A job's suspects, or the origin of PFC pauses. Only current problems have them.
+ * @param {Details} details
+ * @param {AbortSignal} signal
+ */
 async function relatedView(details, signal) {
-  const paused = details.symptoms.filter(({kind}) => kind === 'pfc_pause').map(({location}) => keyOf(location));
+  const paused = details.symptoms.filter(({ kind }) => kind === 'pfc_pause').map(({ location }) => keyOf(location));
   if (details.end || !isOfJob(details) && paused.length === 0) return null;
-  const {problems} = await currentProblems(signal);
-  const suspects = problems.find(({kind, location}) => kind === details.kind && location.node === details.location.node)?.suspects;
+  const { problems } = await currentProblems(signal);
+  const suspects = problems.find(({ kind, location }) =>
+    kind === details.kind && location.node === details.location.node
+  )?.suspects;
   if (suspects?.length) return notice('Suspects on the job’s paths', problemItems(suspects, problems));
-  const pause = problems.find(({origin, location}) => origin && paused.includes(keyOf(location)));
+  const pause = problems.find(({ origin, location }) => origin && paused.includes(keyOf(location)));
   return pause && notice('PFC pauses', originNote(pause));
 }
 
 /** Selects a range that includes the time before the incident, which shows the traffic that it interrupted. */
 function selectRange() {
-  const times = incident.end ? around(incident.start, incident.end) : {from: `-${Math.ceil(1.5 * lengthOf(incident) / 60_000) + 4}m`};
-  history.replaceState(null, '', pageURL('incident', {id}, times));
+  const times = incident.end
+    ? around(incident.start, incident.end)
+    : { from: `-${Math.ceil(1.5 * lengthOf(incident) / 60_000) + 4}m` };
+  history.replaceState(null, '', pageURL('incident', { id }, times));
   dispatchEvent(new Event('rangechange'));
 }
 
-const reload = refresh(byId('incident'), async signal => {
+const reload = refresh(byId('incident'), async (signal) => {
   const isFirst = incident === undefined;
   // The problems have the server's time.
   const [found] = await Promise.all([id && unlessMissing(get(path, {}, signal)), isFirst && currentProblems(signal)]);
   byId('incident').hidden = !found;
   render(byId('missing'));
   if (!found) {
-    return render(byId('missing'), notice('This incident is unknown.', 'Old incidents are removed, and without --data-dir all are lost at a restart. See the ',
-      element('a', {href: timelineURL()}, 'timeline'), '.'));
+    return render(
+      byId('missing'),
+      notice(
+        'This incident is unknown.',
+        'Old incidents are removed, and without --data-dir all are lost at a restart. See the ',
+        element('a', { href: timelineURL() }, 'timeline'),
+        '.',
+      ),
+    );
   }
   const traffic = isFirst && await trafficOf(found, signal);
   render(byId('related'), await relatedView(found, signal));
@@ -140,16 +213,28 @@ const reload = refresh(byId('incident'), async signal => {
   setTitle(incident.summary);
   render(byId('title'), sentence(incident.summary));
   render(byId('actions'), incidentButtons(incident, () => reload()));
-  render(byId('figures'), figure('Severity', severityBadge(incident.severity)), figure('State', incidentState(incident), 'long'),
-    isOfJob(incident) ? figure('Job', link(incident.location.node ?? '', problemURL(incident)), 'long') :
-    figure('Location', incident.location?.agent || incident.location?.node ? locationLinks(incident.location) : nothing, 'long'),
-    figure('Start', dateTime(incident.start), 'long'), figure('End', incident.end ? dateTime(incident.end) : nothing, 'long'), figure('Duration', lengthText(lengthOf(incident))));
+  render(
+    byId('figures'),
+    figure('Severity', severityBadge(incident.severity)),
+    figure('State', incidentState(incident), 'long'),
+    isOfJob(incident) ? figure('Job', link(incident.location.node ?? '', problemURL(incident)), 'long') : figure(
+      'Location',
+      incident.location?.agent || incident.location?.node ? locationLinks(incident.location) : nothing,
+      'long',
+    ),
+    figure('Start', dateTime(incident.start), 'long'),
+    figure('End', incident.end ? dateTime(incident.end) : nothing, 'long'),
+    figure('Duration', lengthText(lengthOf(incident))),
+  );
   symptoms.show(incident.symptoms.toSorted((a, b) => roleOf(a).localeCompare(roleOf(b))));
-  render(byId('symptom-note'), incident.count > incident.symptoms.length && `${incident.symptoms.length} of ${count(incident.count)}`);
+  render(
+    byId('symptom-note'),
+    incident.count > incident.symptoms.length && `${incident.symptoms.length} of ${count(incident.count)}`,
+  );
   notifications.show(deliveries());
   if (!isFirst) return;
   byId('ticket').append(copyButton('Copy for ticket', ticketText));
   if (!parameter('from')) selectRange();
   if (traffic) showTraffic(traffic);
-}, {isTimed: false});
+}, { isTimed: false });
 showCurl([['Incident', path]]);

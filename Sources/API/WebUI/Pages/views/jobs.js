@@ -1,20 +1,20 @@
 // @ts-check
 // The GPU jobs of the time range, the stalled and slowed ones first.
 
-import {count, dateTime, natural, percent, scaled} from '../format.js';
-import {showCurl} from '../frame.js';
-import {addressText} from '../data/addresses.js';
-import {get, unlessMissing} from '../data/api.js';
-import {currentProblems} from '../data/fabric.js';
-import {withIncidentSeverity} from '../data/incidents.js';
-import {jobsPath, pathProblems, stepOf} from '../data/jobs.js';
-import {jobURL, pageURL} from '../data/urls.js';
-import {exported, numberColumn, table, viewColumn, wide} from '../components/columns.js';
-import {byId, element, notice, render, sentence} from '../components/elements.js';
-import {jobBadge, jobCaveats, statuses, stepText} from '../components/job-verdict.js';
-import {problemTable} from '../components/problem-table.js';
-import {refresh} from '../components/refresh.js';
-import {textFilter} from '../components/text-filter.js';
+import { count, dateTime, natural, percent, scaled } from '../format.js';
+import { showCurl } from '../frame.js';
+import { addressText } from '../data/addresses.js';
+import { get, unlessMissing } from '../data/api.js';
+import { currentProblems } from '../data/fabric.js';
+import { withIncidentSeverity } from '../data/incidents.js';
+import { jobsPath, pathProblems, stepOf } from '../data/jobs.js';
+import { jobURL, pageURL } from '../data/urls.js';
+import { exported, numberColumn, table, viewColumn, wide } from '../components/columns.js';
+import { byId, element, notice, render, sentence } from '../components/elements.js';
+import { jobBadge, jobCaveats, statuses, stepText } from '../components/job-verdict.js';
+import { problemTable } from '../components/problem-table.js';
+import { refresh } from '../components/refresh.js';
+import { textFilter } from '../components/text-filter.js';
 
 /** @typedef {import('../data/jobs.js').Job} Job */
 
@@ -24,48 +24,90 @@ let report = null;
 let problems = [];
 
 function emptyState() {
-  if (!report) return notice('Jobs are not available.', 'They require the history, and in a cluster this release on every node.');
+  if (!report) {
+    return notice('Jobs are not available.', 'They require the history, and in a cluster this release on every node.');
+  }
   if (report.jobs.length > 0) return notice('Nothing matches the filter.');
-  return notice('No GPU jobs were found in this time range.', 'Weir finds jobs in the RoCEv2 or Ultra Ethernet packets that switches sample.', element('ul', {},
-    element('li', {}, 'Enable packet sampling on the leaves, because host agents cannot sample RDMA. See ', element('a', {href: pageURL('setup')}, 'Setup'), '.'),
-    element('li', {}, 'Run hsflowd with ', element('code', {}, 'nvml {}'), ' on the hosts, to join the rails of a job and to detect stalls.'),
-    element('li', {}, 'To try it without GPUs, run ', element('code', {}, 'weir serve --demo gpu'), '.')));
+  return notice(
+    'No GPU jobs were found in this time range.',
+    'Weir finds jobs in the RoCEv2 or Ultra Ethernet packets that switches sample.',
+    element(
+      'ul',
+      {},
+      element(
+        'li',
+        {},
+        'Enable packet sampling on the leaves, because host agents cannot sample RDMA. See ',
+        element('a', { href: pageURL('setup') }, 'Setup'),
+        '.',
+      ),
+      element(
+        'li',
+        {},
+        'Run hsflowd with ',
+        element('code', {}, 'nvml {}'),
+        ' on the hosts, to join the rails of a job and to detect stalls.',
+      ),
+      element('li', {}, 'To try it without GPUs, run ', element('code', {}, 'weir serve --demo gpu'), '.'),
+    ),
+  );
 }
 
 const urgency = (/** @type {Job} */ job) => statuses.indexOf(job.status);
 /** @type {import('../components/columns.js').Table<Job>} */
 const jobs = table(byId('jobs'), {
-  label: 'Jobs', key: job => job.id, limit: 25, empty: emptyState,
+  label: 'Jobs',
+  key: (job) => job.id,
+  limit: 25,
+  empty: emptyState,
   columns: [
-    viewColumn('Job', job => job.id, job => element('a', {href: jobURL(job.id)}, sentence(job.id))),
-    {...viewColumn('Status', job => job.status, jobBadge), value: urgency},
-    exported({title: 'Reason', text: job => job.reason ?? ''}), exported({title: 'Source', text: job => job.source}),
-    numberColumn('Step', stepOf, stepText, 's'), wide(numberColumn('Baseline', job => job.baselineSeconds, stepText, 's')),
-    numberColumn('Network problems', job => report?.current && job.status !== 'ended' ? pathProblems(job).length : null, count),
-    wide(numberColumn('Hosts', job => job.hosts.length || null, count)), wide(numberColumn('NICs', job => job.addresses.length, count)),
-    wide(numberColumn('Traffic', job => job.bitsPerSecond, rate => scaled(rate, 'bit/s'), 'bit/s')),
-    wide(numberColumn('ECN marks', job => job.ecnPercent, percent, '%')), wide(numberColumn('GPU load', job => job.gpuUtilization, percent, '%')),
-    wide(numberColumn('GPU power', job => job.gpuWatts, watts => scaled(watts, 'W'), 'W')),
+    viewColumn('Job', (job) => job.id, (job) => element('a', { href: jobURL(job.id) }, sentence(job.id))),
+    { ...viewColumn('Status', (job) => job.status, jobBadge), value: urgency },
+    exported({ title: 'Reason', text: (job) => job.reason ?? '' }),
+    exported({ title: 'Source', text: (job) => job.source }),
+    numberColumn('Step', stepOf, stepText, 's'),
+    wide(numberColumn('Baseline', (job) => job.baselineSeconds, stepText, 's')),
+    numberColumn(
+      'Network problems',
+      (job) => report?.current && job.status !== 'ended' ? pathProblems(job).length : null,
+      count,
+    ),
+    wide(numberColumn('Hosts', (job) => job.hosts.length || null, count)),
+    wide(numberColumn('NICs', (job) => job.addresses.length, count)),
+    wide(numberColumn('Traffic', (job) => job.bitsPerSecond, (rate) => scaled(rate, 'bit/s'), 'bit/s')),
+    wide(numberColumn('ECN marks', (job) => job.ecnPercent, percent, '%')),
+    wide(numberColumn('GPU load', (job) => job.gpuUtilization, percent, '%')),
+    wide(numberColumn('GPU power', (job) => job.gpuWatts, (watts) => scaled(watts, 'W'), 'W')),
   ],
 });
-const problemList = problemTable(byId('problem-table'), {label: 'Problems'});
+const problemList = problemTable(byId('problem-table'), { label: 'Problems' });
 const matches = textFilter(byId('find'), show);
 
 function show() {
-  const shown = (report?.jobs ?? []).filter(job => matches([job.id, job.status, ...job.hosts, ...job.addresses.map(addressText)].join(' ')));
-  const ids = new Set(shown.flatMap(job => job.problems)), relevant = problems.filter(problem => ids.has(problem.id));
+  const shown = (report?.jobs ?? []).filter((job) =>
+    matches([job.id, job.status, ...job.hosts, ...job.addresses.map(addressText)].join(' '))
+  );
+  const ids = new Set(shown.flatMap((job) => job.problems)),
+    relevant = problems.filter((problem) => ids.has(problem.id));
   jobs.show(shown.sort((a, b) => urgency(a) - urgency(b) || natural.compare(a.id, b.id)));
   problemList.show(relevant);
   byId('problems').hidden = relevant.length === 0;
 }
 
-refresh(byId('list'), async signal => {
+refresh(byId('list'), async (signal) => {
   report = await unlessMissing(get(jobsPath(), {}, signal));
   problems = await withIncidentSeverity((await currentProblems(signal)).problems, signal);
   show();
-  const groups = Map.groupBy(report?.jobs ?? [], job => job.status);
-  render(byId('summary'), statuses.flatMap(status => groups.has(status) ? `${count(groups.get(status)?.length)} ${status}` : []).join(', '),
-    report?.current === false && ` as of ${dateTime(report.to)}`);
-  render(byId('caveats'), report?.truncated && 'Only the jobs with the most samples are listed. ', report && groups.size > 0 && jobCaveats(report));
+  const groups = Map.groupBy(report?.jobs ?? [], (job) => job.status);
+  render(
+    byId('summary'),
+    statuses.flatMap((status) => groups.has(status) ? `${count(groups.get(status)?.length)} ${status}` : []).join(', '),
+    report?.current === false && ` as of ${dateTime(report.to)}`,
+  );
+  render(
+    byId('caveats'),
+    report?.truncated && 'Only the jobs with the most samples are listed. ',
+    report && groups.size > 0 && jobCaveats(report),
+  );
   showCurl([['Jobs', jobsPath()]]);
-}, {interval: 5_000});
+}, { interval: 5_000 });

@@ -1,25 +1,26 @@
 // @ts-check
-// One flow: a verdict for both directions, and its path through the fabric, with the rate, drops and problems at each hop.
+// One flow: a verdict for both directions, and its path through the fabric, with the rate, drops and problems at each
+// hop.
 
-import {count, scaled} from '../format.js';
-import {showCurl} from '../frame.js';
-import {addressText, isIP, isPrefix} from '../data/addresses.js';
-import {get, withQuery} from '../data/api.js';
-import {keyOf, links, statusOf} from '../data/fabric.js';
-import {allOf, expandFilter, resolveNames, rethrowForUser} from '../data/flow-language.js';
-import {flowsThrough} from '../data/flows.js';
-import {loadHosts} from '../data/hosts.js';
-import {setBandScope} from '../data/incidents.js';
-import {range} from '../data/time-range.js';
-import {hostURL, parameter, pathURL} from '../data/urls.js';
-import {locationColumn, numberColumn, table, viewColumn, wide} from '../components/columns.js';
-import {badge, byId, element, formById, link, notice, render, sentence, setTitle} from '../components/elements.js';
-import {FabricDrawing} from '../components/fabric-drawing.js';
-import {FlowPanel} from '../components/flow-panel.js';
-import {hostLink} from '../components/mentions.js';
-import {showVerdict} from '../components/path-verdict.js';
-import {showProblemsAt} from '../components/problem-table.js';
-import {refresh} from '../components/refresh.js';
+import { count, scaled } from '../format.js';
+import { showCurl } from '../frame.js';
+import { addressText, isIP, isPrefix } from '../data/addresses.js';
+import { get, withQuery } from '../data/api.js';
+import { keyOf, links, statusOf } from '../data/fabric.js';
+import { allOf, expandFilter, resolveNames, rethrowForUser } from '../data/flow-language.js';
+import { flowsThrough } from '../data/flows.js';
+import { loadHosts } from '../data/hosts.js';
+import { setBandScope } from '../data/incidents.js';
+import { range } from '../data/time-range.js';
+import { hostURL, parameter, pathURL } from '../data/urls.js';
+import { locationColumn, numberColumn, table, viewColumn, wide } from '../components/columns.js';
+import { badge, byId, element, formById, link, notice, render, sentence, setTitle } from '../components/elements.js';
+import { FabricDrawing } from '../components/fabric-drawing.js';
+import { FlowPanel } from '../components/flow-panel.js';
+import { hostLink } from '../components/mentions.js';
+import { showVerdict } from '../components/path-verdict.js';
+import { showProblemsAt } from '../components/problem-table.js';
+import { refresh } from '../components/refresh.js';
 
 /** @typedef {import('../data/fabric.js').Link} Link */
 /** @typedef {{port?: string, label?: string, ifindex: string, link?: string}} BranchPort */
@@ -35,22 +36,35 @@ const allNodesMax = 24;
 const entriesMax = 300;
 const source = parameter('source'), destination = parameter('destination'), filter = parameter('filter');
 const [form, fields] = formById('query');
-for (const [name, value] of Object.entries({source, destination, filter})) fields[name].value = value;
-form.addEventListener('submit', event => {
+for (const [name, value] of Object.entries({ source, destination, filter })) fields[name].value = value;
+form.addEventListener('submit', (event) => {
   event.preventDefault();
   location.assign(pathURL(fields.source.value.trim(), fields.destination.value.trim(), fields.filter.value.trim()));
 });
 
-/** The known links, and a line between consecutive hops that none connects. @param {Hop[]} hops @param {Link[]} known */
+/**
+ * The known links, and a line between consecutive hops that none connects.
+ * @param {Hop[]} hops
+ * @param {Link[]} known
+ */
 function linksToDraw(hops, known) {
-  const onPath = new Set(hops.map(hop => hop.node)), first = hops[0]?.node;
-  const isSmall = new Set(known.flatMap(link => link.ends.map(end => end.node))).size <= allNodesMax;
-  const near = new Set([...onPath, ...known.flatMap(({ends}) => ends.some(end => end.node === first) ? ends.map(end => end.node) : []).slice(0, 2 * allNodesMax)]);
-  const drawn = known.filter(({ends}) => ends.length === 2 && (isSmall || ends.every(end => near.has(end.node))));
-  const inferred = hops.flatMap(hop => {
-    const isReached = hop.branches.some(branch => drawn.some(link => link.name === branch.input?.link));
-    const before = hops.filter(other => other.hop === hop.hop - 1 && other.node !== hop.node);
-    return isReached ? [] : before.map(other => ({name: `inferred ${other.node} ${hop.node}`, ends: [other, hop].map(({node, agent}) => ({node, agent}))}));
+  const onPath = new Set(hops.map((hop) => hop.node)), first = hops[0]?.node;
+  const isSmall = new Set(known.flatMap((link) => link.ends.map((end) => end.node))).size <= allNodesMax;
+  const near = new Set([
+    ...onPath,
+    ...known.flatMap(({ ends }) => ends.some((end) => end.node === first) ? ends.map((end) => end.node) : []).slice(
+      0,
+      2 * allNodesMax,
+    ),
+  ]);
+  const drawn = known.filter(({ ends }) => ends.length === 2 && (isSmall || ends.every((end) => near.has(end.node))));
+  const inferred = hops.flatMap((hop) => {
+    const isReached = hop.branches.some((branch) => drawn.some((link) => link.name === branch.input?.link));
+    const before = hops.filter((other) => other.hop === hop.hop - 1 && other.node !== hop.node);
+    return isReached ? [] : before.map((other) => ({
+      name: `inferred ${other.node} ${hop.node}`,
+      ends: [other, hop].map(({ node, agent }) => ({ node, agent })),
+    }));
   });
   return [...drawn, ...inferred];
 }
@@ -60,71 +74,132 @@ function draw(drawing, hops, known) {
   /** @type {Map<string | undefined, number>} */
   const rates = new Map();
   for (const side of /** @type {const} */ (['input', 'output'])) {
-    for (const [link, branches] of Map.groupBy(hops.flatMap(hop => hop.branches), branch => branch[side]?.link)) {
+    for (const [link, branches] of Map.groupBy(hops.flatMap((hop) => hop.branches), (branch) => branch[side]?.link)) {
       rates.set(link, Math.max(rates.get(link) ?? 0, branches.reduce((sum, branch) => sum + branch.bitsPerSecond, 0)));
     }
   }
-  const drawn = hops.length > 0 ? linksToDraw(hops, known) : [], largest = Math.max(1, ...drawn.map(link => rates.get(link.name) ?? 0));
-  drawing.show(new Map([...drawn.flatMap(link => link.ends), ...hops].map(({node = '', agent}) => [node, agent])), drawn, link => {
-    const rate = rates.get(link.name);
-    if (rate !== undefined) return {classes: 'lit', text: scaled(rate, 'bit/s'), rank: 2 + rate / largest, width: 1 + 7 * rate / largest};
-    if (link.name.startsWith('inferred ')) return {classes: 'lit inferred', text: 'consecutive hops without a known link', rank: 2};
-    return range.isLive && statusOf(link) === 'down' ? {classes: 'down', text: 'down', rank: 1} : {classes: 'unlit', text: 'not on the path', rank: 0};
-  }, node => {
-    const hop = hops.find(hop => hop.node === node);
-    if (!hop) return {classes: 'unlit', text: '', rank: 0};
-    return {classes: hop.drops.length > 0 ? 'lit bad' : 'lit', text: `hop ${hop.hop}${hop.drops.length > 0 ? ', drops packets' : ''}`, rank: 1};
-  });
+  const drawn = hops.length > 0 ? linksToDraw(hops, known) : [],
+    largest = Math.max(1, ...drawn.map((link) => rates.get(link.name) ?? 0));
+  drawing.show(
+    new Map([...drawn.flatMap((link) => link.ends), ...hops].map(({ node = '', agent }) => [node, agent])),
+    drawn,
+    (link) => {
+      const rate = rates.get(link.name);
+      if (rate !== undefined) {
+        return {
+          classes: 'lit',
+          text: scaled(rate, 'bit/s'),
+          rank: 2 + rate / largest,
+          width: 1 + 7 * rate / largest,
+        };
+      }
+      if (link.name.startsWith('inferred ')) {
+        return {
+          classes: 'lit inferred',
+          text: 'consecutive hops without a known link',
+          rank: 2,
+        };
+      }
+      return range.isLive && statusOf(link) === 'down'
+        ? { classes: 'down', text: 'down', rank: 1 }
+        : { classes: 'unlit', text: 'not on the path', rank: 0 };
+    },
+    (node) => {
+      const hop = hops.find((hop) => hop.node === node);
+      if (!hop) return { classes: 'unlit', text: '', rank: 0 };
+      return {
+        classes: hop.drops.length > 0 ? 'lit bad' : 'lit',
+        text: `hop ${hop.hop}${hop.drops.length > 0 ? ', drops packets' : ''}`,
+        rank: 1,
+      };
+    },
+  );
 }
 
 function showPath() {
   /** @type {Step[]} */
   let steps = [];
   /** @param {Step} step @param {BranchPort} [port] */
-  const at = ({agent, node}, port) => port && {agent, node, ifindex: port.ifindex, port: port.port, label: port.label};
-  const reasons = (/** @type {Step} */ step) => step.drops.map(drop => drop.reason).join(', ');
+  const at = ({ agent, node }, port) =>
+    port && { agent, node, ifindex: port.ifindex, port: port.port, label: port.label };
+  const reasons = (/** @type {Step} */ step) => step.drops.map((drop) => drop.reason).join(', ');
   /** @type {import('../components/columns.js').Table<Step>} */
   const hopTable = table(byId('hops'), {
-    label: 'Hops', key: step => `${step.hop} ${step.agent} ${step.input?.ifindex} ${step.output?.ifindex}`, limit: 20,
+    label: 'Hops',
+    key: (step) => `${step.hop} ${step.agent} ${step.input?.ifindex} ${step.output?.ifindex}`,
+    limit: 20,
     columns: [
-      numberColumn('Hop', step => step.hop, count), locationColumn('In', step => at(step, step.input) ?? {agent: step.agent, node: step.node}),
-      locationColumn('Out', step => at(step, step.output)), numberColumn('Mean rate', step => step.bitsPerSecond, rate => scaled(rate, 'bit/s'), 'bit/s'),
-      wide(numberColumn('Samples', step => step.samples, count)), viewColumn('Drops', reasons, step => step.drops.length > 0 && badge(reasons(step), 'bad')),
+      numberColumn('Hop', (step) => step.hop, count),
+      locationColumn('In', (step) => at(step, step.input) ?? { agent: step.agent, node: step.node }),
+      locationColumn('Out', (step) => at(step, step.output)),
+      numberColumn('Mean rate', (step) => step.bitsPerSecond, (rate) => scaled(rate, 'bit/s'), 'bit/s'),
+      wide(numberColumn('Samples', (step) => step.samples, count)),
+      viewColumn('Drops', reasons, (step) => step.drops.length > 0 && badge(reasons(step), 'bad')),
     ],
-    empty: () => notice('No packet of this flow was sampled in this time range.', 'Paths require the history. A small flow may appear in a longer range.'),
+    empty: () =>
+      notice(
+        'No packet of this flow was sampled in this time range.',
+        'Paths require the history. A small flow may appear in a longer range.',
+      ),
   });
   const drawing = new FabricDrawing(byId('fabric'));
-  const connections = new FlowPanel({label: 'Connections', chart: byId('chart'), table: byId('flows')});
+  const connections = new FlowPanel({ label: 'Connections', chart: byId('chart'), table: byId('flows') });
   const selection = allOf(source && `src ${source}`, destination && `dst ${destination}`, filter);
-  const reloadProblems = showProblemsAt(byId('problems'), location => steps.some(step =>
-    step.agent === location.agent && (!location.ifindex || [step.input, step.output].some(port => keyOf(at(step, port) ?? {}) === keyOf(location)))));
-  refresh(byId('path'), async signal => {
+  const reloadProblems = showProblemsAt(
+    byId('problems'),
+    (location) =>
+      steps.some((step) =>
+        step.agent === location.agent &&
+        (!location.ifindex || [step.input, step.output].some((port) => keyOf(at(step, port) ?? {}) === keyOf(location)))
+      ),
+  );
+  refresh(byId('path'), async (signal) => {
     await resolveNames(filter, signal);
     // A filter alone has no return direction.
-    const path = withQuery(`fabric/${source || destination ? 'verdict' : 'path'}/json`, {source, destination, filter: expandFilter(filter), ...range.parameters});
+    const path = withQuery(`fabric/${source || destination ? 'verdict' : 'path'}/json`, {
+      source,
+      destination,
+      filter: expandFilter(filter),
+      ...range.parameters,
+    });
     /** During a rolling upgrade, the leader may not have that route yet. @param {Error & {status?: number}} error */
-    const withoutVerdict = error => error.status === 404 && [source, destination].every(text => !text || isIP(text) || isPrefix(text))
-      ? get(path.replace('verdict', 'path'), {}, signal) : Promise.reject(error);
+    const withoutVerdict = (error) =>
+      error.status === 404 && [source, destination].every((text) => !text || isIP(text) || isPrefix(text))
+        ? get(path.replace('verdict', 'path'), {}, signal)
+        : Promise.reject(error);
     const [response, known] = await Promise.all([
-      get(path, {}, signal).catch(withoutVerdict).catch(error => rethrowForUser(error, filter)), links(null, signal), loadHosts([source, destination])]);
+      get(path, {}, signal).catch(withoutVerdict).catch((error) => rethrowForUser(error, filter)),
+      links(null, signal),
+      loadHosts([source, destination]),
+    ]);
     /** @type {Hop[]} */
-    const hops = (response.forward ?? response).hops, query = {keys: ['transport', 'sourceport', 'destinationport'], filter: response.forward?.filter ?? selection};
+    const hops = (response.forward ?? response).hops,
+      query = { keys: ['transport', 'sourceport', 'destinationport'], filter: response.forward?.filter ?? selection };
     if (response.forward) await showVerdict(byId('verdict'), response);
-    setBandScope(hops.length <= allNodesMax ? {agent: hops.map(hop => hop.agent)} : {});
-    steps = hops.flatMap(hop => hop.branches.map(branch => ({...hop, ...branch})));
+    setBandScope(hops.length <= allNodesMax ? { agent: hops.map((hop) => hop.agent) } : {});
+    steps = hops.flatMap((hop) => hop.branches.map((branch) => ({ ...hop, ...branch })));
     hopTable.show(steps);
     draw(drawing, hops, known);
     reloadProblems();
     /** @param {string} text @param {{addresses: string[]}} [host] */
-    const end = (text, host) => isIP(text) || !isIP(host?.addresses[0] ?? '') ? hostLink(text || 'any') : link(text, hostURL(host?.addresses[0] ?? ''));
+    const end = (text, host) =>
+      isIP(text) || !isIP(host?.addresses[0] ?? '')
+        ? hostLink(text || 'any')
+        : link(text, hostURL(host?.addresses[0] ?? ''));
     render(byId('title'), end(source, response.source), ' → ', end(destination, response.destination));
-    const resolved = [response.source, response.destination].filter(host => host?.name && ![source, destination].includes(addressText(host.addresses[0] ?? '')));
-    render(byId('reverse'), resolved.map(host => sentence(`${host.name} is ${host.addresses.join(', ')} · `)), element('a', {href: pathURL(destination, source)}, 'Return path'));
+    const resolved = [response.source, response.destination].filter((host) =>
+      host?.name && ![source, destination].includes(addressText(host.addresses[0] ?? ''))
+    );
+    render(
+      byId('reverse'),
+      resolved.map((host) => sentence(`${host.name} is ${host.addresses.join(', ')} · `)),
+      element('a', { href: pathURL(destination, source) }, 'Return path'),
+    );
     showCurl([['Path', path]]);
-    const entries = hops.filter(hop => hop.hop === hops[0].hop).map(hop => hop.agent).slice(0, entriesMax);
+    const entries = hops.filter((hop) => hop.hop === hops[0].hop).map((hop) => hop.agent).slice(0, entriesMax);
     byId('traffic').hidden = entries.length === 0;
     if (entries.length > 0) await connections.show(await flowsThrough(entries, query, signal));
-  }, {interval: 30_000});
+  }, { interval: 30_000 });
 }
 
 if (source || destination || filter) {

@@ -1,126 +1,218 @@
 // @ts-check
 // One port: the flows under its utilization in each direction, its neighbor, and its errors and discards.
 
-import {name} from '../dom.js';
-import {isNumber, nothing, percent, scaled} from '../format.js';
-import {showCurl} from '../frame.js';
-import {segment} from '../server.js';
-import {isIP} from '../data/addresses.js';
-import {get} from '../data/api.js';
-import {isSilent, keyOf} from '../data/fabric.js';
-import {firstWithSamples, flowsPath} from '../data/flows.js';
-import {historyPath, portHistory} from '../data/history.js';
-import {linkAt, statusInRange} from '../data/link.js';
-import {loadNames} from '../data/names.js';
-import {neighborsOf} from '../data/neighbors.js';
-import {range} from '../data/time-range.js';
-import {isPort, linkURL, pageURL, parameter, switchURL} from '../data/urls.js';
-import {dropReasonTable} from '../components/drop-tables.js';
-import {byId, element, figure, notice, render, setTitle} from '../components/elements.js';
-import {FlowPanel} from '../components/flow-panel.js';
-import {showIncidentsInRange} from '../components/incident-table.js';
-import {locationLinks, locationText, nodeText, portText, statusBadge} from '../components/mentions.js';
-import {showProblemsAt} from '../components/problem-table.js';
-import {RangeChart} from '../components/range-chart.js';
-import {refresh} from '../components/refresh.js';
+import { name } from '../dom.js';
+import { isNumber, nothing, percent, scaled } from '../format.js';
+import { showCurl } from '../frame.js';
+import { segment } from '../server.js';
+import { isIP } from '../data/addresses.js';
+import { get } from '../data/api.js';
+import { isSilent, keyOf } from '../data/fabric.js';
+import { firstWithSamples, flowsPath } from '../data/flows.js';
+import { historyPath, portHistory } from '../data/history.js';
+import { linkAt, statusInRange } from '../data/link.js';
+import { loadNames } from '../data/names.js';
+import { neighborsOf } from '../data/neighbors.js';
+import { range } from '../data/time-range.js';
+import { isPort, linkURL, pageURL, parameter, switchURL } from '../data/urls.js';
+import { dropReasonTable } from '../components/drop-tables.js';
+import { byId, element, figure, notice, render, setTitle } from '../components/elements.js';
+import { FlowPanel } from '../components/flow-panel.js';
+import { showIncidentsInRange } from '../components/incident-table.js';
+import { locationLinks, locationText, nodeText, portText, statusBadge } from '../components/mentions.js';
+import { showProblemsAt } from '../components/problem-table.js';
+import { RangeChart } from '../components/range-chart.js';
+import { refresh } from '../components/refresh.js';
 
 /** @typedef {import('../data/fabric.js').Location} Location */
 
-const agent = parameter('agent'), ifindex = parameter('ifindex'), port = {agent, ifindex};
+const agent = parameter('agent'), ifindex = parameter('ifindex'), port = { agent, ifindex };
 const keys = ['source', 'destination', 'service'];
 
 /** @param {AbortSignal} signal */
-const findNeighbor = async signal => (await neighborsOf([port], signal)).get(keyOf(port));
+const findNeighbor = async (signal) => (await neighborsOf([port], signal)).get(keyOf(port));
 
 /**
- * The flows of one direction, sampled at the port itself or else at the other ports of its switch. These are alternatives, because a
- * switch that samples ingress and egress sees each packet twice.
+ * The flows of one direction, sampled at the port itself or else at the other ports of its switch. These are
+ * alternatives, because a switch that samples ingress and egress sees each packet twice.
  * @param {Location} location @param {boolean} isInput @param {AbortSignal} signal
  */
-async function flowsAt({agent: agents = '', ifindex: own}, isInput, signal) {
+async function flowsAt({ agent: agents = '', ifindex: own }, isInput, signal) {
   /** Samples may name a LAG or its members. @type {any[][]} */
   const aggregated = await get(`table/${segment(agents)}/agg_attachedaggid/json`, {}, signal);
-  const ports = [own, ...aggregated.flatMap(([cell]) => String(cell.metricValue) === own ? cell.dataSource : [])].join(',');
-  const filters = isInput ? [`direction=ingress&(inputifindex=${ports}|datasource=${ports})`, `direction=egress&inputifindex=${ports}`]
-    : [`direction=egress&(outputifindex=${ports}|datasource=${ports})`, `null:direction:ingress=ingress&outputifindex=${ports}`];
-  return firstWithSamples(filters.map(filter => ({agents, keys, filter, mode: 'sum'})), signal);
+  const ports = [own, ...aggregated.flatMap(([cell]) => String(cell.metricValue) === own ? cell.dataSource : [])].join(
+    ',',
+  );
+  const filters = isInput
+    ? [`direction=ingress&(inputifindex=${ports}|datasource=${ports})`, `direction=egress&inputifindex=${ports}`]
+    : [
+      `direction=egress&(outputifindex=${ports}|datasource=${ports})`,
+      `null:direction:ingress=ingress&outputifindex=${ports}`,
+    ];
+  return firstWithSamples(filters.map((filter) => ({ agents, keys, filter, mode: 'sum' })), signal);
 }
 
 /** @param {'in' | 'out'} direction */
 function showDirection(direction) {
-  const isInput = direction === 'in', metrics = [`${ifindex}.if${direction}octets`, `${ifindex}.if${direction}utilization`];
+  const isInput = direction === 'in',
+    metrics = [`${ifindex}.if${direction}octets`, `${ifindex}.if${direction}utilization`];
   const panel = new FlowPanel({
-    label: isInput ? 'Input flows' : 'Output flows', chart: byId(`${direction}-chart`), table: byId(`${direction}-flows`), limit: 8,
-    subject: {metrics: [`if${direction}utilization`], agents: agent, ifindex},
-    empty: () => notice('No packets were sampled in this time range.', 'The line shows the port\'s counters. If it is not zero, the traffic is too ',
-      'light for the sampling rate, or sampling is disabled on this port and its neighbor.'),
+    label: isInput ? 'Input flows' : 'Output flows',
+    chart: byId(`${direction}-chart`),
+    table: byId(`${direction}-flows`),
+    limit: 8,
+    subject: { metrics: [`if${direction}utilization`], agents: agent, ifindex },
+    empty: () =>
+      notice(
+        'No packets were sampled in this time range.',
+        "The line shows the port's counters. If it is not zero, the traffic is too ",
+        'light for the sampling rate, or sampling is disabled on this port and its neighbor.',
+      ),
   });
-  refresh(byId(direction), async signal => {
-    const [own, counters] = await Promise.all([flowsAt(port, isInput, signal), portHistory(agent, metrics, {}, signal)]);
+  refresh(byId(direction), async (signal) => {
+    const [own, counters] = await Promise.all([
+      flowsAt(port, isInput, signal),
+      portHistory(agent, metrics, {}, signal),
+    ]);
     // A server usually sends only counters, but its switch samples the same packets.
     const neighbor = own.flows.length === 0 ? await findNeighbor(signal) : undefined;
     const flows = neighbor ? await flowsAt(neighbor, !isInput, signal) : own;
-    const [octets, utilization] = metrics.map(metric => counters?.series.find(series => series.metricName === metric));
-    const values = flows.times.map((_, index) => isNumber(octets?.points[index]) ? 8 * Number(octets?.points[index]) : null);
-    const {agents, filter} = flows.query;
-    render(byId(`${direction}-note`), utilization && `Counters (line): mean ${percent(utilization.mean)}, peak ${percent(utilization.max)}. `,
+    const [octets, utilization] = metrics.map((metric) =>
+      counters?.series.find((series) => series.metricName === metric)
+    );
+    const values = flows.times.map((_, index) =>
+      isNumber(octets?.points[index]) ? 8 * Number(octets?.points[index]) : null
+    );
+    const { agents, filter } = flows.query;
+    render(
+      byId(`${direction}-note`),
+      utilization && `Counters (line): mean ${percent(utilization.mean)}, peak ${percent(utilization.max)}. `,
       neighbor && flows.flows.length > 0 && element('span', {}, 'Flows as sampled at ', locationLinks(neighbor), '. '),
-      element('a', {href: pageURL('flows', {keys: keys.join(','), agents, filter, mode: 'sum'})}, 'Explore'));
-    await panel.show(flows, octets ? [{label: 'port counters', kind: 'line', colour: '--ink', values}] : []);
-    if (isInput) showCurl([['Input flows', flowsPath(flows.query)], ['Counters', historyPath(`metric/${agent}/${metrics.join(',')}`)]]);
+      element('a', { href: pageURL('flows', { keys: keys.join(','), agents, filter, mode: 'sum' }) }, 'Explore'),
+    );
+    await panel.show(flows, octets ? [{ label: 'port counters', kind: 'line', colour: '--ink', values }] : []);
+    if (isInput) {
+      showCurl([['Input flows', flowsPath(flows.query)], [
+        'Counters',
+        historyPath(`metric/${agent}/${metrics.join(',')}`),
+      ]]);
+    }
   });
 }
 
 function showStatus() {
-  const metrics = ['ifoperstatus', 'ifadminstatus', 'ifspeed', 'ifalias', 'ifinutilization', 'ifoututilization', 'ifinoctets', 'ifoutoctets'];
-  refresh(byId('status'), async signal => {
+  const metrics = [
+    'ifoperstatus',
+    'ifadminstatus',
+    'ifspeed',
+    'ifalias',
+    'ifinutilization',
+    'ifoututilization',
+    'ifinoctets',
+    'ifoutoctets',
+  ];
+  refresh(byId('status'), async (signal) => {
     const [cells, neighbor] = await Promise.all([
-      get(`metric/${segment(agent)}/${metrics.map(metric => `${ifindex}.${metric}`).join(',')}/json`, {}, signal), findNeighbor(signal), loadNames([agent])]);
-    const [status, adminStatus, speed, alias, input, output, inOctets, outOctets] = cells.map((/** @type {any} */ cell) => cell.metricValue);
+      get(`metric/${segment(agent)}/${metrics.map((metric) => `${ifindex}.${metric}`).join(',')}/json`, {}, signal),
+      findNeighbor(signal),
+      loadNames([agent]),
+    ]);
+    const [status, adminStatus, speed, alias, input, output, inOctets, outOctets] = cells.map((
+      /** @type {any} */ cell,
+    ) => cell.metricValue);
     const [silent, recorded, link] = await Promise.all([
-      isSilent(agent, signal), portHistory(agent, [`${ifindex}.ifoperstatus`], {}, signal), linkAt(agent, ifindex, signal)]);
-    const isCurrent = !silent, past = statusInRange(recorded?.series[0], recorded), [end] = link?.ends ?? [], own = end?.ifindex === ifindex ? end : port;
+      isSilent(agent, signal),
+      portHistory(agent, [`${ifindex}.ifoperstatus`], {}, signal),
+      linkAt(agent, ifindex, signal),
+    ]);
+    const isCurrent = !silent,
+      past = statusInRange(recorded?.series[0], recorded),
+      [end] = link?.ends ?? [],
+      own = end?.ifindex === ifindex ? end : port;
     /** @param {number} share @param {number} octets */
-    const load = (share, octets) => isCurrent ? [percent(share), element('small', {}, ` ${scaled(8 * octets, 'bit/s')}`)] : nothing;
+    const load = (share, octets) =>
+      isCurrent ? [percent(share), element('small', {}, ` ${scaled(8 * octets, 'bit/s')}`)] : nothing;
     setTitle(locationText(own));
-    render(byId('title'), element('a', {href: switchURL(agent)}, name(nodeText(own))), ' ', name(portText(own)));
-    render(byId('alias'), alias && name(alias), ` ifIndex ${ifindex} · `,
-      element('a', {href: linkURL(agent, ifindex)}, end?.lag ? 'LAG members, errors and optics' : 'Link, errors and optics'));
-    render(byId('figures'),
+    render(byId('title'), element('a', { href: switchURL(agent) }, name(nodeText(own))), ' ', name(portText(own)));
+    render(
+      byId('alias'),
+      alias && name(alias),
+      ` ifIndex ${ifindex} · `,
+      element(
+        'a',
+        { href: linkURL(agent, ifindex) },
+        end?.lag ? 'LAG members, errors and optics' : 'Link, errors and optics',
+      ),
+    );
+    render(
+      byId('figures'),
       (!range.isLive || past.includes('down')) && figure('In this time range', statusBadge(past)),
       figure('Status now', statusBadge(!isCurrent ? undefined : adminStatus === 'down' ? 'disabled' : status)),
-      figure('Speed', speed ? scaled(speed, 'bit/s') : nothing), figure('In now', load(input, inOctets)), figure('Out now', load(output, outOctets)),
-      figure('Neighbor', locationLinks(neighbor ?? link?.ends[1]) ?? 'unknown', 'long'));
-  }, {interval: 5_000, isTimed: false});
+      figure('Speed', speed ? scaled(speed, 'bit/s') : nothing),
+      figure('In now', load(input, inOctets)),
+      figure('Out now', load(output, outOctets)),
+      figure('Neighbor', locationLinks(neighbor ?? link?.ends[1]) ?? 'unknown', 'long'),
+    );
+  }, { interval: 5_000, isTimed: false });
 }
 
 function showDiscards() {
-  const lines = Object.entries({ifindiscards: 'input discards', ifoutdiscards: 'output discards', ifinerrors: 'input errors', ifouterrors: 'output errors'});
-  const chart = new RangeChart(byId('errors-chart'), 'Errors and discards', value => scaled(value, '/s'));
-  render(byId('errors-legend'), lines.map(([, label], index) => element('span', {}, element('span', {class: `swatch c${index}`}), label)));
-  refresh(byId('errors'), async signal => {
+  const lines = Object.entries({
+    ifindiscards: 'input discards',
+    ifoutdiscards: 'output discards',
+    ifinerrors: 'input errors',
+    ifouterrors: 'output errors',
+  });
+  const chart = new RangeChart(byId('errors-chart'), 'Errors and discards', (value) => scaled(value, '/s'));
+  render(
+    byId('errors-legend'),
+    lines.map(([, label], index) => element('span', {}, element('span', { class: `swatch c${index}` }), label)),
+  );
+  refresh(byId('errors'), async (signal) => {
     const counters = await portHistory(agent, lines.map(([metric]) => `${ifindex}.${metric}`), {}, signal);
     byId('errors').hidden = !counters;
     if (!counters) return;
-    chart.show(counters, lines.flatMap(([metric, label], index) => counters.series.filter(series => series.metricName.endsWith(metric))
-      .map(series => ({label, kind: 'line', colour: `--c${index}`, values: series.points}))),
-    {metrics: lines.map(([metric]) => metric), agents: agent, ifindex, flows: {keys: [], agents: agent, filter: `inputifindex=${ifindex}|outputifindex=${ifindex}`}});
+    chart.show(
+      counters,
+      lines.flatMap(([metric, label], index) =>
+        counters.series.filter((series) => series.metricName.endsWith(metric))
+          .map((series) => ({ label, kind: 'line', colour: `--c${index}`, values: series.points }))
+      ),
+      {
+        metrics: lines.map(([metric]) => metric),
+        agents: agent,
+        ifindex,
+        flows: { keys: [], agents: agent, filter: `inputifindex=${ifindex}|outputifindex=${ifindex}` },
+      },
+    );
   });
   const reasons = dropReasonTable(byId('reasons'));
-  refresh(byId('discards'), async signal => {
+  refresh(byId('discards'), async (signal) => {
     // The server finds the output port of egress drops, which agents seldom name.
-    const {ports} = await get('fabric/drops/json', {agent, maxRows: 10_000, ...range.parameters}, signal);
-    reasons.show(ports.find((/** @type {import('../components/drop-tables.js').DropPort} */ row) => row.location.ifindex === ifindex)?.reasons ?? []);
-  }, {interval: 10_000});
+    const { ports } = await get('fabric/drops/json', { agent, maxRows: 10_000, ...range.parameters }, signal);
+    reasons.show(
+      ports.find((/** @type {import('../components/drop-tables.js').DropPort} */ row) =>
+        row.location.ifindex === ifindex
+      )?.reasons ?? [],
+    );
+  }, { interval: 10_000 });
 }
 
 if (isIP(agent) && isPort(ifindex)) {
   showDirection('in');
   showDirection('out');
   showStatus();
-  showProblemsAt(byId('problems'), location => location.agent === agent && (location.ifindex ?? ifindex) === ifindex);
+  showProblemsAt(byId('problems'), (location) => location.agent === agent && (location.ifindex ?? ifindex) === ifindex);
   showIncidentsInRange(byId('incidents'), () => port);
   showDiscards();
 } else {
-  render(byId('main'), notice('No port is selected.', 'Search for one, or choose it on the ', element('a', {href: pageURL('agents')}, 'Devices'), ' page.'));
+  render(
+    byId('main'),
+    notice(
+      'No port is selected.',
+      'Search for one, or choose it on the ',
+      element('a', { href: pageURL('agents') }, 'Devices'),
+      ' page.',
+    ),
+  );
 }

@@ -1,19 +1,19 @@
 // @ts-check
 // The fabric with the state of its links and switches.
 
-import {count, counted, percent} from '../format.js';
-import {showCurl} from '../frame.js';
-import {get} from '../data/api.js';
-import {currentProblems, linksInRange, statusOf, utilizationOf} from '../data/fabric.js';
-import {range} from '../data/time-range.js';
-import {linkURL, parameter, portURL} from '../data/urls.js';
-import {exported, locationColumn, table, utilizationColumn, viewColumn} from '../components/columns.js';
-import {badge, byId, element, notice, render} from '../components/elements.js';
-import {FabricDrawing} from '../components/fabric-drawing.js';
-import {legendEntry, shadeLegend, shadeOf} from '../components/heat-map.js';
-import {statusBadge} from '../components/mentions.js';
-import {refresh} from '../components/refresh.js';
-import {topologyEditor} from '../components/topology-editor.js';
+import { count, counted, percent } from '../format.js';
+import { showCurl } from '../frame.js';
+import { get } from '../data/api.js';
+import { currentProblems, linksInRange, statusOf, utilizationOf } from '../data/fabric.js';
+import { range } from '../data/time-range.js';
+import { linkURL, parameter, portURL } from '../data/urls.js';
+import { exported, locationColumn, table, utilizationColumn, viewColumn } from '../components/columns.js';
+import { badge, byId, element, notice, render } from '../components/elements.js';
+import { FabricDrawing } from '../components/fabric-drawing.js';
+import { legendEntry, shadeLegend, shadeOf } from '../components/heat-map.js';
+import { statusBadge } from '../components/mentions.js';
+import { refresh } from '../components/refresh.js';
+import { topologyEditor } from '../components/topology-editor.js';
 
 /** @typedef {import('../data/fabric.js').Link} Link */
 /** @typedef {import('../data/fabric.js').Problem} Problem */
@@ -24,68 +24,131 @@ import {topologyEditor} from '../components/topology-editor.js';
  * @param {Link[]} monitored @param {Record<string, Record<string, string>>} configured @returns {Link[]}
  */
 function withUnmonitored(monitored, configured) {
-  const byName = new Map(monitored.map(link => [link.name, link]));
-  for (const [name, {node1, port1, node2, port2}] of Object.entries(configured)) {
-    const [known, other] = byName.get(name)?.ends ?? [], ends = [{node: node1, port: port1}, {node: node2, port: port2}];
-    if (!other) byName.set(name, {name, ends: !known ? ends : known.node === node1 ? [known, ends[1]] : [ends[0], known]});
+  const byName = new Map(monitored.map((link) => [link.name, link]));
+  for (const [name, { node1, port1, node2, port2 }] of Object.entries(configured)) {
+    const [known, other] = byName.get(name)?.ends ?? [],
+      ends = [{ node: node1, port: port1 }, { node: node2, port: port2 }];
+    if (!other) {
+      byName.set(name, { name, ends: !known ? ends : known.node === node1 ? [known, ends[1]] : [ends[0], known] });
+    }
   }
-  return [...byName.values()].filter(link => link.ends.length === 2);
+  return [...byName.values()].filter((link) => link.ends.length === 2);
 }
 
 /** @param {Link} link @param {Problem | undefined} problem */
 function lookOf(link, problem) {
   const status = statusOf(link), utilization = utilizationOf(link);
-  if (status === 'down') return {classes: 'down', text: 'down', rank: 5};
-  if (problem) return {classes: problem.severity === 'critical' ? 'critical' : 'warning', text: problem.summary.slice(0, 300), rank: problem.severity === 'critical' ? 4 : 3};
-  if (utilization === null) return {classes: 'unknown', text: status === 'disabled' ? 'disabled' : 'no data', rank: 1};
+  if (status === 'down') return { classes: 'down', text: 'down', rank: 5 };
+  if (problem) {
+    return {
+      classes: problem.severity === 'critical' ? 'critical' : 'warning',
+      text: problem.summary.slice(0, 300),
+      rank: problem.severity === 'critical' ? 4 : 3,
+    };
+  }
+  if (utilization === null) {
+    return { classes: 'unknown', text: status === 'disabled' ? 'disabled' : 'no data', rank: 1 };
+  }
   // A busy link matters more than one without data, and an idle one less.
-  return {classes: shadeOf(utilization), text: percent(utilization), rank: (utilization >= 80 ? 2 : 0) + Math.min(utilization, 999) / 1000};
+  return {
+    classes: shadeOf(utilization),
+    text: percent(utilization),
+    rank: (utilization >= 80 ? 2 : 0) + Math.min(utilization, 999) / 1000,
+  };
 }
 
-const urlOf = (/** @type {Row} */ row) => row.ends.flatMap(({agent, ifindex}) => agent ? linkURL(agent, ifindex) : [])[0];
-const stateText = (/** @type {Row} */ row) => statusOf(row) === 'up' && row.problem ? row.problem.kind.replace('_', ' ') : statusOf(row);
+const urlOf = (/** @type {Row} */ row) =>
+  row.ends.flatMap(({ agent, ifindex }) => agent ? linkURL(agent, ifindex) : [])[0];
+const stateText = (/** @type {Row} */ row) =>
+  statusOf(row) === 'up' && row.problem ? row.problem.kind.replace('_', ' ') : statusOf(row);
 /** @type {import('../components/columns.js').Table<Row>} */
 const linkTable = table(byId('links'), {
-  label: 'Links', key: row => row.name, limit: 50,
+  label: 'Links',
+  key: (row) => row.name,
+  limit: 50,
   columns: [
-    exported({title: 'Link', text: row => row.name}), locationColumn('End A', row => row.ends[0]), locationColumn('End B', row => row.ends[1]),
-    viewColumn('State', stateText, row => element('a', {href: urlOf(row), title: 'Open this link'},
-      statusOf(row) === 'up' && row.problem ? badge(stateText(row), row.problem.severity === 'critical' ? 'bad' : 'warn') : statusBadge(statusOf(row)))),
+    exported({ title: 'Link', text: (row) => row.name }),
+    locationColumn('End A', (row) => row.ends[0]),
+    locationColumn('End B', (row) => row.ends[1]),
+    viewColumn(
+      'State',
+      stateText,
+      (row) =>
+        element(
+          'a',
+          { href: urlOf(row), title: 'Open this link' },
+          statusOf(row) === 'up' && row.problem
+            ? badge(stateText(row), row.problem.severity === 'critical' ? 'bad' : 'warn')
+            : statusBadge(statusOf(row)),
+        ),
+    ),
     utilizationColumn('Utilization', utilizationOf),
   ],
-  empty: () => notice('No links are known yet.', 'Weir discovers links from sampled LLDP, LACP and routed packets, which takes a few minutes. ',
-    'You can also import a topology file.'),
+  empty: () =>
+    notice(
+      'No links are known yet.',
+      'Weir discovers links from sampled LLDP, LACP and routed packets, which takes a few minutes. ',
+      'You can also import a topology file.',
+    ),
 });
 const drawing = new FabricDrawing(byId('fabric'));
-render(byId('legend'), shadeLegend(), legendEntry('warning', 'warning'), legendEntry('critical', 'critical; dashed if down'), legendEntry('unknown', 'no data'));
+render(
+  byId('legend'),
+  shadeLegend(),
+  legendEntry('warning', 'warning'),
+  legendEntry('critical', 'critical; dashed if down'),
+  legendEntry('unknown', 'no data'),
+);
 
-const reload = refresh(byId('topology'), async signal => {
-  const [monitored, configured, report] = await Promise.all([linksInRange(signal), get('topology/json', {}, signal), currentProblems(signal)]);
+const reload = refresh(byId('topology'), async (signal) => {
+  const [monitored, configured, report] = await Promise.all([
+    linksInRange(signal),
+    get('topology/json', {}, signal),
+    currentProblems(signal),
+  ]);
   const all = withUnmonitored(monitored, configured.links ?? {});
   // Links of version 0.1 select a link by name.
-  const selected = all.find(link => link.name === parameter('link'))?.ends.find(end => end.agent);
+  const selected = all.find((link) => link.name === parameter('link'))?.ends.find((end) => end.agent);
   if (selected?.agent) return location.replace(portURL(selected.agent, selected.ifindex));
 
   // Reversed, so that the most severe problem of a link or switch is the one that remains.
-  const problems = range.isLive ? report.problems.filter(problem => problem.severity !== 'info').reverse() : [];
-  const atLink = new Map(problems.map(problem => [problem.link, problem])), atNode = new Map(problems.map(problem => [problem.location.node, problem]));
-  const rows = new Map(all.map(link => [link.name, {...link, problem: atLink.get(link.name), look: lookOf(link, atLink.get(link.name))}]));
-  const agents = new Map(Object.keys(configured.nodes ?? {}).map(node => [node, /** @type {string | undefined} */ (undefined)]));
-  for (const {node = '', agent} of all.flatMap(link => link.ends)) agents.set(node, agent ?? agents.get(node));
-  drawing.show(agents, all, link => /** @type {Row} */ (rows.get(link.name)).look, node => {
+  const problems = range.isLive ? report.problems.filter((problem) => problem.severity !== 'info').reverse() : [];
+  const atLink = new Map(problems.map((problem) => [problem.link, problem])),
+    atNode = new Map(problems.map((problem) => [problem.location.node, problem]));
+  const rows = new Map(
+    all.map(
+      (link) => [link.name, { ...link, problem: atLink.get(link.name), look: lookOf(link, atLink.get(link.name)) }],
+    ),
+  );
+  const agents = new Map(
+    Object.keys(configured.nodes ?? {}).map((node) => [node, /** @type {string | undefined} */ (undefined)]),
+  );
+  for (const { node = '', agent } of all.flatMap((link) => link.ends)) agents.set(node, agent ?? agents.get(node));
+  drawing.show(agents, all, (link) => /** @type {Row} */ (rows.get(link.name)).look, (node) => {
     const problem = atNode.get(node);
-    return problem ? {classes: problem.severity === 'critical' ? 'bad' : 'warn', text: problem.summary.slice(0, 300), rank: 0} : null;
+    return problem
+      ? { classes: problem.severity === 'critical' ? 'bad' : 'warn', text: problem.summary.slice(0, 300), rank: 0 }
+      : null;
   });
   linkTable.show([...rows.values()].sort((a, b) => b.look.rank - a.look.rank));
   byId('legend').hidden = all.length === 0;
   const counts = Map.groupBy(all, statusOf), source = report.coverage.topology;
-  render(byId('summary'), all.length > 0 && [
-    `${counted(agents.size, 'node')}, ${counted(all.length, `${source} link`)}: `,
-    ['up', 'down', 'disabled', 'unknown'].flatMap(status => counts.has(status) ? `${count(counts.get(status)?.length)} ${status}` : []).join(', '),
-    !range.isLive && '. Current links, with their state and mean load in the range',
-  ]);
-  showEditor(configured, source, report.problems.some(problem => problem.kind === 'miscabling'));
+  render(
+    byId('summary'),
+    all.length > 0 && [
+      `${counted(agents.size, 'node')}, ${counted(all.length, `${source} link`)}: `,
+      ['up', 'down', 'disabled', 'unknown'].flatMap((status) =>
+        counts.has(status) ? `${count(counts.get(status)?.length)} ${status}` : []
+      ).join(', '),
+      !range.isLive && '. Current links, with their state and mean load in the range',
+    ],
+  );
+  showEditor(configured, source, report.problems.some((problem) => problem.kind === 'miscabling'));
 });
 const showEditor = topologyEditor(reload);
 
-showCurl([['Links', 'fabric/links/json?brief=true'], ['Configured topology', 'topology/json'], ['Adopt the discovered topology', 'topology/discovered/json', {method: 'POST'}]]);
+showCurl([['Links', 'fabric/links/json?brief=true'], ['Configured topology', 'topology/json'], [
+  'Adopt the discovered topology',
+  'topology/discovered/json',
+  { method: 'POST' },
+]]);

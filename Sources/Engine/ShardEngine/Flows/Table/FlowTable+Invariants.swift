@@ -1,5 +1,5 @@
-// The invariants of a flow table. Its memory is laid out by hand, so a mistake would only show as a wrong answer. Tests check
-// the invariants after each change; release builds leave them out.
+// The invariants of a flow table. Its memory is laid out by hand, so a mistake would only show as a wrong answer. Tests
+// check the invariants after each change; release builds leave them out.
 
 #if DEBUG
 internal import Bytes
@@ -26,7 +26,8 @@ extension FlowTable {
             precondition(chunk.word == chunks.atHand(chunk.number).word, "a chunk is not where the directory says")
             precondition(!isKnown[chunk.number], "a chunk is in two chains, or twice in one")
             isKnown[chunk.number] = true
-            precondition(self.source(of: chunk.number * FlowChunks.places) == source, "a chunk is of another data source")
+            precondition(
+                self.source(of: chunk.number * FlowChunks.places) == source, "a chunk is of another data source")
             chunkCount += 1
         }
         precondition(chunkCount <= shape.chunkCount, "a data source has more chunks than its definition allows")
@@ -47,7 +48,8 @@ extension FlowTable {
     }
 
     private func checkFlows(from first: ChunkAtHand, _ longKeys: inout [(run: UInt32, byteCount: Int)]) {
-        let head = first.lines.head, top = Int(head.top)
+        let head = first.lines.head
+        let top = Int(head.top)
         precondition(head.newest <= newest, "a data source is ahead of its table")
         var known: Set<[UInt8]> = []
         forEachChunk(from: first) { chunk in
@@ -61,7 +63,9 @@ extension FlowTable {
                 precondition(entry.weight >= 0 && entry.weight.isFinite, "a flow weighs nothing that can be")
                 precondition(place >= outward.count || outward[place] <= entry.weight, "a part is more than the whole")
                 precondition(entry.arrival <= head.newest, "a flow is ahead of its data source")
-                precondition(chunk.lines.head.ages[place & 15] == age(of: entry, head), "a flow has another age than its last sample")
+                precondition(
+                    chunk.lines.head.ages[place & 15] == age(of: entry, head),
+                    "a flow has another age than its last sample")
                 precondition(top >= 0 && !isLarger(place, than: top), "the largest flow is not the largest")
                 precondition(known.insert(key(of: place)).inserted, "a flow has two places")
                 if entry.isKeyLong { longKeys.append((entry.run, entry.keyBytes - 8)) }
@@ -69,7 +73,8 @@ extension FlowTable {
         }
         precondition(known.isEmpty == (top < 0), "the largest flow is not there")
         precondition(
-            head.topWeight == (top < 0 ? FlowTable.noWeight : Float(chunks[entry: top].weight)), "the largest flow has another weight")
+            head.topWeight == (top < 0 ? FlowTable.noWeight : Float(chunks[entry: top].weight)),
+            "the largest flow has another weight")
     }
 
     /// The age that `FlowAges` must have for this entry.

@@ -42,7 +42,8 @@ struct BenchServer: Sendable {
             queries: QueryCoordinator(hosts: { [pool] in pool.hosts }, clock: clock, catalogue: .standard),
             events: EventLog(eventsMax: 1, flowsMax: 1), indent: 1, version: Weir.version, started: clock.now,
             ingest: { counters.snapshot }, http: { .none })
-        context.history = HistoryCoordinator(hosts: { [pool] in [pool.history ?? DisabledHistory()] }, now: { clock.now })
+        context.history = HistoryCoordinator(
+            hosts: { [pool] in [pool.history ?? DisabledHistory()] }, now: { clock.now })
         var logger = Logger(label: "weir.bench")
         // The definitions are in the shards alone, so that the router would warn of each request for one.
         logger.logLevel = .error

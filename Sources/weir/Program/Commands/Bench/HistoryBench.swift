@@ -1,5 +1,5 @@
-// `weir bench history`: measures the size of a capture in the history, the queries of it, what recording adds to a datagram, and how
-// far back the default budget reaches.
+// `weir bench history`: measures the size of a capture in the history, the queries of it, what recording adds to a
+// datagram, and how far back the default budget reaches.
 
 internal import Benchmarks
 internal import Bytes
@@ -17,7 +17,8 @@ struct HistoryBench {
 
     /// Totals over all samples, as a column store would compute them.
     private static let exactQueries = [
-        "keys=or:ipsource:ip6source,or:ipdestination:ip6destination", "keys=or:ipsource:ip6source", "keys=tcpdestinationport",
+        "keys=or:ipsource:ip6source,or:ipdestination:ip6destination", "keys=or:ipsource:ip6source",
+        "keys=tcpdestinationport",
     ].map { "/history/flows/ALL/csv?\($0)&aggMode=sum&exact=true&from=0" }
 
     init(_ load: BenchLoad, _ definitions: BenchDefinitions) { (self.load, self.definitions) = (load, definitions) }
@@ -29,7 +30,8 @@ struct HistoryBench {
 
     private func queries(_ query: String?, seconds: Double) async throws -> [String] {
         let service = try HistoryService(
-            .init(memoryMax: HistoryBench.memoryBytes, executors: BenchServer.cores), logger: Logger(label: "weir.bench"))
+            .init(memoryMax: HistoryBench.memoryBytes, executors: BenchServer.cores),
+            logger: Logger(label: "weir.bench"))
         let server = await BenchServer(load, definitions, history: service)
         defer {
             server.stop()
@@ -49,25 +51,33 @@ struct HistoryBench {
             "/history/metric/ALL/sum:ifinoctets,ifinutilization/json?n=10",
             "/history/metric/\(agent)/ifinoctets,ifoutoctets/json",
         ]
-        let lines = try await QueryBench.measure(query.map { [$0] } ?? HistoryBench.exactQueries + usual, server.router, seconds: seconds)
+        let lines = try await QueryBench.measure(
+            query.map { [$0] } ?? HistoryBench.exactQueries + usual, server.router, seconds: seconds)
         return [size(in: service.store)] + lines
     }
 
     private func size(in store: HistoryStore) -> String {
         let shard = Shard()
         load.forEach { shard.ingest($0, udpSource: $1, arrival: $2) }
-        let samples = Double(max(1, shard.counters.flowSamples)), usage = store.usage
-        return "samples=\(shard.counters.flowSamples) original_bytes_per_sample=\(decimals(Double(load.bytes.count) / samples, 1))"
-            + " bytes_per_sample=\(decimals(Double(usage.sampleBytes) / samples, 1)) port_bytes=\(usage.portBytes)"
-            + " complete=\(usage.tiers.count == 1)\n"
+        let samples = Double(max(1, shard.counters.flowSamples))
+        let usage = store.usage
+        return
+            "samples=\(shard.counters.flowSamples) "
+            + "original_bytes_per_sample=\(decimals(Double(load.bytes.count) / samples, 1)) "
+            + "bytes_per_sample=\(decimals(Double(usage.sampleBytes) / samples, 1)) port_bytes=\(usage.portBytes) "
+            + "complete=\(usage.tiers.count == 1)\n"
     }
 
     /// Feeds the same datagrams to a shard that records and one that does not, in turns, once the memory is full.
     private func recording(seconds: Double) -> [String] {
-        let store = HistoryStore(bytesMax: HistoryBench.memoryBytes, writers: 1), recorder = Recorder(store)
-        let shards = [Shard(), Shard(memory: IngestMemory(recorder: recorder))], maintenance = HistoryMaintenance(store)
+        let store = HistoryStore(bytesMax: HistoryBench.memoryBytes, writers: 1)
+        let recorder = Recorder(store)
+        let shards = [Shard(), Shard(memory: IngestMemory(recorder: recorder))]
+        let maintenance = HistoryMaintenance(store)
         for shard in shards { shard.setFlows(definitions.flows) }
-        var cpu = [0.0, 0.0], datagrams = 0, round = 0
+        var cpu = [0.0, 0.0]
+        var datagrams = 0
+        var round = 0
         let start = BenchResult.wallSeconds()
         while datagrams == 0 || BenchResult.wallSeconds() - start < seconds {
             let isMeasured = store.bytes > store.bytesMax / 10 * 9 || BenchResult.wallSeconds() - start > seconds
@@ -91,15 +101,19 @@ struct HistoryBench {
             round += 1
         }
         recorder.clock.note(processed: .max)
-        let microseconds = cpu.map { $0 * 1e6 / Double(datagrams) }, usage = store.usage
+        let microseconds = cpu.map { $0 * 1e6 / Double(datagrams) }
+        let usage = store.usage
         func reach(_ tiers: [(oneIn: Int, reach: Int64)]) -> String {
             tiers.map { " one_in_\($0.oneIn)_s=\($0.reach / 1_000_000_000)" }.joined()
         }
         return [
-            "datagrams=\(datagrams) bytes_per_datagram=\(load.bytes.count / load.datagrams.count) ingest_us=\(decimals(microseconds[0], 3))"
-                + " record_us=\(decimals(max(0, microseconds[1] - microseconds[0]), 3))\n",
+            "datagrams=\(datagrams) bytes_per_datagram=\(load.bytes.count / load.datagrams.count) "
+                + "ingest_us=\(decimals(microseconds[0], 3)) "
+                + "record_us=\(decimals(max(0, microseconds[1] - microseconds[0]), 3))\n",
             "reach=samples\(reach(usage.tiers))\n", "reach=payload\(reach(usage.payloadTiers))\n",
-            "reach=ports" + usage.portReach.map { " step_\($0.step / 1_000_000_000)_s=\($0.reach / 1_000_000_000)" }.joined() + "\n",
+            "reach=ports"
+                + usage.portReach.map { " step_\($0.step / 1_000_000_000)_s=\($0.reach / 1_000_000_000)" }.joined()
+                + "\n",
         ]
     }
 }

@@ -1,4 +1,5 @@
-// `weir bench script`: measures calls of a function by the script of an application, which asks the tables of a capture.
+// `weir bench script`: measures calls of a function by the script of an application, which asks the tables of a
+// capture.
 
 internal import ActiveDefinitions
 internal import Applications
@@ -23,7 +24,8 @@ struct ScriptBench {
 
     func run() async throws -> String {
         guard let flow = definitions.flows.first?.name else {
-            throw CommandError("weir bench script: expected --define FILE with a flow definition for the script to query")
+            throw CommandError(
+                "weir bench script: expected --define FILE with a flow definition for the script to query")
         }
         var template = Array("/tmp/weir-bench-XXXXXX".utf8CString)
         guard mkdtemp(&template) != nil else {
@@ -34,14 +36,18 @@ struct ScriptBench {
             _ = try? ApplicationInstall(directory: directory).remove("bench")
             rmdir(directory)
         }
-        try DataDirectory(path: directory + "/bench/scripts", shared: true).replace("bench.js", with: Array(ScriptBench.script(flow).utf8))
+        try DataDirectory(path: directory + "/bench/scripts", shared: true).replace(
+            "bench.js", with: Array(ScriptBench.script(flow).utf8))
         let server = await BenchServer(load, definitions)
         defer { server.stop() }
         var logger = Logger(label: "weir.bench")
         logger.logLevel = .error
         let service = ApplicationService(
-            .init(directory: directory, secondsMax: 3600, bytesMax: 1 << 30, properties: [:], applicationProperties: [], pageHosts: []),
-            store: MemoryScriptStore(), definitions: DefinitionService(targets: .init(), reservedMetricNames: []) { _ in }, logger: logger)
+            .init(
+                directory: directory, secondsMax: 3600, bytesMax: 1 << 30, properties: [:], applicationProperties: [],
+                pageHosts: []),
+            store: MemoryScriptStore(),
+            definitions: DefinitionService(targets: .init(), reservedMetricNames: []) { _ in }, logger: logger)
         let supervisor = Supervisor(logger: logger)
         supervisor.start([service.job(api: server.router)])
         let router = Router(ApplicationRoutes.routes(service, indent: 0), access: NoAuthentication(), logger: logger)
@@ -51,14 +57,19 @@ struct ScriptBench {
             throw CommandError("the benchmark's script failed to start")
         }
 
-        let start = (cpu: BenchResult.cpuSeconds(), wall: BenchResult.wallSeconds(), script: try await scriptSeconds(router))
+        let start = (
+            cpu: BenchResult.cpuSeconds(), wall: BenchResult.wallSeconds(), script: try await scriptSeconds(router)
+        )
         let flows = try await ask(router, "/app/bench/scripts/bench.js/\(ScriptBench.calls)/json") ?? .null
-        let wall = BenchResult.wallSeconds() - start.wall, cpu = BenchResult.cpuSeconds() - start.cpu
+        let wall = BenchResult.wallSeconds() - start.wall
+        let cpu = BenchResult.cpuSeconds() - start.cpu
         let script = try await scriptSeconds(router) - start.script
         await supervisor.stop()
         let perCall = { (seconds: Double) in decimals(seconds * 1_000 / Double(ScriptBench.calls), 3) }
-        return "calls=\(ScriptBench.calls) flows=\(flows.text(indent: 0)) per_second=\(decimals(Double(ScriptBench.calls) / wall, 1))"
-            + " server_cpu_ms=\(perCall(cpu)) script_cpu_ms=\(perCall(script))\n"
+        return
+            "calls=\(ScriptBench.calls) flows=\(flows.text(indent: 0)) "
+            + "per_second=\(decimals(Double(ScriptBench.calls) / wall, 1)) server_cpu_ms=\(perCall(cpu)) "
+            + "script_cpu_ms=\(perCall(script))\n"
     }
 
     private static func script(_ flow: String) -> String {
@@ -74,7 +85,10 @@ struct ScriptBench {
 
     /// Processor time of the script's process.
     private func scriptSeconds(_ router: Router) async throws -> Double {
-        guard case .number(let milliseconds)? = try await ask(router, "/scripts/json")?.object?["bench~bench.js"]?.object?["cpuMs"] else {
+        guard
+            case .number(let milliseconds)? = try await ask(router, "/scripts/json")?.object?["bench~bench.js"]?
+                .object?["cpuMs"]
+        else {
             return 0
         }
         return milliseconds / 1_000

@@ -20,7 +20,12 @@ struct AppCommand {
         switch settings.appAction ?? .list {
         case .install:
             let folder = try ApplicationInstall(directory: directory).install(settings.appSource ?? "")
-            say("Installed \(folder.name) \(folder.header["version"].map { $0 + " " } ?? "")in \(folder.path)\n\(whereItIs(folder))")
+            say(
+                """
+                Installed \(folder.name) \(folder.header["version"].map { $0 + " " } ?? "")in \
+                \(folder.path)\n\(whereItIs(folder))
+                """
+            )
         case .new:
             let folder = try ApplicationInstall(directory: directory).make(settings.appSource ?? "")
             say("Created \(folder.path). A running server reloads its files when you edit them.\n\(whereItIs(folder))")
@@ -33,14 +38,20 @@ struct AppCommand {
 
     private func whereItIs(_ folder: ApplicationFolder) -> String {
         guard folder.hasPages else { return "" }
-        return "A server started with --apps-dir \(directory) serves it at http://localhost:8008/app/\(folder.name)/html/\n"
+        return
+            """
+            A server started with --apps-dir \(directory) serves it at \
+            http://localhost:8008/app/\(folder.name)/html/\n
+            """
     }
 
     // MARK: The list
 
     private func list() async throws {
         let folders = ApplicationFolder.all(in: directory)
-        guard !folders.isEmpty else { return say("No applications in \(directory). Install one with: weir app install SOURCE\n") }
+        guard !folders.isEmpty else {
+            return say("No applications in \(directory). Install one with: weir app install SOURCE\n")
+        }
         let states = await scriptStates()
         var rows = [["NAME", "VERSION", "STATE", "LAST ERROR"]]
         for folder in folders {

@@ -1,5 +1,5 @@
-// `--check`: reads every file that a start would read, with the same code, but opens no port, contacts no server and changes nothing.
-// It fails where a start would fail, and prints the warnings that a start would log.
+// `--check`: reads every file that a start would read, with the same code, but opens no port, contacts no server and
+// changes nothing. It fails where a start would fail, and prints the warnings that a start would log.
 
 internal import Access
 internal import ActiveDefinitions
@@ -24,7 +24,8 @@ struct CheckCommand {
         switch settings.command {
         case .serve:
             try checkPublicServer()
-            try await checkDefinitions(store: settings.dataDir.map(DefinitionStore.Preview.init), define: settings.define)
+            try await checkDefinitions(
+                store: settings.dataDir.map(DefinitionStore.Preview.init), define: settings.define)
             try checkDatagramSource()
             try checkHistory(settings)
         case .coordinator:
@@ -44,13 +45,15 @@ struct CheckCommand {
             try checkDatagramSource()
         case .simulate: _ = try SimulateCommand(settings).makeFabric()
         case .app, .doctor: _ = try ServerClient(settings)
-        case .user, .token: if let path = settings.usersFile, settings.credentialAction != .add { _ = try UsersFile.read(path: path) }
+        case .user, .token:
+            if let path = settings.usersFile, settings.credentialAction != .add { _ = try UsersFile.read(path: path) }
         case .dns: break
         }
     }
 
     private func checkPublicServer() throws {
-        warnAboutOpenPorts(settings, try accessPolicy(settings, store: nil, logger: logger).configuration, logger: logger)
+        warnAboutOpenPorts(
+            settings, try accessPolicy(settings, store: nil, logger: logger).configuration, logger: logger)
         try publicTLS(settings)?.validate()
         _ = try NotificationSettings(settings)
         if settings.snmpIfname {

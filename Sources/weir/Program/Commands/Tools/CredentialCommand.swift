@@ -38,7 +38,8 @@ struct CredentialCommand {
             existed = users.contains(kind, named: name)
             return users.bytes(replacing: kind, named: name, with: credential)
         }
-        let summary = "\(existed ? "replaced" : "added") \(kind.rawValue) \(name) with the role \(role.rawValue) in \(path)"
+        let summary =
+            "\(existed ? "replaced" : "added") \(kind.rawValue) \(name) with the role \(role.rawValue) in \(path)"
         guard let token else { return say(summary + "\n") }
         complain(summary + "; the token is shown only this once")
         say(token + "\n")
@@ -54,7 +55,9 @@ struct CredentialCommand {
 
     private func remove() throws {
         try UsersFile.edit(path: path) { users in
-            guard users.contains(kind, named: name) else { throw CommandError("\(path) has no \(kind.rawValue) named \(name)") }
+            guard users.contains(kind, named: name) else {
+                throw CommandError("\(path) has no \(kind.rawValue) named \(name)")
+            }
             return users.bytes(replacing: kind, named: name, with: nil)
         }
         say("removed \(kind.rawValue) \(name) from \(path)\n")
@@ -72,7 +75,9 @@ struct CredentialCommand {
     }
 
     private func prompt(_ text: String) throws -> String {
-        guard let typed = getpass(text) else { throw CommandError("cannot read the password: \(SystemError.last.text)") }
+        guard let typed = getpass(text) else {
+            throw CommandError("cannot read the password: \(SystemError.last.text)")
+        }
         return String(cString: typed)
     }
 

@@ -19,7 +19,8 @@ struct ServerClient {
     }
 
     func get(_ path: String, seconds: Double) async throws(OutboundError) -> OutboundResponse {
-        var request = OutboundRequest(server + path, method: "GET", timeout: seconds, responseBytesMax: ServerClient.bodyBytesMax)
+        var request = OutboundRequest(
+            server + path, method: "GET", timeout: seconds, responseBytesMax: ServerClient.bodyBytesMax)
         request.headers = headers
         return try await client.send(request)
     }

@@ -10,7 +10,8 @@ extension GPUConfiguration {
         let standard = FabricConfiguration()
         let unsupported: KeyValuePairs<String, Bool> = [
             "spines": settings.spines != standard.spines, "elephants": settings.elephants != standard.elephants,
-            "mice": settings.mice != standard.micePerSecond, "attack": settings.attack != nil, "lag": settings.lag != standard.lagMembers,
+            "mice": settings.mice != standard.micePerSecond, "attack": settings.attack != nil,
+            "lag": settings.lag != standard.lagMembers,
             "optics": settings.optics,
         ]
         for (name, isSet) in unsupported where isSet { throw CommandError("gpu and \(name) are mutually exclusive") }
@@ -37,14 +38,25 @@ extension GPUConfiguration {
 extension GPUSimulator {
     func truthText(epochMilliseconds: Int64) -> String {
         func times(_ seconds: Range<Int>) -> String {
-            "begin=\(epochMilliseconds + Int64(seconds.lowerBound) * 1000) end=\(epochMilliseconds + Int64(seconds.upperBound) * 1000)"
+            """
+            begin=\(epochMilliseconds + Int64(seconds.lowerBound) * 1000) \
+            end=\(epochMilliseconds + Int64(seconds.upperBound) * 1000)
+            """
         }
         func rounded(_ value: Double?) -> String { value.map { "\(Double(Int($0 * 1000 + 0.5)) / 1000)" } ?? "none" }
         var text = ""
         for job in jobTruth() {
-            text += "job name=\(job.name) pattern=\(job.pattern.rawValue) \(times(job.seconds)) stepSeconds=\(rounded(job.stepSeconds))"
+            text +=
+                """
+                job name=\(job.name) pattern=\(job.pattern.rawValue) \(times(job.seconds)) \
+                stepSeconds=\(rounded(job.stepSeconds))
+                """
             text += " bitsPerSecond=\(Int(job.bitsPerSecond)) storageBitsPerSecond=\(Int(job.storageBitsPerSecond))"
-            text += " ecnPercent=\(rounded(job.ecnPercent)) nics=\(job.addresses.count) hosts=\(job.hosts.joined(separator: ","))\n"
+            text +=
+                """
+                 ecnPercent=\(rounded(job.ecnPercent)) nics=\(job.addresses.count) \
+                hosts=\(job.hosts.joined(separator: ","))\n
+                """
         }
         for fault in faultTruth() {
             text += "fault kind=\(fault.kind.rawValue) \(times(fault.seconds)) job=\(fault.job ?? "none")"

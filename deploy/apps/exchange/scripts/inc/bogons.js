@@ -1,5 +1,5 @@
-// Networks from which nothing may come over an exchange (RFC 6890 and the registries of IANA), by what they are. Link-local addresses
-// are none here: routers find their neighbours with them.
+// Networks from which nothing may come over an exchange (RFC 6890 and the registries of IANA), by what they are.
+// Link-local addresses are none here: routers find their neighbours with them.
 
 const bogons = {
   'this network': ['0.0.0.0/8'],
