@@ -414,7 +414,8 @@ let package = Package(
             swiftSettings: common),
         // Code shared by several test targets: waiting, reproducible random numbers, packets and datagrams built field by
         // field, and the location of the captures.
-        .target(name: "FairWaiting", path: "Tests/FairWaiting", swiftSettings: common),
+        .target(name: "CSerialRun", path: "Tests/CSerialRun"),
+        .target(name: "FairWaiting", dependencies: ["CSerialRun"], path: "Tests/FairWaiting", swiftSettings: common),
         .target(name: "SimulatedTime", dependencies: ["Clocks"], path: "Tests/SimulatedTime", swiftSettings: common),
         .target(name: "SeededRandom", path: "Tests/SeededRandom", swiftSettings: common + busy),
         .target(
