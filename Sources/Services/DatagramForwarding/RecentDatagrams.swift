@@ -6,6 +6,8 @@ struct RecentDatagrams {
     /// The upper 48 bits of a hash, and the second in which it was stored; 0 if empty. Allocated on first use.
     private var slots: [UInt64] = []
     private let seed = UInt64.random(in: .min ... .max)
+    /// The factors in `mix` commute. With related seeds, datagrams with swapped words would collide.
+    private let secondSeed = UInt64.random(in: .min ... .max)
 
     private static let windowSeconds: UInt16 = 2
     private static let bucketCount = 1 << 15
@@ -44,7 +46,7 @@ struct RecentDatagrams {
         while offset &+ 16 <= datagram.byteCount {
             hash = mix(
                 hash ^ datagram.unsafeLoadUnaligned(fromByteOffset: offset, as: UInt64.self),
-                seed ^ datagram.unsafeLoadUnaligned(fromByteOffset: offset &+ 8, as: UInt64.self))
+                secondSeed ^ datagram.unsafeLoadUnaligned(fromByteOffset: offset &+ 8, as: UInt64.self))
             offset &+= 16
         }
         for offset in offset..<datagram.byteCount {
