@@ -39,6 +39,17 @@ import Testing
         #expect(environment.received == ["firing busy", "resolved busy"])
     }
 
+    @Test func aThresholdThatHasLostItsDestinationsResolvesNothing() async throws {
+        try await fire()
+        environment.with { $0.lostKinds = [.threshold] }
+        try await SimulatedServer.run(in: environment) { server in
+            try await server.define(.threshold, "busy", #"{"metric":"ifinutilization","value":50}"#)
+            try await server.pass(seconds: 1000, step: 5)
+            #expect(await server.alerts.open.map(\.state) == [.unknown])
+        }
+        #expect(environment.received == ["firing busy"])
+    }
+
     @Test func aDeletionAfterARestartResolves() async throws {
         try await fire()
         try await SimulatedServer.run(in: environment) { server in

@@ -185,7 +185,11 @@ package actor AlertService: PersistentService {
         let previous = lastDefinitions
         lastDefinitions = set
         tracker.forgetDestinations { previous.notifications[$0] != nil && set.notifications[$0] == nil }
-        restored.forgetThresholds { previous.thresholds[$0] != nil && set.thresholds[$0] == nil }
+        restored.forgetThresholds { name in
+            let wasDeleted = previous.thresholds[name] != nil && set.thresholds[name] == nil
+            let stoppedAlerting = previous.hasAlertingThreshold(name) && !set.hasAlertingThreshold(name)
+            return wasDeleted || stoppedAlerting
+        }
     }
 
     private func checkRestoredSymptoms(in set: DefinitionSet, at instant: Instant, now: Int64) async {

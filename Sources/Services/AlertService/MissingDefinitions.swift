@@ -41,6 +41,7 @@ struct MissingDefinitions: Sendable {
 
     private func find(forThreshold name: String, at locations: [AlertLocation]) async -> String? {
         guard let metric = set.thresholds[name]?.metric else { return "threshold \(name)" }
+        guard set.hasAlertingThreshold(name) else { return "destinations of threshold \(name)" }
         if let flow = set.flows[metric] { return find(for: flow) }
         let isCounter = !queries.catalogue.columns(named: MetricName(metric, in: queries.catalogue).name).isEmpty
         if isCounter { return nil }
@@ -60,4 +61,9 @@ struct MissingDefinitions: Sendable {
         if let map = compiled.tables.maps.first(where: { set.maps[$0] == nil }) { return "map \(map)" }
         return nil
     }
+}
+
+extension DefinitionSet {
+    /// A threshold without destinations opens no incidents.
+    func hasAlertingThreshold(_ name: String) -> Bool { thresholds[name]?.notify.isEmpty == false }
 }
