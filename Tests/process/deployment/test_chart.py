@@ -135,6 +135,7 @@ def test_scale_in_only_without_history() -> None:
         "worker: {settings: {history-memory: '0'}}": None,
         "coordinator: {settings: {history.memory: 0}}": "Disabled",
         "{settings: {history.memory: 0}, worker: {settings: {history.memory: 1G}}}": "Disabled",
+        "{settings: {history.memory: 0}, worker: {env: [{name: WEIR_HISTORY_MEMORY, value: 1G}]}}": "Disabled",
     }.items():
         behavior = objects(helm(values=values))["HorizontalPodAutoscaler/weir-worker"]["spec"]["behavior"]
         assert behavior["scaleDown"].get("selectPolicy") == policy, values
@@ -171,6 +172,7 @@ def test_misread_values_are_rejected() -> None:
         "definitions: {groups: {sites: {NO: [10.0.0.0/8]}}}": "a name in definitions.groups.sites was read as false",
         "definitions: {maps: {region: {north: [SE, NO]}}}": "an element of definitions.maps.region.north",
         "properties: {chat.channel: 1234567890123456789}": "rounded",
+        "properties: {n: 20}": "a name in properties was read as false",
     }.items():
         done = helm(values=values)
         assert done.returncode != 0 and message in done.stderr, (values, done.stderr)

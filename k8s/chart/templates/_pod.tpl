@@ -65,6 +65,9 @@ clusterPort.
 {{- end }}
 {{- $args := .args }}
 {{- if $hasAPI }}
+  {{- range $name, $_ := $values.properties }}
+    {{- if has $name (list "true" "false") }}{{ fail (print "a name in properties was read as " $name ": quote it") }}{{ end }}
+  {{- end }}
   {{- range $name, $value := $values.properties }}{{ $args = append $args (print "-D" $name "=" (include "weir.literal" $value)) }}{{ end }}
 {{- end }}
 

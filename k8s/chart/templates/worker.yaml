@@ -59,6 +59,9 @@ spec:
           {{- if eq (replace "-" "." $name) "history.memory" }}{{ $historyMemory = toString $value }}{{ end }}
         {{- end }}
       {{- end }}
+      {{- range .Values.worker.env }}
+        {{- if eq .name "WEIR_HISTORY_MEMORY" }}{{ $historyMemory = toString .value }}{{ end }}
+      {{- end }}
       {{- if ne $historyMemory "0" }}
       selectPolicy: Disabled
       {{- end }}
