@@ -68,7 +68,7 @@ WAITING_TESTS_AT_ONCE = 8
 RETRIES_MAX = 5
 PYTEST_SECONDS = 3600.0
 PARTS = ["lint", "swift", "process", "fuzz"]
-EXTENDED_PARTS = ["process", "fuzz"]
+EXTENDED_PARTS = ["process", "sweeps", "fuzz"]
 BUILD_SECONDS = 1800.0
 # Without the shared folder, each release is built once.
 RELEASES_SECONDS = 4 * BUILD_SECONDS
@@ -94,8 +94,13 @@ SOCKETS = (
     r"|ClusterStoreTests\.(?!TenureTests|DocumentTests|OwnValueTests|.*timesAreWritten)|ClusterRPCTests"
     r"|^FlowExportTests\.(?!IPFIX)|^WorkerTests\.(FetchTests|OlderMapTests)"
 )
+# Sweeps and simulations that take half of the Swift tests' CPU time. They belong to the extended run.
+SWEEPS = (
+    r"^HistoryTests\..*/(everyKey|downsampledTotalsAreUnbiased|aNewPinEverySecond|aFloodShortensTheReach)"
+    r"|/(batchingChangesNothing|cutAtEveryByte|bytesChangedAtRandom)\(|\.ClosedLoopTests/scenarios\("
+)
 # Started first, or they would be left to run alone at the end.
-LONGEST = ["ShardEngineTests", "WorkerTests"]
+LONGEST = ["HistoryTests", "ShardEngineTests", "WorkerTests"]
 
 
 def in_parallel(jobs: Iterable[Callable[[], object]], at_once: int) -> None:
@@ -234,7 +239,7 @@ class Run:
             # Tests that run in parallel have no times of their own.
             self.results.time(name, outcome.seconds)
 
-    def swift_modules(self, modules: list[str] | None = None) -> None:
+    def swift_modules(self, modules: list[str] | None = None, skip_sweeps: bool = False) -> None:
         """Runs the tests of these modules, or of all. Those that compute have a process for each module and take turns
         in it, so that the time of each is its own."""
         listed = self.outcome(*SWIFT_TESTS, "--list-tests", limit=60)
@@ -249,13 +254,21 @@ class Run:
             for name, pattern in waiting.items()
             if any(re.search(pattern, test) for test in tests)
         ]
-        either = f"{SERVERS}|{SOCKETS}"
+        excluded = f"{SERVERS}|{SOCKETS}"
+        if skip_sweeps:
+            excluded += f"|{SWEEPS}"
         computing = collections.Counter(
-            test.partition(".")[0] for test in tests if re.search(chosen, test) and not re.search(either, test)
+            test.partition(".")[0] for test in tests if re.search(chosen, test) and not re.search(excluded, test)
         )
         jobs += [
             partial(
-                self.swift_tests, f"swift test ({module})", "--filter", rf"^{module}\.", "--skip", either, computes=True
+                self.swift_tests,
+                f"swift test ({module})",
+                "--filter",
+                rf"^{module}\.",
+                "--skip",
+                excluded,
+                computes=True,
             )
             for module in sorted(computing, key=lambda module: (module not in LONGEST, -computing[module]))
         ]
@@ -264,6 +277,10 @@ class Run:
     def swift(self) -> None:
         if self.build_tests():
             self.swift_modules()
+
+    def sweeps(self) -> None:
+        if self.build_tests():
+            self.swift_tests("swift test (sweeps)", "--filter", SWEEPS, computes=True)
 
     def build_program(self) -> bool:
         """Builds the program in the same way as deploy/run.sh, for the process tests."""
@@ -408,14 +425,20 @@ def core(run: Run) -> None:
     def tests() -> None:
         if run.build_tests():
             process = partial(run.process_tests, DEBUG_PROGRAM, core_tests())
-            in_parallel([run.swift_modules, process], 2)
+            in_parallel([partial(run.swift_modules, skip_sweeps=True), process], 2)
 
     in_parallel([run.lint, tests], 2)
     run.retry_timeouts()
 
 
 def run_parts(run: Run, parts: list[str]) -> None:
-    jobs = {"lint": run.lint, "swift": run.swift, "process": run.process, "fuzz": run.build_fuzzer}
+    jobs = {
+        "lint": run.lint,
+        "swift": run.swift,
+        "sweeps": run.sweeps,
+        "process": run.process,
+        "fuzz": run.build_fuzzer,
+    }
     in_parallel((jobs[part] for part in parts), len(parts))
     # Fuzzing is limited by wall-clock time, so it runs alone.
     if run.has_fuzzer:
