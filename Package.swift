@@ -150,8 +150,8 @@ let package = Package(
             ],
             pure),
 
-        module("Engine/FabricHealth", ["Bytes", "JSON", "NetworkTopology", "ShardEngine"], pure + requests),
-        module("Engine/GPUJobs", ["Bytes", "FabricHealth", "History", "JSON", "Packets", "Workloads"], pure + requests),
+        module("Engine/FabricHealth", ["Bytes", "JSON", "NetworkTopology", "ShardEngine"], pure),
+        module("Engine/GPUJobs", ["Bytes", "FabricHealth", "History", "JSON", "Packets", "Workloads"], pure),
 
         module("Cluster/Membership", ["Bytes", "Wire"], pure + requests, exclude: ["README.md"]),
         module(
