@@ -72,6 +72,7 @@ def test_names():
             return [flow["key"] for flow in weir.json("/activeflows/ALL/names/json")]
 
         wait_until("the second server supplies the name, with its last dot", lambda: found() == ["web-1.example."])
+        wait_until("each lookup has failed over to it", lambda: {*NAMES, UNNAMED} <= set(asked))
         for _ in range(5):
             found()
         equal("addresses without a name do not count", found(), ["web-1.example."])
