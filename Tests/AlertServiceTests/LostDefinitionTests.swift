@@ -127,7 +127,7 @@ import Testing
             let symptom = try #require(await server.alerts.open.first?.symptoms.first)
             try await server.define(.group, "known", #"{"a":["10.0.0.0/8"]}"#)
             if let flow { try await server.define(.flow, "f", flow) }
-            try await server.define(.threshold, "busy", #"{"metric":"f","value":50}"#)
+            try await server.define(.threshold, "busy", #"{"metric":"f","value":50,"notify":["noc"]}"#)
             let queries = server.queries
             let search = MissingDefinitions(queries: queries, set: queries.definitions(), instant: queries.now)
             #expect(await search.find(for: [symptom])[symptom.key] == missing)
