@@ -47,6 +47,7 @@ TYPED = [
     "deploy/sbom.py",
     "deploy/tarball/lower_glibc.py",
     "Tests/Load",
+    "Tests/Networks",
     "Tests/Releases",
     "Tests/process/weirtest/compatibility",
     "Tests/process/weirtest/inputs.py",
