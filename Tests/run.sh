@@ -52,6 +52,7 @@ if $needs_peers; then
     unpack sfcapd nfdump-sflow || echo "sfcapd is missing and could not be unpacked."
     unpack snmpd snmpd || echo "snmpd is missing and could not be unpacked."
     unpack snmpsimd snmpsim || echo "snmpsimd is missing and could not be unpacked."
+    unpack slurmctld-wlm slurmctld slurmd slurm-client slurm-wlm-basic-plugins libhwloc15 || echo "Slurm is missing and could not be unpacked."
     unpack nginx nginx || echo "nginx is missing and could not be unpacked."
     unpack gobgpd gobgpd || echo "gobgpd is missing and could not be unpacked."
     unpack rsyslogd rsyslog rsyslog-gnutls || echo "rsyslogd is missing and could not be unpacked."

@@ -15,7 +15,9 @@ struct WorkloadTableTests {
             let started = all.filter { $0.addresses.contains(prefix) && $0.start <= time }.sorted {
                 ($0.start, $0.name) < ($1.start, $1.name)
             }
-            if let owner = started.last(where: { one in one.end.map { time < $0 } ?? (one === started.last) }) {
+            if let owner = started.last(where: { one in
+                one.end.map { time < $0 } ?? (one.isShared || one === started.last)
+            }) {
                 return owner
             }
         }
@@ -35,7 +37,8 @@ struct WorkloadTableTests {
             let end = Bool.random(using: &random) ? start + time() : nil
             let addresses = Array(prefixes.shuffled(using: &random).prefix(2))
             let workload = Workload(
-                name: Bool.random(using: &random) ? "a" : "b", start: start, end: end, addresses: addresses)
+                name: Bool.random(using: &random) ? "a" : "b", start: start, end: end, addresses: addresses,
+                isShared: Int.random(in: 0..<4, using: &random) == 0)
             all[workload.id] = Bool.random(using: &random) ? workload : nil
             if all[workload.id] == nil { table.remove(workload.id) } else { table.insert(workload) }
             for message in WorkloadUpdate.messages(from: old, to: table) {
@@ -50,6 +53,22 @@ struct WorkloadTableTests {
         }
         for id in all.keys { table.remove(id) }
         #expect(table.byteCount == 0)
+    }
+
+    @Test func anyNumberOfNestedAssignments() {
+        var random = SeededGenerator(seed: 1)
+        var table = WorkloadTable()
+        let unit = Workload.millisecond
+        let jobs = (0..<Int64(300)).map {
+            Workload(name: "\($0)", start: $0 * unit, end: (1000 - $0) * unit, hosts: ["n"])
+        }
+        for job in jobs.shuffled(using: &random) { table.insert(job) }
+        for job in jobs.shuffled(using: &random).prefix(50) { table.remove(job.id) }
+        let remaining = jobs.filter { table[$0.id] != nil }
+        for time in stride(from: 700 * unit, through: 1000 * unit, by: Int(unit)) {
+            let expected = remaining.last { $0.overlaps(time..<time + 1) }
+            #expect(table.owner(ofHost: "n", at: time) == expected)
+        }
     }
 
     @Test func hostNames() {

@@ -67,6 +67,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Notifications to {{ $labels.destination }} were not delivered: see lastError in /alerts/json"
+      - alert: WeirWorkloadSourceDown
+        expr: sflow_workload_source_up == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Workload names from {{ $labels.source }} are not updated: the incident in Weir has the error"
       - alert: WeirAgentsGone
         # Compared only while both moments are complete.
         expr: sflow_analyzer_agents < 0.9 * (sflow_analyzer_agents offset 15m) and on (instance) (min_over_time(weir:complete[20m]) == 1)

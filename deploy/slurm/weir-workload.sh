@@ -1,9 +1,19 @@
 #!/bin/bash
 # Reports a Slurm job's nodes to Weir, as both PrologSlurmctld and EpilogSlurmctld: see deploy/docs/workloads.md.
-# A failing prolog would requeue the job, so the work is done in a child process with a time limit, and errors go only to syslog.
+# A failing prolog would requeue the job, so the work is done in a child process with a time limit, and errors go only
+# to syslog. A job lasts in Weir until its end is reported, so reports are queued on disk until they are delivered.
 
 # Slurm sets no search path.
 export PATH=${PATH:-/usr/local/bin:/usr/bin:/bin} LC_ALL=C
+
+# The first protects the disk if Weir is gone for good. The second limits the delay of a job after an outage.
+queued_max=10000
+resent_max=20
+
+fail() {
+    echo "$*" >&2
+    exit 1
+}
 
 # Prints a JSON string. Users choose their jobs' names, which may contain any bytes.
 quoted() {
@@ -12,30 +22,116 @@ quoted() {
     printf '"%s"' "$text"
 }
 
-report() {
-    set -e -o pipefail
+configure() {
+    local here config=/etc/slurm/weir.conf
+    here=$(dirname "$0")
+    [ ! -e "$here/weir.conf" ] || config=$here/weir.conf
+    # slurmctld does not pass its SLURM_CONF on.
+    [ ! -e "$here/slurm.conf" ] || SLURM_CONF=${SLURM_CONF:-$here/slurm.conf}
     # shellcheck source=/dev/null
-    . "${WEIR_SLURM_CONFIG:-/etc/slurm/weir.conf}"
-    local hosts retries=0 times='' authorization='' name=${SLURM_CLUSTER_NAME:-slurm}-${SLURM_JOB_ID:?}
-    # This expands the list locally, without a request to slurmctld.
-    hosts=$(scontrol show hostnames "${SLURM_JOB_NODELIST:?}" | sed 's/.*/"&"/' | paste -s -d ,)
-    # The epilog repeats everything, in case the prolog's request was lost.
-    [ -z "$SLURM_JOB_START_TIME" ] || times="\"start\":${SLURM_JOB_START_TIME}000,"
-    if [ "${SLURM_SCRIPT_CONTEXT:?}" = epilog_slurmctld ]; then
-        times+="\"end\":$(date +%s%3N),"
-        retries=2
-    fi
-    # The token must not appear in the process list.
-    [ -z "$WEIR_TOKEN_FILE" ] || authorization="Authorization: Bearer $(<"$WEIR_TOKEN_FILE")"
-    printf '[{"name":%s,%s"hosts":[%s],"labels":{"job":%s,"user":%s,"account":%s,"partition":%s}}]' \
-        "$(quoted "$name")" "$times" "$hosts" "$(quoted "$SLURM_JOB_NAME")" "$(quoted "$SLURM_JOB_USER")" \
-        "$(quoted "$SLURM_JOB_ACCOUNT")" "$(quoted "$SLURM_JOB_PARTITION")" |
-        curl --silent --show-error --fail --header @<(echo "$authorization") --header 'Content-Type: application/json' \
-            --retry "$retries" --retry-delay 1 --retry-connrefused --data-binary @- "${WEIR_URL:?}/workloads/json"
+    . "${WEIR_SLURM_CONFIG:-$config}"
+    export SLURM_CONF
+    : "${WEIR_URL:?}"
+    cluster=${SLURM_CLUSTER_NAME:-slurm}
+    state=${WEIR_STATE_DIR:-/var/tmp/weir-workload-$cluster}
+    umask 077
+    mkdir -p "$state"
+    [[ -O $state && ! -L $state ]] || fail "$state is a link or belongs to another user: set WEIR_STATE_DIR"
 }
 
-export -f quoted report
-if ! output=$(timeout --signal KILL 3 bash -c report 2>&1 </dev/null); then
+# Caches the NodeHostname of each NodeName for a minute, so that a job array does not flood slurmctld with requests.
+refresh_hostnames() {
+    flock --wait 1 9 || return 0
+    [ -z "$(find "$state/hostnames" -mmin -1 2>/dev/null)" ] || return 0
+    if timeout 1 sinfo --all --noheader --Node --format '%N %n' >"$state/hostnames.new"; then
+        mv "$state/hostnames.new" "$state/hostnames"
+    else
+        echo "sinfo failed, so the host names may be outdated" >&2
+    fi
+} 9>"$state/hostnames.lock"
+
+# Prints the job's hosts as JSON strings, separated by commas. Agents report names, so an IP address is of no use.
+job_hosts() {
+    local nodes
+    # This expands the list locally, without a request to slurmctld.
+    nodes=$(scontrol show hostnames "${SLURM_JOB_NODELIST:?}") || fail "set PATH and SLURM_CONF in weir.conf"
+    refresh_hostnames
+    awk -v file="$state/hostnames" '
+        BEGIN { while ((getline <file) > 0) if ($2 !~ /^[0-9.]*$|[:(]/) host[$1] = $2 }
+        { printf "%s\"%s\"", (NR > 1 ? "," : ""), ($1 in host ? host[$1] : $1) }' <<<"$nodes"
+}
+
+# Prints the JSON members that both reports have, given the start if it is known.
+job_members() {
+    local hosts task=${SLURM_ARRAY_TASK_ID:+${SLURM_ARRAY_JOB_ID}_$SLURM_ARRAY_TASK_ID}
+    hosts=$(job_hosts) || return
+    printf '"name":%s,"start":%s,"hosts":[%s],"labels":{"job":%s,"user":%s,"account":%s,"partition":%s,"task":"%s"}' \
+        "$(quoted "$cluster-$SLURM_JOB_ID")" "${1:-null}" "$hosts" "$(quoted "$SLURM_JOB_NAME")" "$(quoted "$SLURM_JOB_USER")" \
+        "$(quoted "$SLURM_JOB_ACCOUNT")" "$(quoted "$SLURM_JOB_PARTITION")" "$task"
+}
+
+# Posts standard input, with these options for curl. Fails if the report should be repeated: an invalid one should not.
+post() {
+    local status authorization=''
+    # The token must not appear in the process list.
+    [ -z "$WEIR_TOKEN_FILE" ] || authorization="Authorization: Bearer $(<"$WEIR_TOKEN_FILE")"
+    status=$(curl --silent --show-error --fail --header @<(echo "$authorization") --header 'Content-Type: application/json' \
+        --output /dev/null --write-out '%{http_code}' "$@" --data-binary @- "$WEIR_URL/workloads/json")
+    [[ $status == 2* || $status == 400 ]]
+}
+
+# Their order does not matter, because Weir does not reopen an assignment with the same start.
+resend() {
+    local file body
+    flock --nonblock 9 || return 0
+    for file in "$@"; do
+        # Another job may have delivered it meanwhile.
+        body=$(cat "$file" 2>/dev/null) || continue
+        post <<<"$body" || fail "queued reports remain in $state"
+        rm -f "$file"
+    done
+} 9>"$state/resend.lock"
+
+report() {
+    local now start members body retries=0 has_room=true
+    now=$(date +%s%3N)
+    configure
+    local job=$state/${SLURM_JOB_ID:?} queued=("$state"/*.json)
+    [ "${#queued[@]}" -lt "$queued_max" ] || has_room=false
+    # Slurm 22.05 does not provide the start.
+    start=${SLURM_JOB_START_TIME:+${SLURM_JOB_START_TIME}000}
+    if [ "${SLURM_SCRIPT_CONTEXT:?}" = epilog_slurmctld ]; then
+        # The epilog repeats the prolog's report, which may not have arrived yet.
+        members=$(cat "$job.running" 2>/dev/null || job_members "$start")
+        body="[{$members,\"end\":$now}]"
+        # If its start was queued, its end must be too.
+        if rm "$job.running" 2>/dev/null; then has_room=true; fi
+        retries=2
+    else
+        members=$(job_members "${start:-$now}")
+        body="[{$members,\"shared\":true}]"
+        if $has_room; then echo "$members" >"$job.running"; fi
+    fi
+    local file=$state/$now-$SLURM_JOB_ID.json
+    if $has_room; then
+        echo "$body" >"$file.new" && mv "$file.new" "$file"
+    else
+        echo "the queue in $state is full" >&2
+    fi
+    post --retry "$retries" --retry-delay 1 --retry-connrefused <<<"$body" || fail "not delivered to $WEIR_URL"
+    rm -f "$file"
+    resend "${queued[@]:0:resent_max}"
+}
+
+if [ "$1" = --report ]; then
+    set -e -o pipefail
+    shopt -s nullglob
+    report
+    exit
+fi
+if ! output=$(timeout --signal KILL 3 bash "$0" --report 2>&1 </dev/null); then
     timeout 1 logger --tag weir-workload -- "Failed to report job $SLURM_JOB_ID to Weir: ${output:-timed out}"
+elif [ -n "$output" ]; then
+    timeout 1 logger --tag weir-workload -- "Error while reporting job $SLURM_JOB_ID to Weir: $output"
 fi 2>/dev/null
 exit 0

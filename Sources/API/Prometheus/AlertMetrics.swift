@@ -7,6 +7,16 @@ internal import Notifications
 internal import Queries
 
 extension AlertService {
+    func workloadSourceText() async -> String {
+        let name = "sflow_workload_source_up"
+        var text = PrometheusText.family(name, help: "0 while a source of workload names fails.", type: "gauge")
+        for source in await workloadSources() {
+            guard let isUp = source.isUp else { continue }
+            text += "\(name){\(PrometheusText.labels([("source", source.name)]))} \(isUp ? 1 : 0)\n"
+        }
+        return text
+    }
+
     /// - Parameter destinations: those that are defined. They start at 0, so that a first failure is an increase.
     func prometheusText(destinations: [String]) -> String {
         let statistics = notifier.statistics

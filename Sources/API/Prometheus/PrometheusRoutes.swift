@@ -102,7 +102,9 @@ package enum PrometheusRoutes {
             answer: .text(example: "sflow_analyzer_agents 22")
         ) { _ in
             let alerts = await context.alerts?.prometheusText(destinations: context.definitions().names(of: .notification))
-            return .text(AnalyzerText(try await snapshot(context, process)).text + forwardingText(context.forwarding) + (alerts ?? ""))
+            let workloads = await context.alerts?.workloadSourceText() ?? ""
+            let server = AnalyzerText(try await snapshot(context, process)).text
+            return .text(server + forwardingText(context.forwarding) + workloads + (alerts ?? ""))
         }
     }
 

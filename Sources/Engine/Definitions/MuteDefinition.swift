@@ -31,7 +31,7 @@ package struct MuteDefinition: DefinitionValue {
         "pfc_pause", "saturation",
         "ecmp_imbalance", "lag_imbalance", "miscabling", "sampling_mismatch", "collector_down", "ddos_attack",
         "threshold",
-        "hash_collision", "rail_mismatch", "job_stalled", "job_slowed",
+        "hash_collision", "rail_mismatch", "job_stalled", "job_slowed", "workload_source_down",
     ]
 
     private static let listNames = ["switches", "ports", "kinds"], members = listNames + ["end", "comment"]

@@ -45,8 +45,9 @@ package struct JobTracker: Sendable {
         let silence = Silence(environment: environment, gaps: window.gaps, end: end, isCurrent: isCurrent)
         for index in jobs.indices {
             var job = jobs[index]
-            let isReplaced =
+            let hasSuccessor =
                 2 * job.nics.count { latest[$0.address]?.upperBound ?? .min > job.active.upperBound } >= job.nics.count
+            let isReplaced = hasSuccessor && !silence.outlastsSuccessors(job)
             for nic in job.nics where latest[nic.address] == nil { latest[nic.address] = job.active }
             if job.status != .ended {
                 (job.status, job.reason) =

@@ -54,44 +54,53 @@ struct ClaimKey: Hashable, Comparable, BitwiseCopyable {
 }
 
 struct ClaimIndex: Sendable {
+    /// The claims to a key form trees. A claim's parent is the nearest earlier one with a greater `reach`, so the owner
+    /// after its end is one of its ancestors.
     struct Claim {
         let key: ClaimKey
+        fileprivate var depth: Int32 = 0
+        /// Distances back to the parent and to a further ancestor; 0 in a root. The jumps have skew-binary lengths, so
+        /// a search takes logarithmic time however many assignments overlap.
+        fileprivate var parent: Int32 = 0, jump: Int32 = 0
         /// Those of the workload, which is rarely in the CPU cache. An unknown end is `Int64.max`.
         let start: Int64, end: Int64
+        /// Until when it resumes after later claims.
+        fileprivate let reach: Int64
         let workload: Workload
+
+        fileprivate init(_ workload: Workload, at key: ClaimKey) {
+            self.key = key
+            self.workload = workload
+            start = workload.start
+            end = workload.end ?? .max
+            reach = workload.canResume ? end : start
+        }
     }
 
     /// Each is sorted by key, start and ID, so that results do not depend on the order of changes.
     private(set) var buckets: [[Claim]] = []
 
-    /// The number of later assignments after which an enclosing one is no longer found. It bounds the cost of a sample.
-    private static let nestedMax = 64
-
     mutating func insert(_ workload: Workload, at key: ClaimKey) {
         if buckets.isEmpty { buckets = Array(repeating: [], count: ClaimKey.bucketCount) }
-        let claim = Claim(key: key, start: workload.start, end: workload.end ?? .max, workload: workload)
-        buckets[key.bucket].insert(claim, at: position(of: workload, at: key))
+        let index = position(of: workload, at: key)
+        buckets[key.bucket].insert(Claim(workload, at: key), at: index)
+        buckets[key.bucket].link(index)
+        buckets[key.bucket].relink(key, from: index + 1)
     }
 
     /// The workload must have been inserted.
     mutating func remove(_ workload: Workload, at key: ClaimKey) {
-        buckets[key.bucket].remove(at: position(of: workload, at: key))
+        let index = position(of: workload, at: key)
+        buckets[key.bucket].remove(at: index)
+        buckets[key.bucket].relink(key, from: index)
     }
 
-    /// The later start wins. An assignment without an end does not resume after a later one: its end may never have
-    /// been reported.
+    /// The later start wins. After its end, the latest one that can resume does.
     func owner(of key: ClaimKey, at time: Int64) -> Workload? {
         guard !buckets.isEmpty else { return nil }
         let claims = buckets[key.bucket]
         let latest = claims.partitionPoint { $0.key == key ? $0.start <= time : $0.key < key } - 1
-        var index = latest
-        while index >= max(0, latest - ClaimIndex.nestedMax), claims[index].key == key {
-            if time < claims[index].end, index == latest || claims[index].workload.canResume {
-                return claims[index].workload
-            }
-            index -= 1
-        }
-        return nil
+        return claims.owner(of: key, at: time, latest: latest)
     }
 
     /// Whether a claim to the key starts after `start`, and not after `time`.
@@ -112,12 +121,9 @@ struct ClaimIndex: Sendable {
         self[key].claims[position(of: workload, at: key)...].dropFirst().first
     }
 
-    /// Whether an earlier claim would own the key without that of the workload.
-    func supersedesAnother(_ workload: Workload, at key: ClaimKey) -> Bool {
-        let earlier = self[key].claims[..<position(of: workload, at: key)].suffix(ClaimIndex.nestedMax)
-        return earlier.contains {
-            $0.end > workload.start && ($0.workload.canResume || $0.workload === earlier.last?.workload)
-        }
+    /// Who would own the key at the start of the workload without it.
+    func owner(of key: ClaimKey, before workload: Workload) -> Workload? {
+        buckets[key.bucket].owner(of: key, at: workload.start, latest: position(of: workload, at: key) - 1)
     }
 
     private func position(of workload: Workload, at key: ClaimKey) -> Int {
@@ -126,6 +132,53 @@ struct ClaimIndex: Sendable {
             return (claim.start, claim.workload.name, claim.workload.instance) < (
                 workload.start, workload.name, workload.instance
             )
+        }
+    }
+}
+
+extension [ClaimIndex.Claim] {
+    /// - Parameter latest: the index of the last claim that has started, if the key has one.
+    fileprivate func owner(of key: ClaimKey, at time: Int64, latest: Int) -> Workload? {
+        guard latest >= 0, self[latest].key == key else { return nil }
+        if time < self[latest].end { return self[latest].workload }
+        return nearest(from: latest, reachingBeyond: time).map { self[$0].workload }
+    }
+
+    /// Searches a claim and its ancestors.
+    private func nearest(from first: Int, reachingBeyond time: Int64) -> Int? {
+        var index = first
+        while self[index].reach <= time {
+            guard self[index].depth > 0 else { return nil }
+            let far = jumpTarget(index)
+            index = self[far].reach <= time ? far : index - Int(self[index].parent)
+        }
+        return index
+    }
+
+    private func jumpTarget(_ index: Int) -> Int { index - Int(self[index].jump) }
+
+    /// The claims before it must be linked.
+    fileprivate mutating func link(_ index: Int) {
+        let isFirst = index == 0 || self[index - 1].key != self[index].key
+        guard !isFirst, let parent = nearest(from: index - 1, reachingBeyond: self[index].reach) else {
+            self[index] = Element(self[index].workload, at: self[index].key)
+            return
+        }
+        let once = jumpTarget(parent)
+        let twice = jumpTarget(once)
+        let areJumpsEqual = self[parent].depth - self[once].depth == self[once].depth - self[twice].depth
+        self[index].depth = self[parent].depth + 1
+        self[index].parent = Int32(index - parent)
+        self[index].jump = Int32(index - (areJumpsEqual ? twice : parent))
+    }
+
+    /// No link passes over a root, so a change has no effect beyond a claim that remains one.
+    fileprivate mutating func relink(_ key: ClaimKey, from first: Int) {
+        for index in first..<count {
+            guard self[index].key == key else { return }
+            let wasRoot = self[index].depth == 0
+            link(index)
+            if wasRoot, self[index].depth == 0 { return }
         }
     }
 }

@@ -22,6 +22,8 @@ package final class Workload: Sendable {
     package let start: Int64, end: Int64?
     /// Whether Weir has set the end. It is then only an upper bound: an address may have been given up earlier.
     package let isEndInferred: Bool
+    /// Whether it has no end yet, and lasts until one is reported even if later assignments take its hosts.
+    package let isShared: Bool
     package let addresses: [AddressPrefix]
     package let hosts: [String]
     /// For a few labels, an array is smaller and faster than a dictionary.
@@ -35,7 +37,7 @@ package final class Workload: Sendable {
     package init(
         name: String, source: Source = .api, instance: String = "", start: Int64, end: Int64? = nil,
         addresses: [AddressPrefix] = [],
-        hosts: [String] = [], labels: [String: String] = [:], isEndInferred: Bool = false
+        hosts: [String] = [], labels: [String: String] = [:], isEndInferred: Bool = false, isShared: Bool = false
     ) {
         self.name = name
         self.source = source
@@ -44,7 +46,8 @@ package final class Workload: Sendable {
         self.end = end.map { $0 - $0 % Workload.millisecond }
         self.addresses = addresses
         self.hosts = hosts
-        self.isEndInferred = isEndInferred
+        self.isEndInferred = isEndInferred && end != nil
+        self.isShared = isShared && end == nil
         sortedLabels = labels.map { Label(name: $0.key, value: $0.value) }.ordered { $0.name < $1.name }
         hostKeys = source == .adapter ? ClaimKey.matching(host: name) : []
     }
@@ -60,12 +63,23 @@ package final class Workload: Sendable {
         start < interval.upperBound && end ?? .max > interval.lowerBound
     }
 
-    /// A copy that ends at a time, but lasts at least a millisecond.
+    /// A copy that ends at a time, but lasts at least a millisecond. A shared one retains the periods in which it has
+    /// resumed.
     package func ending(at time: Int64) -> Workload {
         Workload(
             name: name, source: source, instance: instance, start: start, end: max(time, start + Workload.millisecond),
-            addresses: addresses, hosts: hosts, labels: labels, isEndInferred: true)
+            addresses: addresses, hosts: hosts, labels: labels, isEndInferred: !isShared)
     }
+
+    /// A copy without an end.
+    package var reopened: Workload {
+        Workload(
+            name: name, source: source, instance: instance, start: start, addresses: addresses, hosts: hosts,
+            labels: labels)
+    }
+
+    /// The store and the node protocol have one flag for both, which release 0.3 ignores unless there is an end.
+    package var isSharedOrEndInferred: Bool { isShared || isEndInferred }
 
     /// An estimate of its memory, including its entries in a table.
     package var byteCount: Int {
@@ -74,8 +88,9 @@ package final class Workload: Sendable {
         return 700 + 2 * (name.utf8.count + instance.utf8.count) + 96 * addresses.count + ofHosts + ofLabels
     }
 
-    /// Whether it owns its addresses and hosts again when a later assignment has ended.
-    var canResume: Bool { end != nil && !isEndInferred }
+    /// Whether it owns its addresses and hosts again when a later assignment has ended. Others may have lost them for
+    /// good, with an end that was never reported.
+    var canResume: Bool { end == nil ? isShared : !isEndInferred }
 
     /// Its addresses and hosts.
     var claimedKeys: Set<ClaimKey> {
@@ -90,7 +105,7 @@ extension Workload: Equatable {
         if a === b { return true }
         return (a.name, a.source, a.instance, a.start) == (b.name, b.source, b.instance, b.start) && a.end == b.end
             && a.addresses == b.addresses && a.hosts == b.hosts && a.sortedLabels == b.sortedLabels
-            && a.isEndInferred == b.isEndInferred
+            && a.isEndInferred == b.isEndInferred && a.isShared == b.isShared
     }
 }
 
@@ -108,7 +123,7 @@ extension Workload: WireCodable {
         writer.write(end)
         writer.write(hosts)
         writer.write(labels)
-        writer.write(isEndInferred)
+        writer.write(isSharedOrEndInferred)
     }
 
     package convenience init(from reader: inout WireReader) throws(WireError) {
@@ -119,11 +134,16 @@ extension Workload: WireCodable {
             }
             addresses.append(prefix)
         }
+        let name: String = try reader.value()
+        let source: Source = try reader.value()
+        let instance: String = try reader.value()
+        let start: Int64 = try reader.value()
+        let end = try reader.value(Int64?.self)
+        let hosts: [String] = try reader.value()
+        let labels: [String: String] = try reader.value()
+        let isSharedOrEndInferred: Bool = try reader.value()
         self.init(
-            name: try reader.value(), source: try reader.value(), instance: try reader.value(),
-            start: try reader.value(),
-            end: try reader.value(Int64?.self), addresses: addresses, hosts: try reader.value(),
-            labels: try reader.value(),
-            isEndInferred: try reader.value())
+            name: name, source: source, instance: instance, start: start, end: end, addresses: addresses, hosts: hosts,
+            labels: labels, isEndInferred: isSharedOrEndInferred, isShared: isSharedOrEndInferred)
     }
 }

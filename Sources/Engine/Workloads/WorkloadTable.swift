@@ -19,6 +19,8 @@ package struct WorkloadTable: Sendable {
     package private(set) var adapterCount = 0
     /// An estimate of its memory.
     package private(set) var byteCount = 0
+    /// Set while the Kubernetes API is lost: the pods that end at this time may still be running. Not replicated.
+    package var podsUnknownSince: Int64?
 
     package init() {}
 
@@ -75,6 +77,18 @@ package struct WorkloadTable: Sendable {
         return latest
     }
 
+    /// Whether a workload lasts at a time, even if later ones own all its addresses and hosts.
+    package func canResume(_ name: String, at time: Int64) -> Bool {
+        guard let workload = timeline(ofName: name).latest(startingBefore: time + 1) else { return false }
+        return workload.canResume && time < workload.end ?? .max
+    }
+
+    /// The pod that had an address when the Kubernetes API was lost.
+    package func unconfirmedOwner(of address: IPAddress) -> Workload? {
+        guard let podsUnknownSince, let last = owner(of: address, at: podsUnknownSince - 1) else { return nil }
+        return last.source == .kubernetes ? last : nil
+    }
+
     // MARK: Assignments
 
     /// Only those from the API.
@@ -109,17 +123,21 @@ package struct WorkloadTable: Sendable {
     /// Its end, or else the time when the last of its addresses and hosts was reassigned, or else `Int64.max`.
     /// - Parameter workload: one of this table.
     package func effectiveEnd(of workload: Workload) -> Int64 {
-        workload.end ?? workload.claimedKeys.map { index.claim(after: workload, at: $0)?.start ?? .max }.max() ?? .max
+        if workload.canResume { return workload.end ?? .max }
+        return workload.end ?? workload.claimedKeys.map { index.claim(after: workload, at: $0)?.start ?? .max }.max()
+            ?? .max
     }
 
     /// Whether any of its addresses and hosts has been reassigned by a time.
     package func isSuperseded(_ workload: Workload, at time: Int64) -> Bool {
-        workload.claimedKeys.contains { index.isClaimed($0, after: workload.start, through: time) }
+        !workload.isShared
+            && workload.claimedKeys.contains { index.isClaimed($0, after: workload.start, through: time) }
     }
 
-    /// Whether removing a workload of this table would return an address or a host to its previous owner.
+    /// Whether removing a workload of this table would return an address or a host to its previous owner. A shared one
+    /// does not count: it had the host too, and would keep all other jobs there from expiring.
     package func supersedesAnother(_ workload: Workload) -> Bool {
-        workload.claimedKeys.contains { index.supersedesAnother(workload, at: $0) }
+        workload.claimedKeys.contains { index.owner(of: $0, before: workload)?.isShared == false }
     }
 
     /// nil if no owner changes in the interval.

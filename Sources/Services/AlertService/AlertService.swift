@@ -78,6 +78,8 @@ package actor AlertService: PersistentService {
     /// The periods in which switches sent nothing, by agent address. Followers have them too.
     package nonisolated var silences: [String: [Range<Int64>]] { knownSilences.withLock { $0 } }
 
+    package func workloadSources() async -> [WorkloadSource] { await sources.workloadSources() }
+
     package func incident(_ id: String) throws -> Incident? {
         let found = incomplete.contains(id) ? nil : tracker.incident(id)
         if found == nil, !persistence.isLoaded { throw JobError("the stored incidents are not loaded yet") }

@@ -36,6 +36,8 @@ package struct AlertSources: Sendable {
         }
     }
 
+    /// Those that are enabled.
+    package var workloadSources: @Sendable () async -> [WorkloadSource] = { [] }
     let queries: QueryCoordinator
     private let thresholds: ThresholdRules
     private let fabricMonitor: FabricMonitor
@@ -58,8 +60,10 @@ package struct AlertSources: Sendable {
         let report = await fabricMonitor.report
         let found = await thresholds.rules(in: set, firstEvent: firstEvent, naming: report, at: instant)
         let problems = report.rules(for: set.notifications.dictionary.compactMapValues(\.problems))
+        let workloadRule = WorkloadSource.rule(for: await workloadSources(), in: set)
         return Observation(
-            set: set, instant: instant, report: report, rules: found.rules + problems + [attackRule(set)],
+            set: set, instant: instant, report: report,
+            rules: found.rules + problems + [attackRule(set), workloadRule],
             nextEvent: found.nextEvent)
     }
 
@@ -102,6 +106,11 @@ package struct AlertSources: Sendable {
         for rule in observation.rules {
             guard let symptoms = byRule[rule.key] else { continue }
             switch rule.key.source {
+            case .problem where rule.key.name == WorkloadSource.kind:
+                let sources = await workloadSources()
+                for symptom in symptoms {
+                    found[symptom.key] = WorkloadSource.recovery(of: symptom, among: sources, at: now)
+                }
             case .problem: for symptom in symptoms { found[symptom.key] = report.recovery(of: symptom) }
             case .attack, .test:
                 for symptom in symptoms where rule.isComplete {

@@ -22,6 +22,8 @@ struct Pod: Sendable {
     private static let groupLabels = [
         ("jobset.sigs.k8s.io/jobset-name", "JobSet"), ("leaderworkerset.sigs.k8s.io/name", "LeaderWorkerSet"),
     ]
+    /// These controllers name their ReplicaSets with the hash in this label.
+    private static let hashLabels = [("rollouts-pod-template-hash", "Rollout"), ("pod-template-hash", "Deployment")]
 
     init?(_ object: JSONValue, isDeleted: Bool, copying copiedLabels: [String]) {
         guard let metadata = object["metadata"], let uid = metadata.text("uid"), let pod = metadata.text("name"),
@@ -51,6 +53,9 @@ struct Pod: Sendable {
         let ends = status.list("containerStatuses").compactMap { Pod.time($0["state"]?["terminated"]?["finishedAt"]) }
         finished = hasFinished ? ends.max() : nil
     }
+
+    /// Whether its assignment has lasted while it was not watched: until now, or until a known time.
+    func confirms(_ assignment: Workload) -> Bool { addresses == assignment.addresses || finished != nil }
 
     /// The assignments to insert for this state of the pod.
     /// - Parameter open: its assignment so far.
@@ -103,7 +108,9 @@ struct Pod: Sendable {
         guard let dash = name.lastIndex(of: "-") else { return (kind, name) }
         let stem = String(name[..<dash])
         let suffix = String(name[dash...].dropFirst())
-        if kind == "ReplicaSet", suffix == metadata["labels"]?.text("pod-template-hash") { return ("Deployment", stem) }
+        for (label, controller) in hashLabels where kind == "ReplicaSet" {
+            if suffix == metadata["labels"]?.text(label) { return (controller, stem) }
+        }
         // A CronJob appends the scheduled time, in minutes since the Unix epoch.
         if kind == "Job", let minute = UInt32(suffix), let created = time(metadata["creationTimestamp"]),
             abs(created / (60 * second) - Int64(minute)) < 30 * 24 * 60

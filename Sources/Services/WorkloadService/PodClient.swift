@@ -8,35 +8,62 @@ internal import Synchronization
 
 package struct PodClient: Sendable {
     /// The API server no longer has the changes since a resource version.
-    struct Expired: Error {}
+    struct Expired: Error, CustomStringConvertible {
+        let description = "the list of pods expired before it was complete"
+    }
 
     private let access: KubernetesAccess
     private let client: OutboundHTTPClient
 
-    private static let responseBytesMax = 64 << 20
+    /// By default etcd limits a pod to 1.5 MiB. A much larger page could have more values than the parser accepts.
+    private static let responseBytesMax = 16 << 20
     /// A response stays in memory, so a watch is renewed at this size, or after this time.
     private static let watchBytesMax = 8 << 20, watchSeconds = 30
+    private static let pageSizeMax = 250
+    /// These end an endless list. Kubernetes supports 150,000 pods.
+    private static let requestsMax = 20_000, podsMax = 1_000_000
 
     package init(_ access: KubernetesAccess) throws {
         self.access = access
         client = try OutboundHTTPClient(authoritiesFile: access.authoritiesFile, isDirect: true)
     }
 
-    /// - Parameter token: from the previous page.
-    func list(continuing token: String?) async throws -> (pods: [JSONValue], version: String, next: String?) {
-        let body = try await get("limit=250" + (token.map { "&continue=" + percentEncoded($0) } ?? ""))
-        let page = try RelaxedJSON.parse(body, sizeMax: PodClient.responseBytesMax)
-        guard let metadata = page["metadata"], let version = metadata.text("resourceVersion") else {
-            throw JobError("the Kubernetes API did not return a list of pods")
+    /// The API limits a page by its number of pods, whose sizes differ a thousandfold, so that number adapts.
+    func list(copying labels: [String]) async throws -> (pages: [[Pod]], version: String) {
+        var pages: [[Pod]] = []
+        var podCount = 0
+        var pageSize = PodClient.pageSizeMax
+        var continuation = ""
+        for _ in 0..<PodClient.requestsMax where podCount <= PodClient.podsMax {
+            let body: [UInt8]
+            do {
+                body = try await get("limit=\(pageSize)" + continuation)
+            } catch let error as OutboundError where error.reason == .tooLarge && pageSize > 1 {
+                pageSize = max(1, pageSize / 4)
+                continue
+            }
+            let page = try RelaxedJSON.parse(body, sizeMax: PodClient.responseBytesMax)
+            guard let metadata = page["metadata"], let version = metadata.text("resourceVersion") else {
+                throw JobError("the Kubernetes API did not return a list of pods")
+            }
+            let pods = page.list("items").compactMap { Pod($0, isDeleted: false, copying: labels) }
+            pages.append(pods)
+            podCount += pods.count
+            guard let token = metadata.text("continue"), !token.isEmpty else { return (pages, version) }
+            continuation = "&continue=" + percentEncoded(token)
+            if body.count < PodClient.responseBytesMax / 4 { pageSize = min(2 * pageSize, PodClient.pageSizeMax) }
         }
-        return (page.list("items"), version, metadata.text("continue").flatMap { $0.isEmpty ? nil : $0 })
+        throw JobError("the list has more than \(PodClient.podsMax) pods or \(PodClient.requestsMax) pages")
     }
 
     /// Calls `body` with the events that have arrived, until the watch ends.
-    func watch(after version: String, _ body: @Sendable ([JSONValue]) async throws -> Void) async throws {
+    /// - Parameter isProbe: ends it after a second. In a quiet cluster, only its end shows that a watch works.
+    func watch(after version: String, isProbe: Bool, _ body: @Sendable ([JSONValue]) async throws -> Void) async throws
+    {
+        let seconds = isProbe ? 1 : PodClient.watchSeconds
         let (chunks, continuation) = AsyncThrowingStream.makeStream(of: [UInt8].self)
         let query =
-            "watch=1&allowWatchBookmarks=true&timeoutSeconds=\(PodClient.watchSeconds)&resourceVersion=\(percentEncoded(version))"
+            "watch=1&allowWatchBookmarks=true&timeoutSeconds=\(seconds)&resourceVersion=\(percentEncoded(version))"
         let request = Task {
             let offsets = Mutex((delivered: 0, searched: 0))
             do {

@@ -9,7 +9,9 @@ internal import Workloads
 package actor PodWatcher {
     /// When the table was last known to be up to date. Unit: nanoseconds since the Unix epoch.
     package private(set) var lastContact: Int64?
-    package private(set) var error: String?
+    /// nil until a watch has worked, or anything has failed, in this leader term. A list alone is no success, because
+    /// watching needs another permission.
+    package private(set) var outcome: Result<Void, JobError>?
     package nonisolated var isEnabled: Bool { client != nil }
 
     private let client: PodClient?
@@ -26,7 +28,8 @@ package actor PodWatcher {
     private var overflow: WorkloadError?
 
     private static let contactKey = "pod-watch"
-    private static let pagesMax = 10_000
+    /// How long names are used without contact: two watches, or a restart of the API server. Unit: nanoseconds.
+    private static let contactAgeMax: Int64 = 60_000_000_000
 
     /// - Parameter client: nil if the watcher is disabled. It then only ends the pods that an earlier process has left.
     package init(_ client: PodClient?, service: WorkloadService, records: RecordBackend, copiedLabels: [String]) {
@@ -50,24 +53,56 @@ package actor PodWatcher {
             if current != term { try await begin(current) }
             guard let client else { return try await end(Set(open.keys)) }
             if version == nil { try await list(client, on: clock) }
-            try await client.watch(after: version ?? "") { try await self.apply(events: $0, now: clock.now()) }
+            let isWorking = if case .success = outcome { true } else { false }
+            try await client.watch(after: version ?? "", isProbe: !isWorking && overflow == nil) {
+                try await self.apply(events: $0, now: clock.now())
+            }
+            noteWorkingWatch()
             try await storeContact(clock.now())
             if let overflow {
                 version = nil
                 throw overflow
             }
-        } catch is PodClient.Expired {
+        } catch is PodClient.Expired where version != nil {
             version = nil
         } catch {
-            // The watch would resume at the same invalid event.
-            if error is JSONSyntaxError { version = nil }
-            self.error = "\(error)"
+            try Task.checkCancellation()
+            outcome = .failure(JobError("\(error)"))
+            let isOutdated = lastContact.map { clock.now() - $0 > PodWatcher.contactAgeMax } ?? false
+            let hasListFailed = version == nil
+            if isOutdated, hasListFailed { try await suspendPods() }
+            // The watch would resume at the same invalid event, or apply old events as if they were new.
+            if error is JSONSyntaxError || isOutdated { version = nil }
             throw error
         }
     }
 
+    private func noteWorkingWatch() { outcome = overflow.map { .failure(JobError($0.description)) } ?? .success(()) }
+
+    private var assignments: [Workload] { service.current.table.all.filter { $0.source == .kubernetes } }
+
+    /// Ends all pods at the last contact, because their addresses may have been reused since. They get the same end,
+    /// the latest in the table, by which any leader recognizes them.
+    private func suspendPods() async throws {
+        guard !open.isEmpty || service.current.table.podsUnknownSince == nil else { return }
+        let latest = assignments.reduce(lastContact ?? 0) { max($0, $1.end ?? $1.start + Workload.millisecond) }
+        lastContact = latest
+        try await service.update { $0.podsUnknownSince = latest - latest % Workload.millisecond }
+        try await end(Set(open.keys))
+    }
+
+    /// Suspended pods that still exist get their names back, also for the time without contact.
+    private func resume(_ pods: some Sequence<Pod>) async throws {
+        guard open.isEmpty, let lastContact else { return }
+        let suspension = lastContact - lastContact % Workload.millisecond
+        var suspended: [String: Workload] = [:]
+        for assignment in assignments where assignment.end == suspension { suspended[assignment.instance] = assignment }
+        let confirmed = pods.compactMap { pod in suspended[pod.uid].flatMap { pod.confirms($0) ? $0 : nil } }
+        try await insert(confirmed.map(\.reopened))
+    }
+
     private func begin(_ new: Persistence.Term) async throws {
-        let pods = service.current.table.all.filter { $0.source == .kubernetes }
+        let pods = assignments
         let stored = pods.isEmpty ? nil : try await backend.read(PodWatcher.contactKey)
         let times =
             pods.map { $0.end ?? $0.start }
@@ -77,34 +112,27 @@ package actor PodWatcher {
     }
 
     /// A former leader must not overwrite its successor's time of contact.
-    private func endTerm() { (term, lastContact) = (nil, nil) }
+    private func endTerm() { (term, lastContact, outcome) = (nil, nil, nil) }
 
     private func storeLastContact() async throws {
         if client != nil, let lastContact { try await storeContact(lastContact) }
     }
 
     private func storeContact(_ time: Int64) async throws {
-        (lastContact, error) = (time, overflow?.description)
+        lastContact = time
         try await backend.write(PodWatcher.contactKey, Array(String(time).utf8))
     }
 
     private func list(_ client: PodClient, on clock: JobClock) async throws {
         let start = clock.now()
-        var missing = Set(open.keys)
-        var token: String?
+        let listed = try await client.list(copying: copiedLabels)
         overflow = nil
-        for _ in 0..<PodWatcher.pagesMax {
-            let page = try await client.list(continuing: token)
-            let pods = page.pods.compactMap { Pod($0, isDeleted: false, copying: copiedLabels) }
-            missing.subtract(pods.map(\.uid))
-            try await apply(pods, now: clock.now())
-            token = page.next
-            guard token == nil else { continue }
-            try await end(missing)
-            version = page.version
-            return try await storeContact(start)
-        }
-        throw JobError("the list of pods has more than \(PodWatcher.pagesMax) pages")
+        try await resume(listed.pages.joined())
+        for pods in listed.pages { try await apply(pods, now: clock.now()) }
+        try await end(Set(open.keys).subtracting(listed.pages.joined().map(\.uid)))
+        try await service.update { $0.podsUnknownSince = nil }
+        version = listed.version
+        try await storeContact(start)
     }
 
     /// These pods have gone unobserved, so their addresses have no known owner after the last contact.
@@ -119,7 +147,8 @@ package actor PodWatcher {
         // Each depends on those before it.
         for pod in pods { try await apply([pod], now: now) }
         version = events.last?["object"]?["metadata"]?.text("resourceVersion") ?? version
-        (lastContact, error) = (now, overflow?.description)
+        lastContact = now
+        noteWorkingWatch()
     }
 
     /// - Parameter pods: different ones.

@@ -21,6 +21,7 @@ package struct WorkloadRequest: Sendable {
     private let name: String
     package private(set) var start: Int64?, end: Int64?, hosts: [String]?
     private var addresses: [AddressPrefix]?, labels: [String: String]?
+    private var isShared = false
 
     static let textBytesMax = 512, labelsMax = 64
     /// Of the addresses and hosts together, so that an assignment fits into a value of every cluster store.
@@ -30,7 +31,9 @@ package struct WorkloadRequest: Sendable {
     /// The year 2100.
     private static let millisecondsMax = 4_102_444_800_000.0
     /// The last three are ignored, so that a response can be sent back.
-    private static let members = ["addresses", "hosts", "start", "end", "labels", "name", "source", "hostAddresses"]
+    private static let members = [
+        "addresses", "hosts", "start", "end", "labels", "shared", "name", "source", "hostAddresses",
+    ]
 
     /// - Parameter name: nil if the body has it.
     package init(_ body: JSONValue, name: String? = nil) throws {
@@ -43,7 +46,7 @@ package struct WorkloadRequest: Sendable {
             throw invalid(
                 """
                 unknown member \(JSONValue.excerpt(of: unknown.name)); valid members: addresses, hosts, start, end, \
-                labels
+                labels, shared
                 """
             )
         }
@@ -56,6 +59,10 @@ package struct WorkloadRequest: Sendable {
             return prefix
         }
         labels = try body["labels"].map(parseLabels)
+        guard case .bool(let shared) = body["shared"] ?? .bool(false) else {
+            throw invalid("shared: expected true or false")
+        }
+        isShared = shared
         // A short list cannot reach the limit, even if every byte is escaped.
         let isLong = (addresses?.count ?? 0) + (hosts?.count ?? 0) > 500
         if isLong,
@@ -113,7 +120,8 @@ package struct WorkloadRequest: Sendable {
         let known = start.map { timeline.starting(in: $0..<$0 + 1).first } ?? timeline.latest()
         guard let known else { return workload(start: start ?? now) }
         let hasSameLists = Set(addresses ?? []) == Set(known.addresses) && Set(hosts ?? []) == Set(known.hosts)
-        let isSame = hasSameLists && labels ?? [:] == known.labels
+        let changesSharing = end == nil && known.end == nil && isShared != known.isShared
+        let isSame = hasSameLists && !changesSharing && labels ?? [:] == known.labels
         let continues = isSame && table.effectiveEnd(of: known) > now
         guard let end else {
             if let start { return isSame ? nil : workload(start: start) }
@@ -134,12 +142,12 @@ package struct WorkloadRequest: Sendable {
     }
 
     fileprivate func workload(
-        start: Int64, source: Workload.Source = .api, instance: String = "", isEndInferred: Bool = false
+        start: Int64, source: Workload.Source = .api, instance: String = "", isSharedOrEndInferred: Bool = false
     ) -> Workload {
         Workload(
             name: name, source: source, instance: instance, start: start, end: end, addresses: addresses ?? [],
             hosts: hosts ?? [],
-            labels: labels ?? [:], isEndInferred: isEndInferred)
+            labels: labels ?? [:], isEndInferred: isSharedOrEndInferred, isShared: isShared || isSharedOrEndInferred)
     }
 
     // MARK: Members
@@ -198,6 +206,7 @@ extension Workload {
         object.set("source", .string(source.rawValue))
         object.set("start", .number(Double(start / Workload.millisecond)))
         if let end { object.set("end", .number(Double(end / Workload.millisecond))) }
+        if isShared { object.set("shared", .bool(true)) }
         object.set(
             "labels",
             .object(labels.ordered { $0.key < $1.key }.reduce(into: JSONObject()) { $0.set($1.key, .string($1.value)) })
@@ -213,9 +222,10 @@ extension Workload {
     }
 
     var record: JSONValue {
-        var object = json
+        // Release 0.3 rejects records with other members than its own.
+        var object = json.without("shared")
         if !instance.isEmpty { object.set("instance", .string(instance)) }
-        if isEndInferred { object.set("endInferred", .bool(true)) }
+        if isSharedOrEndInferred { object.set("endInferred", .bool(true)) }
         return .object(object)
     }
 
@@ -227,7 +237,7 @@ extension Workload {
         }
         return request.workload(
             start: start, source: source, instance: record.text("instance") ?? "",
-            isEndInferred: record["endInferred"] == .bool(true))
+            isSharedOrEndInferred: record["endInferred"] == .bool(true))
     }
 }
 

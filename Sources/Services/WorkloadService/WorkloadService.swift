@@ -205,7 +205,13 @@ extension WorkloadTable {
 
     /// The oldest first.
     fileprivate mutating func removeEnded(before time: Int64, downTo bytesMax: Int) {
+        var nested: [Workload] = []
         for (_, workload) in ended(before: time).ordered(by: { $0.end < $1.end }) where byteCount > bytesMax {
+            if supersedesAnother(workload) { nested.append(workload) } else { remove(workload.id) }
+        }
+        // These can be removed after those that they supersede, which precede them in the order of the index.
+        let outermostFirst = nested.ordered { ($0.start, $0.name, $0.instance) < ($1.start, $1.name, $1.instance) }
+        for workload in outermostFirst where byteCount > bytesMax {
             if !supersedesAnother(workload) { remove(workload.id) }
         }
     }

@@ -5,6 +5,7 @@ import pathlib
 import shutil
 import signal
 import socket
+import tempfile
 import threading
 import time
 
@@ -20,6 +21,7 @@ from weirtest.switches import interface
 from weirtest.tables import Peer
 from weirtest.traffic import packet_sample
 from weirtest.wrong_clock import WrongClock
+from workloads.test_kubernetes import watching
 
 from .recording import RULES, Recording
 from .test_monitoring import PROMTOOL
@@ -118,6 +120,18 @@ def failed_paging(recording):
         put(server, "/notification/typo/json", url=hook.url("pagerduty"), format="pagerduty", key="wrong")
         threshold(server, "typo", name="second")
         recording.record(6, "WeirNotificationsFailing", once=lambda now: now[retries + '{destination="typo"'])
+
+
+@scenario("WeirWorkloadSourceDown")
+def rejected_kubernetes_token(recording):
+    with tempfile.TemporaryDirectory() as folder, watching(pathlib.Path(folder), []) as (api, server):
+        recording.watch(server)
+        api.events.put(None)
+        up = 'sflow_workload_source_up{source="kubernetes"'
+        recording.record(6, once=lambda now: now[up])
+        api.may_watch = False
+        api.events.put(None)
+        recording.record(6, "WeirWorkloadSourceDown", once=lambda now: not now[up])
 
 
 @scenario("WeirReceivesNothing")

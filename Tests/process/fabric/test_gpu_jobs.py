@@ -218,7 +218,7 @@ def test_workloads_name_jobs(directory):
                 (job["source"], job["name"].split("-")[0], job["status"]) for job in server.json("/jobs/json")["jobs"]
             )
 
-        assign("llm", hosts=stalled["hosts"].split(","), start=int(stalled["begin"]))
+        assign("llm", hosts=stalled["hosts"].split(","), start=int(stalled["begin"]), shared=True)
         for host in other["hosts"].split(","):
             assign(host, hosts=[host], start=int(other["begin"]))
         equal(
@@ -226,6 +226,10 @@ def test_workloads_name_jobs(directory):
             state(),
             [("inferred", "rdma", "running"), ("workload", "llm", "stalled")],
         )
+        assign("short", hosts=stalled["hosts"].split(","), start=int(planted["begin"]) - 10_000, shared=True)
+        equal("a later job on its hosts does not end it", state()[1], ("workload", "llm", "unknown"))
+        assign("short", end=int(planted["begin"]) - 9_000)
+        equal("it resumes", state()[1], ("workload", "llm", "stalled"))
         assign("llm", end=int(planted["begin"]) + 20_000)
         equal("the scheduler ends it", state()[1], ("workload", "llm", "ended"))
 

@@ -8,7 +8,7 @@ from weirtest.clusters import clustered
 from weirtest.switches import Network, frame, replayed
 
 from workloads.test_assignments import LOCAL, intervals, listed, many, owner, post, put
-from workloads.test_kubernetes import pod, watching
+from workloads.test_kubernetes import pod, source_up, watching
 
 X, Y = "10.0.0.1", "10.0.0.2"
 
@@ -54,6 +54,13 @@ def test_two_spellings_of_a_host(directory):
         )
 
 
+def test_hosts_without_history_are_reported(directory):
+    path, _ = host_capture(directory, "gpu1", (0, 20))
+    with replayed(path, "--history-memory", "0") as server:
+        put(server, "a", hosts=["gpu1"], start=START)
+        wait_equal("the source is down", lambda: source_up(server, "hosts"), ["0"], 40)
+
+
 def test_stale_pod(directory):
     new = pod("new", X)
     new["status"]["startTime"] = "2025-01-02T00:00:00Z"
@@ -89,6 +96,21 @@ def test_reclaimed_address(directory):
         equal("it is reclaimed from now on", owners(server), ["a", "b", None, "a"])
     with serving(*LOCAL, "--data-dir", directory) as server:
         equal("after a restart", owners(server), ["a", "b", None, "a"])
+
+
+def test_shared_assignment(directory):
+    with serving(*LOCAL, "--data-dir", directory) as server:
+        equal("not a Boolean", post(server, [{"name": "a", "addresses": [X], "shared": "yes"}]).status, 400)
+        put(server, "long", addresses=[X], start=1, shared=True)
+        post(server, many(range(200), addresses=[X], start=2, end=3))
+        put(server, "long", addresses=[X], shared=True)
+        equal("a repetition changes nothing", intervals(server, "long"), [(1, None)])
+    with serving(*LOCAL, "--data-dir", directory, "--workloads-memory", "96K") as server:
+        equal("it resumes, also after a restart", owner(server, X), "long")
+        put(server, "other", addresses=[Y])
+        check("the short ones can be evicted", server.json("/workloads/json")["status"]["evicted"] > 0)
+        put(server, "long", addresses=[Y], start=10)
+        equal("its next assignment leaves its past", [owner(server, X, at) for at in (5, 10)], ["long", None])
 
 
 def test_eviction_of_nested_assignments():

@@ -2,17 +2,24 @@
 
 import http.server
 import queue
+import re
 import urllib.parse
 
 from weirtest import *
+from weirtest.wrong_clock import WrongClock
 
 from workloads.test_assignments import LOCAL, intervals, listed, owner
+
+# Weir follows a smaller change of the clock only gradually.
+CLOCK_STEP_SECONDS = 900
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         query = dict(urllib.parse.parse_qsl(urllib.parse.urlsplit(self.path).query))
-        is_permitted = self.headers["authorization"] == "Bearer secret"
+        is_permitted = self.headers["authorization"] == "Bearer secret" and (
+            self.server.may_watch or "watch" not in query
+        )
         self.send_response(200 if is_permitted else 403)
         self.end_headers()
         if not is_permitted:
@@ -23,26 +30,30 @@ class Handler(http.server.BaseHTTPRequestHandler):
                 self.send(event)
         else:
             first = int(query.get("continue", "+0"))
-            token = f"+{first + 2}" if first + 2 < len(self.server.pods) else ""
+            last = first + min(int(query["limit"]), self.server.page_size)
+            token = f"+{last}" if last < len(self.server.pods) else ""
             self.send(
                 {
                     "metadata": {"resourceVersion": "listed", "continue": token},
-                    "items": self.server.pods[first : first + 2],
+                    "items": self.server.pods[first:last],
                 }
             )
 
     def send(self, value):
-        self.wfile.write(json.dumps(value).encode() + b"\n")
+        with contextlib.suppress(ConnectionError):
+            self.wfile.write(json.dumps(value).encode() + b"\n")
 
     def log_message(self, *_):
         pass
 
 
 @contextlib.contextmanager
-def watching(directory, pods, token="secret"):
+def watching(directory, pods, token="secret", page_size=2, **options):
     (directory / "token").write_text(token)
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler) as api:
         api.pods, api.events, api.versions = pods, queue.Queue(), []
+        api.page_size = page_size
+        api.may_watch = True
         threading.Thread(target=api.serve_forever, daemon=True).start()
         try:
             with serving(
@@ -56,6 +67,7 @@ def watching(directory, pods, token="secret"):
                 f"http://127.0.0.1:{api.server_port}",
                 "--workloads-kubernetes-token-file",
                 directory / "token",
+                **options,
             ) as server:
                 yield api, server
         finally:
@@ -79,6 +91,12 @@ def pod(name, ip, controller=None, phase="Running", host_network=False, **metada
     }
 
 
+def source_up(server, source="kubernetes"):
+    return re.findall(
+        rf'sflow_workload_source_up{{source="{source}"}} (.*)', server.ask("/prometheus/analyzer/txt").text
+    )
+
+
 def test_names(directory):
     networks = "k8s.v1.cni.cncf.io/network-status"
     pods = [
@@ -88,14 +106,15 @@ def test_names(directory):
         pod("alone", "10.0.0.5", annotations={networks: "[{"}),
         pod("agent", "10.0.0.6", host_network=True),
         pod("done", "10.0.0.7", phase="Succeeded"),
+        pod("shop-6f7b-x", "10.0.0.8", ("ReplicaSet", "shop-6f7b"), labels={"rollouts-pod-template-hash": "6f7b"}),
         {"metadata": 7},
     ]
     with watching(directory, pods) as (api, server):
         wait_equal("the watch starts at the version of the list", lambda: api.versions, ["listed"])
         equal(
             "owners",
-            [owner(server, f"10.0.0.{n}") for n in range(1, 8)],
-            ["ml/web", "ml/backup", "ml/train", "ml/train", "ml/alone", None, None],
+            [owner(server, f"10.0.0.{n}") for n in range(1, 9)],
+            ["ml/web", "ml/backup", "ml/train", "ml/train", "ml/alone", None, None, "ml/shop"],
         )
         equal(
             "labels",
@@ -144,6 +163,55 @@ def test_reused_address_and_missed_changes(directory):
         equal("a restart changes nothing", listed(server), expected)
     with serving(*LOCAL, "--data-dir", directory / "data") as server:
         wait_equal("without the watcher, the owner is unknown", lambda: owner(server, "10.0.0.1"), None)
+
+
+def test_large_pods(directory):
+    pods = [pod(f"p{n}", f"10.0.0.{n}", annotations={"large": "x" * 300_000}) for n in range(250)]
+    with watching(directory, pods, page_size=250) as (api, server):
+        wait_until("the list is complete", lambda: api.versions, 90)
+        equal("with all pods", len(listed(server)), 250)
+
+
+def test_revoked_token(directory):
+    def incidents():
+        found = server.json("/incidents/json")["incidents"]
+        return [one["state"] for one in found if one["kind"] == "workload_source_down"]
+
+    def owners():
+        return [owner(server, ip, during_outage) for ip in ("10.0.0.1", "10.0.0.2")]
+
+    clock = WrongClock(directory, -CLOCK_STEP_SECONDS)
+    lasting = pod("lasting", "10.0.0.1")
+    with watching(directory, [lasting, pod("old", "10.0.0.2")], env=clock.environment) as (api, server):
+        wait_until("the pods are listed", lambda: api.versions)
+        (directory / "token").write_text("revoked")
+        api.events.put(None)
+        wait_equal("the metric shows the failure", lambda: source_up(server), ["0"])
+        during_outage = server.json("/workloads/json")["status"]["kubernetes"]["lastContact"] + 1000
+        equal("a short failure changes nothing", (owners(), incidents()), (["ml/lasting", "ml/old"], []))
+        clock.set(0)
+        wait_equal("after a minute the owners are unknown", owners, [None, None], 30)
+        wait_equal("and there is an incident", incidents, ["failing"], 60)
+        server.terminate()
+    with watching(directory, [lasting, pod("new", "10.0.0.2")]) as (api, server):
+        wait_equal("the gap is filled, even after a restart", owners, ["ml/lasting", "ml/new"])
+        equal("by the same assignment", [end for _, end in intervals(server, "ml/lasting")], [None])
+        wait_equal("a list alone is no recovery", incidents, ["unknown"])
+        api.events.put(None)
+        wait_equal("a watch is", lambda: (incidents(), source_up(server)), (["resolved"], ["1"]), 30)
+
+
+def test_permission_only_to_list(directory):
+    clock = WrongClock(directory, -CLOCK_STEP_SECONDS)
+    with watching(directory, [pod("old", "10.0.0.1")], env=clock.environment) as (api, server):
+        wait_until("the pods are listed", lambda: api.versions)
+        api.may_watch = False
+        api.pods = [pod("new", "10.0.0.1")]
+        api.events.put(None)
+        wait_equal("the watch fails", lambda: source_up(server), ["0"])
+        clock.set(0)
+        wait_until("the pods are listed again", lambda: intervals(server, "ml/new"), 30)
+        equal("the failure remains visible", source_up(server), ["0"])
 
 
 def test_missing_permission(directory):

@@ -1,36 +1,150 @@
-"""The Slurm prolog and epilog, with mocks of scontrol and logger."""
+"""The Slurm prolog and epilog, with Debian's Slurm in namespaces of its own."""
 
 import http.server
+import pathlib
+import shutil
 
+import pytest
+from history.test_flows import START
 from weirtest import *
+from weirtest.hosts import Host, ip
+from weirtest.switches import replayed
 
-from workloads.test_assignments import LOCAL, listed
+from workloads.test_assignments import LOCAL, intervals, listed, owner, put
+from workloads.test_conflicts import host_capture
+
+CONFIGURATION = """
+ClusterName=hpc
+SlurmctldHost=localhost(127.0.0.1)
+AuthType=auth/none
+CredType=cred/none
+CommunicationParameters=NoInAddrAny,NoCtldInAddrAny
+PluginDir={plugins}
+StateSaveLocation={directory}/slurmctld
+SlurmctldPidFile={directory}/slurmctld.pid
+SlurmdSpoolDir={directory}/slurmd
+SlurmdPidFile={directory}/slurmd.pid
+SlurmdParameters=config_overrides
+ProctrackType=proctrack/pgid
+MailProg=/bin/true
+SelectType=select/cons_tres
+SelectTypeParameters=CR_CPU
+SchedulerParameters=batch_sched_delay=0,sched_interval=1
+PrologSlurmctld={directory}/weir-workload.sh
+EpilogSlurmctld={directory}/weir-workload.sh
+NodeName=node[1-2] NodeHostname=gpu[01-02] NodeAddr=127.0.0.[1-2] CPUs=8
+PartitionName=batch Nodes=node[1-2] Default=YES
+"""
+# slurmd expects slurmstepd in /usr/sbin.
+DAEMONS = """
+hostname localhost
+mount --bind sbin /usr/sbin
+/usr/sbin/slurmctld -D &
+/usr/sbin/slurmd -D -N node1 &
+wait
+"""
 
 
-def run(directory, context, config):
-    for name, script in [
-        ("scontrol", '[ "$*" = "show hostnames gpu[01-02]" ] && printf "gpu01\\ngpu02\\n"'),
-        ("logger", f'echo "$*" >>{directory}/log'),
-    ]:
-        (directory / name).write_text(f"#!/bin/sh\n{script}\n")
-        (directory / name).chmod(0o755)
-    (directory / "weir.conf").write_text(config)
+def slurm(directory, *command):
+    return subprocess.run(command, cwd=directory, stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
+
+
+@pytest.fixture(autouse=True)
+def cluster(directory):
+    """The configuration is not at its default path, and the nodes' names differ from their host names."""
+    program = shutil.which("slurmctld-wlm")
+    if not program:
+        pytest.skip("Slurm is not installed")
+    Host(1)
+    # With only 127.0.0.1, AI_ADDRCONFIG makes every IPv4 lookup fail.
+    ip("address add 127.0.0.2/8 dev lo")
+    prefix = pathlib.Path(program).parent.parent
+    [plugins] = prefix.glob("lib/*/slurm-wlm")
+    os.environ["LD_LIBRARY_PATH"] = f"{plugins}:{plugins.parent}"
+    os.environ["SLURM_CONF"] = str(directory / "slurm.conf")
+    (directory / "slurm.conf").write_text(CONFIGURATION.format(directory=directory, plugins=plugins))
+    shutil.copy(ROOT / "deploy/slurm/weir-workload.sh", directory)
+    (directory / "sbin").mkdir()
+    for name in ("slurmctld", "slurmd", "slurmstepd"):
+        shutil.copy(prefix / f"sbin/{name}-wlm", directory / "sbin" / name)
+    (directory / "sbin/logger").write_text(f'#!/bin/sh\necho "$*" >>{directory}/log\n')
+    (directory / "sbin/logger").chmod(0o755)
+    command = ["unshare", "--uts", "--pid", "--kill-child", "--mount-proc", "sh", "-ec", DAEMONS]
+    with subprocess.Popen(command, cwd=directory) as daemons:
+        try:
+            wait_equal("the node is up", lambda: slurm(directory, "sinfo", "-h", "-n", "node1", "-o", "%t"), "idle", 30)
+            yield
+        finally:
+            daemons.kill()
+
+
+def configure(directory, config):
+    (directory / "weir.conf").write_text(
+        f"export PATH='{os.environ['PATH']}' LD_LIBRARY_PATH={os.environ['LD_LIBRARY_PATH']}\n"
+        f"WEIR_STATE_DIR={directory}/state\n{config}"
+    )
+
+
+def run(directory, context, config, job="42"):
+    """Calls the script with the environment of a Slurm release that provides the start time."""
+    configure(directory, config)
     environment = {
-        "PATH": f"{directory}:{os.environ['PATH']}",
-        "WEIR_SLURM_CONFIG": directory / "weir.conf",
+        "PATH": f"{directory}/sbin:{os.environ['PATH']}",
         "SLURM_SCRIPT_CONTEXT": f"{context}_slurmctld",
         "SLURM_CLUSTER_NAME": "hpc",
-        "SLURM_JOB_ID": "42",
-        "SLURM_JOB_NODELIST": "gpu[01-02]",
+        "SLURM_JOB_ID": job,
+        "SLURM_JOB_NODELIST": "node[1-2]",
         "SLURM_JOB_START_TIME": "1700000000",
         "SLURM_JOB_NAME": b'"a"\\\n$HOME \xc3\xa9\xff',
         "SLURM_JOB_PARTITION": "batch",
     }
     equal(
         "the script succeeds",
-        subprocess.run([ROOT / "deploy/slurm/weir-workload.sh"], env=environment, timeout=30, check=False).returncode,
+        subprocess.run([directory / "weir-workload.sh"], env=environment, timeout=30, check=False).returncode,
         0,
     )
+
+
+def test_jobs_share_a_node(directory):
+    def submit(*options):
+        return slurm(directory, "sbatch", "--parsable", "--nodelist=node1", *options)
+
+    def ended():
+        return [job for job in listed(server, "search=batch") if "end" in job]
+
+    path, address = host_capture(directory, "gpu01", (0, 20))
+    with replayed(path) as server:
+        put(server, "earlier", hosts=["gpu01"], start=START)
+        wait_equal("the host's address is learned", lambda: owner(server, address), "earlier", 40)
+        configure(directory, f"WEIR_URL=http://127.0.0.1:{server.http}")
+        long = submit("--wrap=sleep infinity")
+        wait_until("the long job has started", lambda: intervals(server, f"hpc-{long}"), 30)
+        array = submit("--array=6-7%1", "--wrap=true")
+        wait_equal("both tasks have ended", lambda: len(ended()), 2, 60)
+        [task] = listed(server, f"search={array}_7")
+        times = (task["start"], task["end"])
+        expected = [task["name"], f"hpc-{long}"]
+        equal("the long job resumes", [owner(server, address, at) for at in times], expected)
+        slurm(directory, "scancel", long)
+        wait_equal("it ends", lambda: len(ended()), 3, 30)
+        [(_, end)] = intervals(server, f"hpc-{long}")
+        equal("and retains its past", [owner(server, address, at) for at in (*times, end)], [*expected, None])
+
+
+def test_reports_are_queued_during_an_outage(directory):
+    with serving(*LOCAL) as server:
+        url = f"WEIR_URL=http://127.0.0.1:{server.http}"
+        run(directory, "prolog", url, job="1")
+        for context, job in [("epilog", "1"), ("prolog", "2"), ("prolog", "3"), ("epilog", "3")]:
+            run(directory, context, url + "/absent", job)
+        (directory / "state/0.json").write_text("invalid")
+        run(directory, "prolog", url, job="4")
+        equal(
+            "the next job delivers them",
+            {job["name"]: "end" in job for job in listed(server)},
+            {"hpc-1": True, "hpc-2": False, "hpc-3": True, "hpc-4": False},
+        )
+        equal("the queue is empty", list(directory.glob("state/*.json")), [])
 
 
 def test_prolog_and_epilog(directory):
@@ -44,7 +158,7 @@ def test_prolog_and_epilog(directory):
     }
     with serving(*LOCAL) as server:
         run(directory, "prolog", f"WEIR_URL=http://127.0.0.1:{server.http}")
-        equal("the job has started", listed(server), [expected])
+        equal("the job has started", listed(server), [expected | {"shared": True}])
         run(directory, "epilog", f"WEIR_URL=http://127.0.0.1:{server.http}")
         [job] = listed(server)
         check("and ended", job.pop("end") > job["start"] and job == expected, job)

@@ -5,6 +5,7 @@ package import HTTPRouter
 internal import JSON
 internal import QueryDistribution
 internal import ShardEngine
+internal import Supervision
 internal import Transport
 package import WorkloadService
 internal import Workloads
@@ -19,7 +20,7 @@ package struct WorkloadRoutes: Sendable {
     private static let name = Route.Parameter("name", "Name of the workload.", example: "train-42")
     private static let schema = """
         {"type":"object","properties":{"name":{"type":"string"},"addresses":{"type":"array","items":{"type":"string"}},\
-        "hosts":{"type":"array","items":{"type":"string"}},"start":{"type":"integer"},"end":{"type":"integer"},"labels":{"type":"object"}}}
+        "hosts":{"type":"array","items":{"type":"string"}},"start":{"type":"integer"},"end":{"type":"integer"},"shared":{"type":"boolean"},"labels":{"type":"object"}}}
         """
     private static let problems = [
         400: "invalid workload", 503: "the store is not available", 507: "the memory for workloads is full",
@@ -57,7 +58,8 @@ package struct WorkloadRoutes: Sendable {
             details: """
                 Weir extension. `start` and `end` are epoch milliseconds, and `start` is now by default. The \
                 assignment replaces those \
-                of the same name that it overlaps. A body with only `end` ends the latest one.
+                of the same name that it overlaps. A body with only `end` ends the latest one. With `shared`, it \
+                resumes whenever later assignments of its addresses and hosts have ended.
                 """,
             pathParameters: [Self.name], requestSchema: Self.schema, answer: .nothing, problems: Self.problems
         ) { try await apply([WorkloadRequest($0.json(bytesMax: 4 << 20), name: $0.parameter("name"))], of: $0) }
@@ -204,7 +206,7 @@ package struct WorkloadRoutes: Sendable {
         if let time = await pods.lastContact {
             watcher.set("lastContact", .number(Double(time / Workload.millisecond)))
         }
-        if let error = await pods.error { watcher.set("error", .string(error)) }
+        if case .failure(let error) = await pods.outcome { watcher.set("error", .string(error.description)) }
         if pods.isEnabled { object.set("kubernetes", .object(watcher)) }
         return object
     }

@@ -4,6 +4,7 @@
 internal import Bytes
 internal import FabricHealth
 internal import History
+internal import Workloads
 
 struct Silence {
     let environment: JobEnvironment
@@ -19,7 +20,9 @@ struct Silence {
 
     func verdict(on job: GPUJob, _ suspects: Suspects) -> (status: GPUJob.Status, reason: String?) {
         let last = job.active.upperBound
-        if job.isWorkload, !job.nics.contains(where: { owner(of: $0) == job.id }) {
+        if isHidden(job) { return (.unknown, "a later workload shares its hosts") }
+        if job.isWorkload, !job.nics.contains(where: { owner(of: $0, at: end) == job.id }) {
+            if hasUnconfirmedPods(job) { return (.unknown, "its pods cannot be watched") }
             return (.ended, "its workload has ended")
         }
         let activity =
@@ -72,7 +75,26 @@ struct Silence {
             || environment.hosts.activity(of: job.hosts, in: min(job.active.upperBound, end)..<end) == .released
     }
 
-    private func owner(of nic: GPUJob.NIC) -> String? { environment.owner(of: nic.address, host: nic.host, at: end) }
+    /// Whether its workload may be running even if its NICs' traffic counts for another job.
+    func outlastsSuccessors(_ job: GPUJob) -> Bool { canResume(job) || hasUnconfirmedPods(job) }
+
+    private func canResume(_ job: GPUJob) -> Bool { job.isWorkload && environment.workloads.canResume(job.id, at: end) }
+
+    private func hasUnconfirmedPods(_ job: GPUJob) -> Bool {
+        job.nics.contains { environment.workloads.unconfirmedOwner(of: $0.address)?.name == job.id }
+    }
+
+    /// Whether its traffic counts for a later workload on the same hosts, or did so too recently to expect new samples.
+    private func isHidden(_ job: GPUJob) -> Bool {
+        guard canResume(job) else { return false }
+        let silentTimes = end - job.silenceLimit > job.active.upperBound ? [end, end - job.silenceLimit] : [end]
+        return silentTimes.contains { time in 2 * job.nics.count { owner(of: $0, at: time) != job.id } >= job.nics.count
+        }
+    }
+
+    private func owner(of nic: GPUJob.NIC, at time: Int64) -> String? {
+        environment.owner(of: nic.address, host: nic.host, at: time)
+    }
 
     /// The latest part of the silence in which at least half of the job's leaves were heard and recorded.
     private func observedPeriod(of job: GPUJob) -> Range<Int64>? {

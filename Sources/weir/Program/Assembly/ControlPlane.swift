@@ -116,9 +116,14 @@ struct ControlPlane: Sendable {
                 speaker: node.speaker,
                 followerLosses: node.followerLosses),
             clock: clock, logger: logger)
-        let sources = AlertSources(
+        var sources = AlertSources(
             queries: queries, events: node.events, fabricThresholds: fabricThresholds, fabricMonitor: fabricMonitor
         ) { attacks.conditions }
+        sources.workloadSources = { [pods, hostJob = workloadHosts.job.name] in
+            let hosts = WorkloadSource("hosts", job: supervisor.statuses.first { $0.name == hostJob })
+            guard pods.isEnabled else { return [hosts] }
+            return [hosts, WorkloadSource("kubernetes", outcome: await pods.outcome)]
+        }
         alerts = AlertService(
             sources, records: priorityRecords, notifier: notifier, leader: leader, clock: clock, logger: logger)
         queries.history.outages = { [weak alerts] in alerts?.outages ?? [] }
