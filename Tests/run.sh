@@ -45,6 +45,7 @@ unpack promtool prometheus || echo "promtool is missing and could not be unpacke
 if $needs_peers; then
     unpack_python kubernetes-validate 1.37.0 || echo "kubernetes-validate is missing and could not be installed." &
     unpack_python openapi-spec-validator 0.9.0 || echo "openapi-spec-validator is missing and could not be installed." &
+    unpack_python openapi-python-client 0.29.1 || echo "openapi-python-client is missing and could not be installed." &
     unpack_conda helm kubernetes-helm=4 || echo "helm is missing and micromamba could not install it: put Helm on the PATH to test the chart." &
     unpack prometheus prometheus || echo "prometheus is missing and could not be unpacked."
     unpack nfcapd nfdump || echo "nfcapd is missing and could not be unpacked."

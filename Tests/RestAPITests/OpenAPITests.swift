@@ -56,7 +56,7 @@ import Testing
                 #expect(answer.status < 400 || answer.status == 404 && isAboutOne)
                 if let content = response["content"] as? [String: Any] {
                     let type = answer.headers["content-type"].map { String($0.prefix { $0 != ";" }) }
-                    #expect(content.keys.first == type || content.keys.first == "*/*", "\(path)")
+                    #expect(content[type ?? ""] != nil || content["*/*"] != nil, "\(path)")
                 }
                 for (_, response) in responses { #expect((response["description"] as? String)?.isEmpty == false, "\(path)") }
                 #expect((operation["summary"] as? String)?.isEmpty == false)

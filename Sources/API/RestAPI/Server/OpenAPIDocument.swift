@@ -59,6 +59,7 @@ package enum OpenAPIDocument {
     private static func write(_ route: Route, _ json: inout JSONWriter) {
         json.object { json in
             json.member("tags") { $0.array { $0.element { $0.string(route.group) } } }
+            json.member("operationId", route.operationID)
             json.member("summary", route.summary)
             if !route.details.isEmpty { json.member("description", route.details) }
             json.member("x-role", route.permission.role?.rawValue ?? "none")
@@ -79,18 +80,19 @@ package enum OpenAPIDocument {
                 json.member("requestBody") { json in
                     json.object { json in
                         json.member("required", true)
-                        json.member("content") { content("application/json", schema: schema, &$0) }
+                        let type = schema == APISchemas.file ? "application/octet-stream" : "application/json"
+                        json.member("content") { content([type], schema: schema, &$0) }
                     }
                 }
             }
             json.member("responses") { json in
                 json.object { json in
-                    writeAnswer(route.answer, &json)
+                    writeAnswer(of: route, &json)
                     for (status, meaning) in problems(of: route).sorted(by: { $0.key < $1.key }) {
                         json.member(String(status)) { json in
                             json.object { json in
                                 json.member("description", meaning)
-                                json.member("content") { content("application/json", schema: problemReference, &$0) }
+                                json.member("content") { content(["application/json"], schema: problemReference, &$0) }
                             }
                         }
                     }
@@ -116,27 +118,29 @@ package enum OpenAPIDocument {
         }
     }
 
-    private static func writeAnswer(_ answer: Route.Answer, _ json: inout JSONWriter) {
-        let (status, type, schema): (String, String?, String) =
-            switch answer {
-            case .json(let schema): ("200", "application/json", schema)
-            case .text: ("200", "text/plain", #"{"type":"string"}"#)
-            case .html: ("200", "text/html", #"{"type":"string"}"#)
-            case .file: ("200", "*/*", #"{"type":"string"}"#)
-            case .redirect: ("302", nil, "")
-            case .nothing: ("204", nil, "")
+    private static func writeAnswer(of route: Route, _ json: inout JSONWriter) {
+        let (status, types, schema): (String, [String], String) =
+            switch route.answer {
+            case .json(let schema): ("200", ["application/json"], schema)
+            case .text: ("200", [route.path.hasSuffix("/csv") ? "text/csv" : "text/plain"], #"{"type":"string"}"#)
+            case .html: ("200", ["text/html"], #"{"type":"string"}"#)
+            // The range covers the actual type, but generators return bytes only for the first.
+            case .file: ("200", ["application/octet-stream", "*/*"], APISchemas.file)
+            case .redirect: ("302", [], "")
+            case .nothing: ("204", [], "")
             }
         json.member(status) { json in
             json.object { json in
-                json.member("description", answer.meaning)
-                if let type { json.member("content") { content(type, schema: schema, &$0) } }
+                json.member("description", route.answer.meaning)
+                if !types.isEmpty { json.member("content") { content(types, schema: schema, &$0) } }
             }
         }
     }
 
-    private static func content(_ type: String, schema: String, _ json: inout JSONWriter) {
+    private static func content(_ types: [String], schema: String, _ json: inout JSONWriter) {
+        let schema = APISchemas.completed(schema)
         json.object { json in
-            json.member(type) { json in json.object { json in json.member("schema") { $0.raw(schema) } } }
+            for type in types { json.member(type) { json in json.object { json in json.member("schema") { $0.raw(schema) } } } }
         }
     }
 

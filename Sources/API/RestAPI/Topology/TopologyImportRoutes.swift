@@ -35,7 +35,7 @@ package enum TopologyImportRoutes {
                         "merge", "`true` adds to the current topology instead of replacing it.", example: "true"),
                     Route.Parameter("dryRun", "`true` only returns the result.", example: "true"),
                 ],
-                requestSchema: #"{"type":"string"}"#, answer: .json(schema: DefinitionKind.topology.schema),
+                requestSchema: APISchemas.file, answer: .json(schema: DefinitionKind.topology.schema),
                 problems: [
                     400: "invalid file; the message names the line",
                     413: "the file exceeds \(TopologyFile.bytesMax) bytes",

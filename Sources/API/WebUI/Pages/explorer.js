@@ -33,10 +33,11 @@ function operation(document, path, method, described) {
 function body(document, path, method, described) {
   const parameters = (described.parameters ?? []).map(item => resolve(document, item));
   const fields = parameters.map(parameter => [parameter, field(parameter)]);
-  const schema = resolve(document, described.requestBody?.content?.['application/json']?.schema ?? null);
-  const text = schema && make('textarea', {rows: 5, 'aria-label': 'Request body (JSON)', spellcheck: 'false'});
+  const content = described.requestBody?.content ?? {}, file = content['application/octet-stream'];
+  const schema = resolve(document, (content['application/json'] ?? file)?.schema ?? null);
+  const text = schema && make('textarea', {rows: 5, 'aria-label': file ? 'Request body' : 'Request body (JSON)', spellcheck: 'false'});
   if (text) {
-    text.value = JSON.stringify(example(schema), null, 1);
+    text.value = file ? '' : JSON.stringify(example(schema), null, 1);
     text.style.minHeight = '6rem';
   }
   const command = make('pre', {class: 'answer'});
