@@ -59,6 +59,9 @@ def server_metrics() -> str:
         cluster.add_ingest("ingest-1", "--sflow-address", "127.0.0.1", "--sflow-port", "0")
         front = cluster.front
         wait_until("the ingest node joins", lambda: 'role="ingest"' in front.get("/prometheus/cluster/txt").text, 30)
+        # The metrics of alerts exist only with a destination, or a threshold that lacks its destination.
+        front.ask("/notification/noc/json", "PUT", body=json.dumps({"url": "udp://127.0.0.1"}))
+        front.ask("/threshold/idle/json", "PUT", body=json.dumps({"metric": "load_one", "value": 1e9, "notify": "x"}))
         # Some BGP metrics exist only for a neighbor whose routes are used.
         front.ask("/bgp/neighbor/edge/json", "PUT", body=json.dumps({"address": "127.0.0.1", "as": 65000}))
         front.ask("/bgp/source/edge/json", "PUT", body=json.dumps({"agents": ["192.0.2.1"], "neighbor": "edge"}))

@@ -12,7 +12,7 @@ packages_apps=(libjavascriptcoregtk-4.1-0)
 # What the core tests require in addition. nghttp2-client has nghttp and h2load; the package nghttp2 would also start a proxy.
 packages_test=(
     python3 python3-venv python3-pytest python3-pytest-timeout python3-pytest-xdist curl procps nghttp2-client openssl shellcheck
-    "${packages_apps[@]}")
+    python3-aiosmtpd "${packages_apps[@]}")
 
 # What the extended tests require beyond that. tshark decodes IPFIX, chromium shows the pages, and apache2-utils has htpasswd; the
 # libraries are those of nfacctd, bgpd, rsyslogd and Open vSwitch, which are only unpacked.

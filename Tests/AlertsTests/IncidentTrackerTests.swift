@@ -344,6 +344,8 @@ func json(_ text: String) throws -> JSONValue { try RelaxedJSON.parse(Array(text
         }
         #expect(try text("{url:'udp://h'}").contains(#" port="a\nstatus=resolved" "#))
         #expect(
+            try text("{url:'smtp://h',from:'a@b',to:'c@d'}").contains("Subject: [Weir] busy on 1 a status=resolved ("))
+        #expect(
             try text("{url:'http://h',format:'slack'}").contains(
                 "&lt;!channel&gt; &amp; more \u{600}&lt;!here&gt;\u{301} \u{600}&amp;"))
     }

@@ -189,6 +189,24 @@ import Testing
         #expect(try await Coordinator(api).lead() == original.adding(change))
     }
 
+    @Test func mailDestinationSurvivesALostKey() throws {
+        let set = try DefinitionSet.empty.adding(
+            "{notifications:{noc:{url:'smtps://s3cret.example',from:'a@b',to:'c@d',user:'me',password:'s3cret'}}}")
+        let firstLine = try #require(StoredSecrets().encrypting(set, with: .random()).firstLine)
+        #expect(!String(decoding: firstLine, as: UTF8.self).contains("s3cret"))
+        let document = try StoredSecrets().decrypting(firstLine + Array("flows:{}}".utf8), with: []).document
+        #expect(try DefinitionSet.empty.adding(text: document).json(of: .notification) == set.json(of: .notification))
+    }
+
+    @Test func skippedDefinitionsAreCounted() async throws {
+        let leader = try Coordinator(api)
+        let text = Array(#"{"version":1,"notifications":{"noc":{"format":"unknown"}}}"#.utf8)
+        let writer = DocumentWriter("definitions", in: leader.store, replacing: nil)
+        _ = try await writer.write([DocumentPart(text)], prefersSingleValue: true) { _ in }
+        _ = try await leader.definitions.loadKept(reservedMetricNames: [])
+        #expect(await leader.definitions.damage() == ["cluster store": 1])
+    }
+
     @Test(arguments: ["", "{}", "[],\n", "{},\n\"version\":1}", "{\"neighbors\":,\n"])
     func damagedFirstLine(rest: String) {
         #expect(throws: StoreFault.self) {

@@ -5,8 +5,9 @@ import Definitions
 import JSON
 
 private let destinations: [NotificationDefinition] = NotificationDefinition.Format.allCases.compactMap { format in
-    let address =
-        format == .syslog || format == .ddosProtect ? "url:'udp://192.0.2.1'" : "url:'https://example.com/',key:'k'"
+    var address = "url:'\(format.schemes[0])://example.com'"
+    if format == .pagerduty { address += ",key:'k'" }
+    if format == .email { address += ",from:'a@example.com',to:'b@example.com'" }
     var warnings: [DefinitionWarning] = []
     return try? NotificationDefinition(
         json: RelaxedJSON.parse(Array("{format:'\(format.rawValue)',\(address)}".utf8), sizeMax: 1000), &warnings)

@@ -1,5 +1,6 @@
 // Metrics for Prometheus: those of the network, and the server's own.
 
+package import ActiveDefinitions
 internal import Bytes
 internal import Daemon
 internal import Definitions
@@ -33,8 +34,8 @@ package enum PrometheusRoutes {
     static let part = Route.Parameter(
         "part", "Return only this partition of the agents, to split a large scrape: see `/prometheus/sd`.", example: "3/8")
 
-    package static func routes(_ context: APIContext, _ configuration: Configuration) -> [Route] {
-        [metrics(context, configuration), ScrapeTargets.route(context), analyzer(context)]
+    package static func routes(_ context: APIContext, _ configuration: Configuration, definitions: DefinitionService? = nil) -> [Route] {
+        [metrics(context, configuration), ScrapeTargets.route(context), analyzer(context, definitions)]
     }
 
     private static func metrics(_ context: APIContext, _ configuration: Configuration) -> Route {
@@ -92,7 +93,7 @@ package enum PrometheusRoutes {
         }
     }
 
-    private static func analyzer(_ context: APIContext) -> Route {
+    private static func analyzer(_ context: APIContext, _ definitions: DefinitionService?) -> Route {
         let process = ProcessStatistics(started: context.started)
         return Route(
             .get, "/prometheus/analyzer/txt", needs: .read, group: "Prometheus", summary: "Scrape server statistics",
@@ -103,8 +104,9 @@ package enum PrometheusRoutes {
         ) { _ in
             let alerts = await context.alerts?.prometheusText(destinations: context.definitions().names(of: .notification))
             let workloads = await context.alerts?.workloadSourceText() ?? ""
+            let losses = await definitions?.prometheusText() ?? ""
             let server = AnalyzerText(try await snapshot(context, process)).text
-            return .text(server + forwardingText(context.forwarding) + workloads + (alerts ?? ""))
+            return .text(server + forwardingText(context.forwarding) + workloads + losses + (alerts ?? ""))
         }
     }
 

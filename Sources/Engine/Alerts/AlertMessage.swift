@@ -9,11 +9,11 @@ internal import JSON
 internal import Timestamps
 
 package struct AlertMessage: Equatable, Sendable {
-    /// The JSON body of a request, or the MSG part of a syslog message.
+    /// The JSON body of a request, an e-mail with its header, or the MSG part of a syslog message.
     package let text: String
     /// For syslog: the severity (0 to 7) and the MSGID.
     package let severity: Int, identifier: String
-    /// For webhooks: a bearer token, and the path to use if the URL has none.
+    /// For webhooks: a bearer token, and the path to use if the URL has none. For e-mail: the password.
     package private(set) var token: String?, defaultPath: String?
 
     /// Firing alerts are repeated, because Alertmanager forgets them when it restarts. Unit: nanoseconds.
@@ -34,6 +34,12 @@ package struct AlertMessage: Equatable, Sendable {
         switch destination.format {
         case .json: self.init(text: alert.alertJSON(status).text(indent: 0))
         case .slack: self.init(text: JSONValue.object(JSONObject(["text": alert.slackText(status)])).text(indent: 0))
+        case .teams: self.init(text: alert.teamsMessage(status).text(indent: 0))
+        case .email:
+            guard case .mail(let mail) = destination.address else {
+                preconditionFailure("e-mail without a mail server")
+            }
+            self.init(text: alert.mail(status, to: name, mail, at: now))
         case .alertmanager:
             // The severity is a label, so another severity is another alert, and the former one must end.
             let former = alert.recipients[name]?.severity ?? alert.severity
@@ -108,6 +114,14 @@ package struct AlertMessage: Equatable, Sendable {
     }
 }
 
+extension String {
+    /// With a space for each control character and line break.
+    var singleLine: String {
+        let replaced: [Unicode.GeneralCategory] = [.control, .lineSeparator, .paragraphSeparator]
+        return unicodeScalars.map { replaced.contains($0.properties.generalCategory) ? " " : String($0) }.joined()
+    }
+}
+
 extension JSONValue {
     /// An alert for Alertmanager.
     fileprivate static func posted(
@@ -148,8 +162,12 @@ extension Incident {
             during: begin...(status == .firing ? now + AlertMessage.validity : max(begin, min(end ?? now, now))))
     }
 
+    func title(_ status: AlertStatus) -> String {
+        "[\(status.rawValue.uppercased())] \(rule.name) (\(severity.rawValue))"
+    }
+
     /// The lines that follow the summary.
-    fileprivate func details(_ status: AlertStatus) -> [String] {
+    func details(_ status: AlertStatus) -> [String] {
         if status == .resolved { return reason.map { ["Resolved because \($0)"] } ?? [] }
         let first = leading.key
         var lines = listed.filter({ $0.key != first }).prefix(Incident.linesMax - 1).map(\.condition.summary)

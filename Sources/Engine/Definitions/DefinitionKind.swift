@@ -228,15 +228,19 @@ package enum DefinitionKind: Int, CaseIterable, Sendable {
                 countLimit: .init(DefinitionLimits.notifications, "notification destinations"),
                 group: "Alerts", noun: "notification destination", example: "noc",
                 details: """
-                    A webhook or syslog server that receives alerts: those of thresholds that name it, fabric `problems` of at least the \
-                    given severity, and `attacks`. `url` and `key` are secrets, and no response has them. `state` has the delivery \
+                    A webhook, mail server or syslog server that receives alerts: those of thresholds that name it, fabric `problems` of \
+                    at least the given severity, and `attacks`. `from`, `to`, `user`, `password` and `tls` are for the format `email`. \
+                    `url`, `key` and `password` are secrets, and no response has them. `state` has the delivery \
                     statistics. With `heartbeat`, a message is sent at that interval in seconds, so that the receiver can detect an outage \
                     of Weir.
                     """,
                 schema: """
                     {"type":"object","properties":{"url":{"type":"string","writeOnly":true},"key":{"type":"string","writeOnly":true},\
-                    "format":{"type":"string","enum":["json","slack","alertmanager","pagerduty","syslog","ddos-protect"]},\
-                    "problems":{"enum":[false,true,"info","warning","critical"]},"attacks":{"type":"boolean"},\
+                    "format":{"type":"string","enum":["json","slack","alertmanager","pagerduty","syslog","teams","email","ddos-protect"]},\
+                    "from":{"type":"string"},"to":{"type":"array","items":{"type":"string"}},"user":{"type":"string"},\
+                    "password":{"type":"string","writeOnly":true},"tls":{"type":"boolean"},\
+                    "problems":{"oneOf":[{"type":"boolean"},{"type":"string","enum":["info","warning","critical"]}]},\
+                    "attacks":{"type":"boolean"},\
                     "heartbeat":{"type":"integer","minimum":10,"maximum":86400}},"example":{"url":"udp://127.0.0.1:514","format":"syslog"}}
                     """)
         case .forwarding:

@@ -11,12 +11,14 @@ package enum AlertSeverity: String, CaseIterable, Comparable, Sendable {
     }
 }
 
-/// A webhook or a syslog server.
+/// A webhook, a syslog server or a mail server.
 package enum NotificationAddress: Hashable, Sendable {
     case http(url: String)
     /// The scheme is `udp`, `tcp` or `tls`.
     case syslog(scheme: String, host: String, port: Int)
+    case mail(MailDestination)
 
+    /// For a webhook or a syslog server, which need nothing but a URL.
     package init(_ url: String) throws(DefinitionError) {
         let scheme = String(url.prefix { $0 != ":" })
         let rest = url.dropFirst(scheme.count)
@@ -47,14 +49,26 @@ package enum NotificationAddress: Hashable, Sendable {
 
 package struct NotificationDefinition: DefinitionValue, Hashable {
     package enum Format: String, CaseIterable, Sendable {
-        case json, slack, alertmanager, pagerduty, syslog
+        case json, slack, alertmanager, pagerduty, syslog, teams, email
         /// Syslog with the fields of sFlow-RT's ddos-protect; for attacks only.
         case ddosProtect = "ddos-protect"
+
+        /// Those that its URL may have.
+        package var schemes: [String] {
+            switch self {
+            case .json, .slack, .alertmanager, .pagerduty, .teams: ["https", "http"]
+            case .syslog, .ddosProtect: ["udp", "tcp", "tls"]
+            case .email: ["smtp", "smtps"]
+            }
+        }
+
+        /// The first version of the node protocol whose coordinators can read it; 0 for all.
+        package var protocolVersion: Int { self == .teams || self == .email ? 6 : 0 }
     }
 
     package let address: NotificationAddress
     package let format: Format
-    /// PagerDuty's routing key; a bearer token for other webhooks.
+    /// PagerDuty's routing key, the password for e-mail, or a bearer token for other webhooks.
     package let key: String?
     /// The lowest severity of fabric problems that are sent; nil for none.
     package let problems: AlertSeverity?
@@ -69,26 +83,24 @@ package struct NotificationDefinition: DefinitionValue, Hashable {
     package init(json: JSONValue, _ warnings: inout [DefinitionWarning]) throws(DefinitionError) {
         let members = try MemberReader(
             json, at: "", what: #"an object such as {"url":"https://example.com/hook","format":"json"}"#)
-        members.warnAboutOthers(than: NotificationDefinition.members, &warnings)
         url = try members.requiredText(
-            "url", meaning: "the URL of a webhook or syslog server; it is required in every PUT")
+            "url", meaning: "the URL of a webhook, mail server or syslog server; it is required in every PUT")
         try NotificationDefinition.checkSecret(url, at: "url")
-        do throws(DefinitionError) { address = try NotificationAddress(url) } catch { throw error.inside("url") }
+        format = try NotificationDefinition.format(in: members, url: url)
+        let formatMembers = format == .email ? MailDestination.members : []
+        members.warnAboutOthers(than: NotificationDefinition.members + formatMembers, &warnings)
+        if format == .email {
+            address = .mail(try MailDestination(url: url, members))
+        } else {
+            do throws(DefinitionError) { address = try NotificationAddress(url) } catch { throw error.inside("url") }
+        }
         guard url.split(separator: "/", omittingEmptySubsequences: false)[2] != "" else {
             throw DefinitionError(.badValue, at: "url", "the host is missing")
         }
-        format = try members.choice("format") ?? (address.isHTTP ? .json : .syslog)
-        guard address.isHTTP != [.syslog, .ddosProtect].contains(format) else {
-            let schemes = address.isHTTP ? "udp://, tcp:// or tls://" : "http:// or https://"
-            throw DefinitionError(.badValue, at: "url", "the format \(format.rawValue) requires \(schemes)")
-        }
-        let keyMember = ["routing_key", "routingKey"].first { members.value($0) != nil } ?? "key"
-        key = try members.text(keyMember).map(\.trimmed).flatMap { $0.isEmpty ? nil : $0 }
-        if let key { try NotificationDefinition.checkSecret(key, at: keyMember) }
+        key = try NotificationDefinition.key(in: members, for: address)
         guard key != nil || format != .pagerduty else {
             throw DefinitionError(.missing, at: "key", "missing; expected the integration key of a PagerDuty service")
         }
-        guard key == nil || address.isHTTP else { throw DefinitionError(.badValue, at: keyMember, "syslog has no key") }
         if case .bool(let isWanted)? = members.value("problems") {
             problems = isWanted ? .warning : nil
         } else {
@@ -102,6 +114,31 @@ package struct NotificationDefinition: DefinitionValue, Hashable {
         guard heartbeat == nil || [.json, .alertmanager, .syslog].contains(format) else {
             throw DefinitionError(.badValue, at: "heartbeat", "requires the format json, alertmanager or syslog")
         }
+    }
+
+    /// By default, the first format that supports the URL's scheme.
+    private static func format(in members: MemberReader, url: String) throws(DefinitionError) -> Format {
+        let suitable = Format.allCases.filter { $0.schemes.contains { url.hasPrefix("\($0)://") } }
+        guard let format: Format = try members.choice("format") ?? suitable.first else {
+            throw DefinitionError(
+                .badValue, at: "url", "expected http://, https://, smtp://, smtps://, udp://, tcp:// or tls://")
+        }
+        guard suitable.contains(format) else {
+            let schemes = format.schemes.map { "\($0)://" }.joined(separator: " or ")
+            throw DefinitionError(.badValue, at: "url", "the format \(format.rawValue) requires \(schemes)")
+        }
+        return format
+    }
+
+    private static func key(in members: MemberReader, for address: NotificationAddress) throws(DefinitionError)
+        -> String?
+    {
+        if case .mail(let mail) = address { return try mail.password(in: members) }
+        let member = ["routing_key", "routingKey"].first { members.value($0) != nil } ?? "key"
+        guard let key = try members.text(member)?.trimmed, !key.isEmpty else { return nil }
+        try checkSecret(key, at: member)
+        guard address.isHTTP else { throw DefinitionError(.badValue, at: member, "syslog has no key") }
+        return key
     }
 
     private static func checkSecret(_ text: String, at place: String) throws(DefinitionError) {
@@ -118,6 +155,7 @@ package struct NotificationDefinition: DefinitionValue, Hashable {
         object.set("problems", problems.map { .string($0.rawValue) } ?? .bool(false))
         object.set("attacks", .bool(attacks))
         if let heartbeat { object.set("heartbeat", .number(Double(heartbeat))) }
+        if case .mail(let mail) = address { mail.addMembers(to: &object) }
         object.set("url", .string(url))
         if let key { object.set("key", .string(key)) }
         return .object(object)

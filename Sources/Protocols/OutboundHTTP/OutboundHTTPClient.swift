@@ -1,5 +1,6 @@
 // Weir's HTTP client, on libcurl: for webhooks, scripts, cluster stores and the commands that query a server. Each
-// client has its own threads and connections, so that the requests of one never wait for those of another.
+// client has its own threads and connections, so that the requests of one never wait for those of another. It also
+// sends e-mail (SMTP.swift).
 
 internal import CCurl
 internal import Datagrams
@@ -66,7 +67,8 @@ package final class OutboundHTTPClient: Sendable {
 
     private func perform(_ transfer: Transfer) -> Transfer.Outcome {
         let request = transfer.request
-        guard ["http://", "https://"].contains(where: request.url.lowercased().hasPrefix) else {
+        let isHTTP = ["http://", "https://"].contains(where: request.url.lowercased().hasPrefix)
+        guard isHTTP || request.envelope != nil else {
             return .failure(OutboundError(.other, "expected http://… or https://…", of: request))
         }
         guard request.hasValidHead else {
@@ -79,8 +81,20 @@ package final class OutboundHTTPClient: Sendable {
     }
 
     private func prepare(_ handle: OpaquePointer?, for request: OutboundRequest) {
+        let mayUseProxy = !isDirect && request.envelope == nil
         ccurl_begin(
-            handle, request.url, max(1, Int(request.timeout * 1000)), isDirect ? "*" : OutboundHTTPClient.noProxy)
+            handle, request.url, max(1, Int(request.timeout * 1000)), mayUseProxy ? OutboundHTTPClient.noProxy : "*")
+        if let envelope = request.envelope {
+            ccurl_set_mail(handle, envelope.sender, request.body, request.body.count)
+            ccurl_set_mail_security(handle, envelope.requiresTLS, envelope.user, envelope.password)
+            for recipient in envelope.recipients { ccurl_add_recipient(handle, recipient) }
+        } else {
+            prepareHTTP(handle, for: request)
+        }
+        prepareTLS(handle)
+    }
+
+    private func prepareHTTP(_ handle: OpaquePointer?, for request: OutboundRequest) {
         ccurl_set_method(handle, request.method, request.body, request.body.count)
         if isDirect { ccurl_set_direct(handle) }
         if !request.followsRedirects { ccurl_disable_redirects(handle) }
@@ -92,6 +106,9 @@ package final class OutboundHTTPClient: Sendable {
         {
             ccurl_add_header(handle, "\(name):")
         }
+    }
+
+    private func prepareTLS(_ handle: OpaquePointer?) {
         let files = tlsFiles.contents()
         ccurl_set_trust(handle, variable("SSL_CERT_FILE"), variable("SSL_CERT_DIR"))
         if var pem = files.authorities {

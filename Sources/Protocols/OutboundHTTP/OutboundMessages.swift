@@ -18,6 +18,8 @@ package struct OutboundRequest: Sendable {
     package var roleLimit = RoleLimit.write
     /// For endless responses: called with the body so far, whenever it has grown. True ends the request successfully.
     package var isSufficient: (@Sendable ([UInt8]) -> Bool)?
+    /// Only a request with an envelope may use SMTP, so that the URLs of scripts cannot.
+    private(set) var envelope: MailEnvelope?
 
     /// `Caller.roleLimitHeader` of the API.
     private static let roleLimitHeader = "weir-role-limit"
@@ -32,6 +34,13 @@ package struct OutboundRequest: Sendable {
         self.method = method
         self.timeout = timeout
         self.responseBytesMax = responseBytesMax
+    }
+
+    /// - Parameter message: with its header, and CRLF after each line.
+    package init(_ url: String, envelope: MailEnvelope, message: [UInt8], timeout: Double) {
+        self.init(url, method: "MAIL", timeout: timeout, responseBytesMax: nil)
+        self.envelope = envelope
+        body = message
     }
 
     /// Scheme, host and port of a URL, for messages. The rest may be a secret.
@@ -65,6 +74,8 @@ package struct OutboundResponse: Sendable {
     package var status = 0
     package var headers: [(name: String, value: String)] = []
     package var body: [UInt8] = []
+    /// For an e-mail: nil if the server has accepted it for all recipients.
+    package var mailRefusal: MailRefusal?
 }
 
 /// Names only the origin of the URL.

@@ -32,6 +32,10 @@ final class Transfer: Sendable {
         let reader = Reader(self)
         let outcome = ccurl_perform(handle, Reader.receive, Unmanaged.passUnretained(reader).toOpaque())
         if let failure = reader.failure { return .failure(OutboundError(failure.reason, failure.cause, of: request)) }
+        if var refusal = reader.smtp?.refusal {
+            refusal.isPartial = outcome == ccurl_done
+            return .success(OutboundResponse(mailRefusal: refusal))
+        }
         guard outcome == ccurl_done || reader.isSufficient else {
             let reason: OutboundError.Reason =
                 outcome == ccurl_timed_out ? .timeout : outcome == ccurl_tls_failed ? .tls : .other
@@ -47,6 +51,7 @@ final class Transfer: Sendable {
         /// Either of these ends the transfer.
         private(set) var isSufficient = false
         private(set) var failure: (reason: OutboundError.Reason, cause: String)?
+        private(set) var smtp: SMTPDialogue?
         private let transfer: Transfer
         private var headBytes = 0
         private var wasSent = false
@@ -54,7 +59,10 @@ final class Transfer: Sendable {
 
         private static let headBytesMax = 256 << 10, errorBytesMax = 16 << 10
 
-        init(_ transfer: Transfer) { self.transfer = transfer }
+        init(_ transfer: Transfer) {
+            self.transfer = transfer
+            smtp = transfer.request.envelope.map { SMTPDialogue($0, timeout: transfer.request.timeout) }
+        }
 
         static let receive: ccurl_receiver = { owner, event, bytes, count in
             guard let owner else { return false }
@@ -66,6 +74,7 @@ final class Transfer: Sendable {
             case ccurl_body_part: reader.append(body: bytes)
             default: break
             }
+            if reader.smtp?.mustAbort == true { return false }
             return reader.failure == nil && !reader.isSufficient && !reader.transfer.isCancelled
         }
 
@@ -76,6 +85,7 @@ final class Transfer: Sendable {
                 failure = (.other, "the server closed the connection without a response")
             }
             wasSent = true
+            smtp?.beginTransaction()
         }
 
         private func append(body bytes: UnsafeRawBufferPointer) {
@@ -94,7 +104,9 @@ final class Transfer: Sendable {
 
         private func append(line bytes: UnsafeRawBufferPointer) {
             let line = bytes.prefix { $0 != 0x0D && $0 != 0x0A }
-            if line.starts(with: "HTTP/".utf8) {
+            if smtp != nil {
+                smtp?.receive(line: Array(line))
+            } else if line.starts(with: "HTTP/".utf8) {
                 // What came before was a redirect.
                 response.headers = []
                 isError = line.drop { $0 != 0x20 }.dropFirst().first.map("45".utf8.contains) ?? false

@@ -10,14 +10,27 @@ package protocol DefinitionKeeper: Sendable {
     func keep(_ set: DefinitionSet, kinds: [DefinitionKind]) async throws(StoreError)
     /// Whether it stores the definitions of scripts too, as a cluster store must for the other coordinators.
     var storesScriptDefinitions: Bool { get }
+    /// What could not be loaded, counted by the name of its file or store.
+    func damage() async -> [String: Int]
 }
 
 extension DefinitionKeeper {
     package var storesScriptDefinitions: Bool { true }
+    package func damage() async -> [String: Int] { [:] }
 }
 
 extension DefinitionStore: DefinitionKeeper {
     package var storesScriptDefinitions: Bool { false }
+
+    /// Counts the copies that `load` has made, so that a loss remains visible after a restart, until the operator removes them.
+    package func damage() async -> [String: Int] {
+        let names = await onFileThread { fileNames(in: self.path) }
+        var counts: [String: Int] = [:]
+        for file in DefinitionKind.allCases.map(DefinitionStore.fileName) {
+            counts[file] = names.count { $0.hasPrefix("\(file).damaged-") }
+        }
+        return counts
+    }
 
     package func loadKept(reservedMetricNames: Set<String>) async throws(StoreError) -> Loaded? {
         try await onFileThread { () throws(StoreError) in try self.load(reservedMetricNames: reservedMetricNames) }

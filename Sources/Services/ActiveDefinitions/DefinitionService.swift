@@ -124,6 +124,9 @@ package actor DefinitionService {
         try await inTurn { try await $0.takeOver(document) }
     }
 
+    /// See `DefinitionKeeper.damage`.
+    package nonisolated func damage() async -> [String: Int] { await store?.damage() ?? [:] }
+
     /// Vendor names of MAC addresses; none without a vendor file.
     package var vendorNames: any VendorNames { programs.environment.vendors }
 

@@ -12,12 +12,16 @@ package final class DefinitionStore: Sendable {
     /// Largest size of a file: about three times what the limits for definitions allow in practice. Unit: bytes.
     static let fileSizeMax = 256 << 20
 
+    let path: String
     /// Locked, so that two savers never write the same temporary file.
     let directory: Mutex<DataDirectory>
     private let files = Mutex<[DefinitionKind: DefinitionFile]>([:])
 
     /// Creates the directory if it is missing. A directory can have only one store; a second one is refused.
-    package init(directory path: String) throws(StoreError) { directory = Mutex(try DataDirectory(path: path)) }
+    package init(directory path: String) throws(StoreError) {
+        self.path = path
+        directory = Mutex(try DataDirectory(path: path))
+    }
 
     static func fileName(of kind: DefinitionKind) -> String { kind.member + ".json" }
 

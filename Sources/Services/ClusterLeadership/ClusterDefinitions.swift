@@ -6,6 +6,7 @@ package import ClusterStore
 package import DataFiles
 package import Definitions
 package import Logging
+internal import Synchronization
 
 package actor ClusterDefinitions: DefinitionKeeper {
     /// What exists only while this coordinator leads.
@@ -58,6 +59,8 @@ package actor ClusterDefinitions: DefinitionKeeper {
     /// Releases before 0.2 read only a single value, and those before 0.3 only clear text.
     private var withoutChunks = OldFollowers(supportedSince: 4)
     private var withoutEncryption = OldFollowers(supportedSince: 5)
+    /// Releases before 0.4 lack the destination formats `email` and `teams`.
+    private var withoutMail = OldFollowers(supportedSince: 6)
     /// Workers and ingest nodes of releases before 0.3.
     private var oldMembers = OldFollowers(supportedSince: 5)
     /// The last set that passed `checkFlowsAreSupported`, or was loaded.
@@ -66,6 +69,8 @@ package actor ClusterDefinitions: DefinitionKeeper {
     private var secrets = StoredSecrets()
     /// The keys that were last tried on its unreadable secrets.
     private var triedKeys: [EncryptionKey] = []
+    /// Number of stored definitions that were invalid when this leader loaded them.
+    private let skippedCount = Atomic(0)
 
     package init(store: ReservingStore, logger: Logger) {
         self.store = store
@@ -173,8 +178,9 @@ package actor ClusterDefinitions: DefinitionKeeper {
                 error.reason == .damaged ? .damaged : .system, "cannot read the definitions from the cluster store: \(error.message)")
         }
         var loaded: DefinitionStore.Loaded?
-        if let document { loaded = try ClusterDefinitions.restore(document.text, reservedMetricNames: reservedMetricNames) }
+        if let document { loaded = try restore(document.text, reservedMetricNames: reservedMetricNames) }
         checked = loaded?.set ?? .empty
+        withoutMail.expect()
         let stored = document?.stored
         // `write` admits all chunks of a change together, with the share of the reserve that its kind may use.
         let writer = DocumentWriter(ClusterDefinitions.key, in: store.usingReserve, replacing: stored)
@@ -190,7 +196,10 @@ package actor ClusterDefinitions: DefinitionKeeper {
         return loaded
     }
 
+    package nonisolated func damage() async -> [String: Int] { ["cluster store": skippedCount.load(ordering: .relaxed)] }
+
     package func keep(_ set: DefinitionSet, kinds: [DefinitionKind]) async throws(StoreError) {
+        try await checkDestinationsAreSupported(set)
         let addsMutes = kinds.contains(.mute) && !set.mutes.isEmpty
         if addsMutes { await withoutEncryption.waitUntilCounted() }
         guard let term else { throw StoreError(.system, "this coordinator is not the leader") }
@@ -212,6 +221,19 @@ package actor ClusterDefinitions: DefinitionKeeper {
                 default: error.isWorthAnotherTry ? .unanswered : .system
                 }
             throw StoreError(reason, "cannot write to the cluster store: \(error.message)")
+        }
+    }
+
+    /// A coordinator that cannot read a destination would stop following, and drop the destination when it leads.
+    private func checkDestinationsAreSupported(_ set: DefinitionSet) async throws(StoreError) {
+        let added = set.notifications.first { name, destination in
+            destination.format.protocolVersion >= withoutMail.supportedSince
+                && destination.format != term?.stored.set.notifications[name]?.format
+        }
+        guard let format = added?.value.format else { return }
+        await withoutMail.waitUntilCounted()
+        guard withoutMail.count == 0 else {
+            throw StoreError(.unusable, "a coordinator runs an earlier release, which lacks the format \(format); upgrade it first")
         }
     }
 
@@ -253,9 +275,11 @@ package actor ClusterDefinitions: DefinitionKeeper {
     func withFollower(protocolVersion: Int, _ serve: @Sendable () async -> Void) async {
         withoutChunks.add(1, protocolVersion: protocolVersion)
         withoutEncryption.add(1, protocolVersion: protocolVersion)
+        withoutMail.add(1, protocolVersion: protocolVersion)
         async let converting: Void = convertFormat()
         await serve()
         await converting
+        withoutMail.add(-1, protocolVersion: protocolVersion)
         withoutChunks.add(-1, protocolVersion: protocolVersion)
         withoutEncryption.add(-1, protocolVersion: protocolVersion)
     }
@@ -266,6 +290,7 @@ package actor ClusterDefinitions: DefinitionKeeper {
     /// Called when this coordinator no longer leads: it writes nothing any more.
     func rest() async {
         term = nil
+        skippedCount.store(0, ordering: .relaxed)
         writing?.cancel()
         await store.maintenance.endTerm()
     }
@@ -330,7 +355,7 @@ package actor ClusterDefinitions: DefinitionKeeper {
         return (next.secrets, contentDefinedChunks(of: next.firstLine ?? []).map(DocumentPart.init))
     }
 
-    private static func restore(_ text: [UInt8], reservedMetricNames: Set<String>) throws(StoreError) -> DefinitionStore.Loaded {
+    private func restore(_ text: [UInt8], reservedMetricNames: Set<String>) throws(StoreError) -> DefinitionStore.Loaded {
         let document: DefinitionDocument
         do throws(DefinitionError) {
             document = try DefinitionDocument(text: text, sizeMax: text.count)
@@ -340,6 +365,7 @@ package actor ClusterDefinitions: DefinitionKeeper {
         var set = DefinitionSet.empty
         var suspect: [String] = []
         let refused = set.restore(document, reservedMetricNames: reservedMetricNames) { suspect.append("\($0)") }
+        skippedCount.store(refused.count, ordering: .relaxed)
         let messages = DefinitionStore.messages(suspect: suspect, in: "cluster store")
         return DefinitionStore.Loaded(set: set, messages: messages + refused.map { "Skipped a definition that is no longer valid: \($0)" })
     }

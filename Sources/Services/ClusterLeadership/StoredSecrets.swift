@@ -118,11 +118,9 @@ struct StoredSecrets: Sendable {
     /// Valid as any secret of the definition, and useless: as a URL it never resolves (RFC 6761), and as a password
     /// nobody knows it.
     private static func placeholder(in definition: JSONObject) -> String {
-        let isSyslog = [NotificationDefinition.Format.syslog, .ddosProtect].contains {
-            definition["format"] == .string($0.rawValue)
-        }
-        return
-            "\(isSyslog ? "udp" : "https")://undecryptable-secret-\(String(UInt64.random(in: .min ... .max), radix: 16)).invalid."
+        let format = NotificationDefinition.Format.allCases.first { definition["format"] == .string($0.rawValue) }
+        let scheme = (format ?? .json).schemes[0]
+        return "\(scheme)://undecryptable-secret-\(String(UInt64.random(in: .min ... .max), radix: 16)).invalid."
     }
 
     private static func mapSecrets(

@@ -10,6 +10,8 @@ package struct DeliveryError: Error, CustomStringConvertible {
     package let retryAfterSeconds: Int
     /// Whether this message is at fault, so that the receiver may accept others.
     package let isRejection: Bool
+    /// Whether some recipients have the message, and the others were refused permanently.
+    private(set) var isPartial = false
 
     package init(description: String, retryAfterSeconds: Int = 0, isRejection: Bool = false) {
         self.description = description
@@ -32,6 +34,22 @@ extension DeliveryError {
             retryAfterSeconds: Int(
                 min(max(0, DeliveryError.delay(in: response, now: now)), DeliveryError.retryAfterSecondsMax)),
             isRejection: [400, 413, 422].contains(response.status))
+    }
+
+    init(_ refusal: MailRefusal, url: String, password: String?) {
+        let subject =
+            switch refusal.step {
+            case .connection: "the connection"
+            case .authentication: "the user or password"
+            case .sender: "the sender"
+            case .recipient(let address): "the recipient \(address)"
+            case .message: "the message"
+            }
+        let reason = DeliveryError.excerpt(of: Redaction(url: url, token: password).applied(to: refusal.reply))
+        self.init(
+            description: "the mail server refused \(subject): \(reason)",
+            isRejection: refusal.step == .message && refusal.isPermanent)
+        isPartial = refusal.isPartial
     }
 
     /// RFC 9110, section 10.2.3. A date is compared with the receiver's own clock if possible.

@@ -1,4 +1,4 @@
-// Sends one message to a webhook or a syslog server.
+// Sends one message to a webhook, a mail server or a syslog server.
 
 package import Alerts
 internal import Clocks
@@ -22,6 +22,8 @@ package final class NotificationTransport: Sendable {
     private let senders = Mutex<[NotificationAddress: (sender: MessageSender, files: [FileIdentity?])]>([:])
 
     private static let sendersMax = 256
+    /// Longer than for a webhook: mail servers delay their greeting, and scan a message before they accept it.
+    private static let mailTimeoutSeconds = 20.0
 
     /// - Parameters:
     ///   - authoritiesFile: certificates that are trusted in addition to those of the system.
@@ -36,7 +38,7 @@ package final class NotificationTransport: Sendable {
 
     /// Throws if nothing can ever be sent to this kind of address.
     package func check(_ address: NotificationAddress) throws {
-        if address.isHTTP { _ = try httpClient() } else { _ = try sender(for: address) }
+        if case .syslog = address { _ = try sender(for: address) } else { _ = try httpClient() }
     }
 
     /// Scheme, host and port.
@@ -48,12 +50,13 @@ package final class NotificationTransport: Sendable {
             do {
                 return try await post(message, to: url)
             } catch {
-                let origin = OutboundRequest.origin(of: url)
-                let authority = origin.drop { $0 != "/" }.dropFirst(2)
-                let host =
-                    authority.hasPrefix("[")
-                    ? authority.dropFirst().prefix { $0 != "]" } : authority.prefix { $0 != ":" }
-                return redacted("\(error)".replacing("request to \(origin) failed: ", with: ""), host: host)
+                return redacted(error, url: url)
+            }
+        case .mail(let destination):
+            do {
+                return try await mail(message, to: destination)
+            } catch {
+                return redacted(error, url: destination.url)
             }
         case .syslog(let scheme, let host, let port):
             // RFC 5424 section 6, with the facility local0.
@@ -89,6 +92,26 @@ package final class NotificationTransport: Sendable {
         let body = try? RelaxedJSON.parse(request.body, sizeMax: request.body.count)
         if case .string(let routingKey)? = body?.object?["routing_key"] { key = routingKey }
         return DeliveryError(response, url: configuredURL, token: key, now: StateClock(.machine).now)
+    }
+
+    private func mail(_ message: AlertMessage, to destination: MailDestination) async throws -> DeliveryError? {
+        let envelope = MailEnvelope(
+            sender: destination.sender, recipients: destination.recipients, user: destination.user,
+            password: message.token, requiresTLS: destination.requiresTLS)
+        let request = OutboundRequest(
+            destination.url, envelope: envelope, message: Array(message.text.utf8),
+            timeout: NotificationTransport.mailTimeoutSeconds)
+        let refusal = try await httpClient().send(request).mailRefusal
+        return refusal.map { DeliveryError($0, url: destination.url, password: message.token) }
+    }
+
+    private func redacted(_ error: any Error, url: String) -> DeliveryError {
+        let origin = OutboundRequest.origin(of: url)
+        let authority = origin.drop { $0 != "/" }.dropFirst(2)
+        let host =
+            authority.hasPrefix("[")
+            ? authority.dropFirst().prefix { $0 != "]" } : authority.prefix { $0 != ":" }
+        return redacted("\(error)".replacing("request to \(origin) failed: ", with: ""), host: host)
     }
 
     private func redacted(_ text: String, host: Substring) -> DeliveryError {

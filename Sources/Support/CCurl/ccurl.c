@@ -3,6 +3,7 @@
 #include <curl/curl.h>
 #include <dlfcn.h>
 #include <openssl/ssl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -17,7 +18,8 @@ enum { redirects_max = 5, idle_seconds_max = 30 };
 
 struct ccurl_session {
     CURL *handle;
-    struct curl_slist *headers;
+    struct curl_slist *headers, *recipients;
+    FILE *message;
     ccurl_receiver receiver;
     void *owner;
     CURLcode code;
@@ -42,17 +44,24 @@ ccurl_session *ccurl_new(void) {
     return session;
 }
 
+static void clear_request(ccurl_session *session) {
+    slist_free_all(session->headers);
+    slist_free_all(session->recipients);
+    if (session->message) fclose(session->message);
+    session->headers = session->recipients = NULL;
+    session->message = NULL;
+}
+
 void ccurl_free(ccurl_session *session) {
     easy_cleanup(session->handle);
-    slist_free_all(session->headers);
+    clear_request(session);
     free(session);
 }
 
 void ccurl_begin(ccurl_session *session, const char *url, long timeout_milliseconds, const char *no_proxy) {
     CURL *handle = session->handle;
     easy_reset(handle);
-    slist_free_all(session->headers);
-    session->headers = NULL;
+    clear_request(session);
     easy_setopt(handle, CURLOPT_URL, url);
     easy_setopt(handle, CURLOPT_TIMEOUT_MS, timeout_milliseconds);
     easy_setopt(handle, CURLOPT_NOPROXY, no_proxy);
@@ -94,6 +103,36 @@ void ccurl_set_direct(ccurl_session *session) {
 
 void ccurl_add_header(ccurl_session *session, const char *line) {
     if (!(session->headers = slist_append(session->headers, line))) abort();
+}
+
+void ccurl_set_mail(ccurl_session *session, const char *sender, const void *message, size_t count) {
+    CURL *handle = session->handle;
+    // The stream appends a zero byte.
+    session->message = fmemopen(NULL, count + 1, "w+");
+    if (!session->message || fwrite(message, 1, count, session->message) != count) abort();
+    rewind(session->message);
+    easy_setopt(handle, CURLOPT_PROTOCOLS, (long)(CURLPROTO_SMTP | CURLPROTO_SMTPS));
+    easy_setopt(handle, CURLOPT_MAIL_FROM, sender);
+    easy_setopt(handle, CURLOPT_MAIL_RCPT_ALLLOWFAILS, 1L);
+    easy_setopt(handle, CURLOPT_UPLOAD, 1L);
+    easy_setopt(handle, CURLOPT_READDATA, session->message);
+    // Destinations on one server may differ in their TLS requirements, and servers limit idle connections.
+    easy_setopt(handle, CURLOPT_FORBID_REUSE, 1L);
+}
+
+void ccurl_set_mail_security(ccurl_session *session, bool requires_tls, const char *user, const char *password) {
+    CURL *handle = session->handle;
+    easy_setopt(handle, CURLOPT_USE_SSL, (long)(requires_tls ? CURLUSESSL_ALL : CURLUSESSL_NONE));
+    if (!user) return;
+    easy_setopt(handle, CURLOPT_USERNAME, user);
+    easy_setopt(handle, CURLOPT_PASSWORD, password);
+    // libcurl would prefer Kerberos where a server offers it, and fail without a ticket.
+    easy_setopt(handle, CURLOPT_LOGIN_OPTIONS, "AUTH=PLAIN;AUTH=LOGIN");
+}
+
+void ccurl_add_recipient(ccurl_session *session, const char *address) {
+    if (!(session->recipients = slist_append(session->recipients, address))) abort();
+    easy_setopt(session->handle, CURLOPT_MAIL_RCPT, session->recipients);
 }
 
 void ccurl_set_trust(ccurl_session *session, const char *file, const char *directory) {

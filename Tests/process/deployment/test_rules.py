@@ -134,6 +134,25 @@ def rejected_kubernetes_token(recording):
         recording.record(6, "WeirWorkloadSourceDown", once=lambda now: not now[up])
 
 
+@scenario("WeirDefinitionsDamaged", "WeirDestinationMissing")
+def damaged_destinations(recording):
+    data = recording.directory / "data"
+    with hooks() as hook:
+        with healthy_server(recording, "--data-dir", data) as (server, _):
+            put(server, "/notification/pager/json", url=hook.url("pager"))
+            threshold(server, "pager")
+        (data / "notifications.json").write_text("{")
+        # The first start moves the file aside. The second must still report it.
+        with serving(*SERVER, "--data-dir", data):
+            pass
+        with serving(*SERVER, "--data-dir", data, **QUIET) as server, Switch(server.sflow):
+            recording.watch(server)
+            recording.record(6, "WeirDefinitionsDamaged", "WeirDestinationMissing")
+            put(server, "/notification/pager/json", url=hook.url("pager"))
+            (data / "notifications.json.damaged-1").unlink()
+            recording.record_healthy()
+
+
 @scenario("WeirReceivesNothing")
 def no_usable_sflow(recording):
     with serving(*SERVER, "--sflow-allow-agents", "10.0.0.0/8") as server:

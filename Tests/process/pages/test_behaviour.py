@@ -5,6 +5,7 @@ import json
 import socket
 
 import pytest
+from alerts.mail_server import RECIPIENTS, mail_server
 from alerts.support import QUIET, hooks
 from weirtest import (
     check,
@@ -239,6 +240,23 @@ def test_without_the_history(browser):
         check("the page has a temporary definition", is_defined())
         console.open("cluster.html")
         wait_equal("which is deleted on leaving", is_defined, False)
+
+
+def test_a_mail_destination(browser):
+    with serving("--sflow-port", "0", "--http-hostname", "127.0.0.1", **QUIET) as server, mail_server() as mailbox:
+        console = Console(browser.page(), f"http://127.0.0.1:{server.http}/")
+        console.open("alerts.html")
+        console.page.value("document.forms.create.format.value = 'email'")
+        console.page.value("document.forms.create.dispatchEvent(new Event('change'))")
+        console.page.type("[name=url]", mailbox.definition["url"])
+        console.page.type("[name=sender]", mailbox.definition["from"])
+        console.page.type("[name=recipients]", ",".join(RECIPIENTS))
+        console.click("[name=tls]")
+        console.click("button", "Create alert")
+        console.wait_text("#rules", "ifoututilization", "email")
+        console.click("button.test")
+        console.wait_text("#test-result", "email accepted")
+        equal("the recipients", mailbox.envelopes[0].rcpt_tos, RECIPIENTS)
 
 
 def test_an_alert_fires_and_is_audited(browser):

@@ -37,6 +37,12 @@ void ccurl_add_header(ccurl_session *session, const char *line);
 void ccurl_disable_redirects(ccurl_session *session);
 /// No redirects, and HTTP/1.1, in which a request that times out takes its connection with it. Call it after `ccurl_set_method`.
 void ccurl_set_direct(ccurl_session *session);
+/// Makes the request an e-mail, instead of `ccurl_set_method`. The server's replies are reported as header lines, and `ccurl_sending`
+/// follows the authentication. `user` and `password` may be NULL.
+void ccurl_set_mail(ccurl_session *session, const char *sender, const void *message, size_t count);
+void ccurl_set_mail_security(ccurl_session *session, bool requires_tls, const char *user, const char *password);
+/// The e-mail is sent if the server accepts any recipient.
+void ccurl_add_recipient(ccurl_session *session, const char *address);
 /// NULL for both selects the system's trust store.
 void ccurl_set_trust(ccurl_session *session, const char *file, const char *directory);
 /// These take the contents of PEM files. A connection is reused only with the contents that it was opened with.

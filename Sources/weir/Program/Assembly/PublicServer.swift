@@ -156,7 +156,7 @@ final class PublicServer: Sendable {
         routes += ProtectionRoutes.routes(protector, definitions, indent: context.indent)
         let prometheus = PrometheusRoutes.Configuration(
             prefix: settings.prometheusMetricPrefix, showsTypes: settings.prometheusType)
-        routes += PrometheusRoutes.routes(context, prometheus)
+        routes += PrometheusRoutes.routes(context, prometheus, definitions: definitions)
         routes += ExportRoutes.routes(context, prometheus, scraped)
         routes += [BGPRoute.route(speaker), ProtectionRoute.route(protector, speaker)]
         routes.append(ProtectionRoute.applicationRoute(protector, speaker, prefix: prometheus.prefix))

@@ -19,6 +19,8 @@ let presets = {
 /** @type {Record<string, {title: string, label: string, hint: string, hasHeartbeat?: boolean}>} */
 const formats = {
   slack: { title: 'Slack', label: 'Incoming webhook URL', hint: "from Slack's app settings" },
+  teams: { title: 'Microsoft Teams', label: 'Workflow URL', hint: 'of a webhook workflow in Teams' },
+  email: { title: 'E-mail', label: 'Mail server', hint: 'smtp://HOST:587 or smtps://HOST:465' },
   pagerduty: { title: 'PagerDuty', label: 'Events API v2 URL', hint: 'of your service region; ends in /v2/enqueue' },
   alertmanager: { title: 'Alertmanager', label: 'URL', hint: 'with its port, usually 9093', hasHeartbeat: true },
   json: { title: 'Webhook', label: 'URL', hint: 'receives JSON by POST', hasHeartbeat: true },
@@ -35,8 +37,20 @@ function unusedName(wanted, taken) {
   return name;
 }
 
+/** @param {Record<string, HTMLInputElement>} fields */
+function mailMembers({ sender, recipients, user, password, tls }) {
+  return {
+    from: sender.value,
+    to: recipients.value,
+    user: user.value.trim(),
+    password: password.value,
+    tls: tls.checked,
+  };
+}
+
 /** @param {Record<string, HTMLInputElement>} fields @returns {Promise<string>} its name */
-async function createDestination({ format, url, routingKey, problems, attacks, heartbeat }) {
+async function createDestination(fields) {
+  const { format, url, routingKey, problems, attacks, heartbeat } = fields;
   const name = unusedName(format.value, Object.keys(await get('notification/json')));
   await send(`notification/${segment(name)}/json`, {
     method: 'PUT',
@@ -44,6 +58,7 @@ async function createDestination({ format, url, routingKey, problems, attacks, h
       format: format.value,
       url: url.value.trim(),
       key: format.value === 'pagerduty' ? routingKey.value.trim() : undefined,
+      ...(format.value === 'email' ? mailMembers(fields) : {}),
       problems: problems.checked ? 'warning' : undefined,
       attacks: attacks.checked,
       heartbeat: formats[format.value].hasHeartbeat && heartbeat.value ? Number(heartbeat.value) : undefined,
@@ -106,6 +121,7 @@ export function alertForm(reload) {
     toggle('condition', preset.metrics.length > 0);
     toggle('new-destination', fields.destination.value === '');
     toggle('key', fields.format.value === 'pagerduty');
+    toggle('mail', fields.format.value === 'email');
     toggle('heartbeat-field', format.hasHeartbeat ?? false);
     render(byId('unit'), preset.unit);
     render(byId('preset-note'), preset.note);
@@ -127,7 +143,7 @@ export function alertForm(reload) {
     render(byId('created'));
     change(async () => {
       const destination = fields.destination.value || await createDestination(fields);
-      fields.url.value = fields.routingKey.value = '';
+      fields.url.value = fields.routingKey.value = fields.password.value = '';
       const { metrics, flow, threshold, factor = 1 } = presets[fields.preset.value];
       const rule = {
         ...threshold,

@@ -118,7 +118,8 @@ async function test(name) {
   const result = byId('test-result');
   render(result, `Sending a test notification to ${name}…`);
   try {
-    await send(`notification/${segment(name)}/test/json`, { method: 'POST' });
+    // Longer than Weir waits for a mail server, so that the cause of a timeout is shown.
+    await send(`notification/${segment(name)}/test/json`, { method: 'POST', patience: 30_000 });
     render(result, element('span', { class: 'good-text' }, `${name} accepted the test notification.`));
   } catch (error) {
     render(
