@@ -10,7 +10,7 @@ internal import Wire
 
 /// The duties of a worker or an ingest node in the cluster.
 package protocol MemberDuties: Sendable {
-    /// The contents of the next heartbeat.
+    /// The contents of the next heartbeat. It must not wait for the cooperative pool: see `ReservedExecutor`.
     func heartbeat() async -> Heartbeat
     /// Carries out an order of the leader. Errors are reported in the next heartbeat's `error`.
     func follow(_ order: MemberOrder) async
@@ -193,14 +193,16 @@ package final class MemberLink: Sendable {
         wake.yield()
         let error = await withTaskGroup(of: PeerError?.self) { group in
             group.addTask { await self.listen(on: stream, duties) }
-            group.addTask { await self.tell(on: stream, duties, when: wakes) }
+            group.addTask(executorPreference: ReservedExecutor.membership) {
+                await self.tell(on: stream, duties, when: wakes)
+            }
             if configuration.join.role == .ingest {
                 group.addTask {
                     await LeaderTime.follow(client)
                     return nil
                 }
             }
-            group.addTask {
+            group.addTask(executorPreference: ReservedExecutor.membership) {
                 await JobClock.machine.every(.milliseconds(self.configuration.heartbeatMilliseconds)) { wake.yield() }
                 return nil
             }

@@ -88,11 +88,11 @@ extension Election {
     /// - Parameter last: keeps the campaign's task, if resigning needs a request.
     func leadership(time: JobClock, lease: LeaderLease, last: LastCampaign? = nil) -> AsyncStream<Leadership> {
         AsyncStream(bufferingPolicy: .bufferingNewest(1)) { continuation in
-            let task = Task {
+            let task = Task(executorPreference: ReservedExecutor.election) {
                 let campaign = Campaign(election: self, time: time, lease: lease) { continuation.yield($0) }
                 await campaign.run()
                 // The current task is cancelled, and that would cancel the last request as well.
-                await Task { await resign() }.value
+                await Task(executorPreference: ReservedExecutor.election) { await resign() }.value
                 continuation.finish()
             }
             last?.begin(task)

@@ -22,6 +22,9 @@ actor EtcdLogin {
     private var pending: Task<Result<String?, StoreFault>, Never>?
     private var rejection: (fault: StoreFault, until: Duration)?
 
+    /// Renewals of the leader lease need the token.
+    nonisolated var unownedExecutor: UnownedSerialExecutor { ReservedExecutor.election.actorExecutor }
+
     /// - Throws: when the password file is unusable.
     init(_ user: EtcdAddress.User, web: StoreClient, time: JobClock) throws(StoreFault) {
         _ = try EtcdLogin.password(of: user)
@@ -45,18 +48,20 @@ actor EtcdLogin {
         if let pending { return try await pending.value.get() }
         guard token == rejected else { return token }
         if let rejection, time.elapsed() < rejection.until { throw rejection.fault }
-        let login = Task { () async -> Result<String?, StoreFault> in
-            defer { pending = nil }
-            do throws(StoreFault) {
-                token = try await authenticate(at: server)
-                return .success(token)
-            } catch {
-                if error.reason == .notPermitted { rejection = (error, time.elapsed() + EtcdLogin.rejectionTime) }
-                return .failure(error)
-            }
-        }
+        let login = Task(executorPreference: ReservedExecutor.election) { await self.logIn(at: server) }
         pending = login
         return try await login.value.get()
+    }
+
+    private func logIn(at server: String) async -> Result<String?, StoreFault> {
+        defer { pending = nil }
+        do throws(StoreFault) {
+            token = try await authenticate(at: server)
+            return .success(token)
+        } catch {
+            if error.reason == .notPermitted { rejection = (error, time.elapsed() + EtcdLogin.rejectionTime) }
+            return .failure(error)
+        }
     }
 
     private func authenticate(at server: String) async throws(StoreFault) -> String? {

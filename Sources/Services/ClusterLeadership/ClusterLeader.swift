@@ -46,6 +46,9 @@ package actor ClusterLeader {
     private var saidAwaited: [String] = []
     private var loggedBlockingNodes: [String] = []
 
+    /// A heartbeat that waited behind queries would make its member look dead.
+    package nonisolated var unownedExecutor: UnownedSerialExecutor { ReservedExecutor.membership.actorExecutor }
+
     private struct Waiting {
         let version: UInt64
         let continuation: CheckedContinuation<Void, Never>
@@ -120,7 +123,7 @@ package actor ClusterLeader {
         defer { left(join.name, session) }
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { for await order in session.orders { try await stream.send(order, compress: true) } }
-            group.addTask {
+            group.addTask(executorPreference: ReservedExecutor.membership) {
                 while let report: MemberReport = try await stream.receive() {
                     guard await self.take(report, from: join, session) else { return }
                 }

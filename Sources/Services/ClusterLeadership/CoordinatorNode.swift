@@ -252,7 +252,7 @@ package actor CoordinatorNode {
             await withTaskGroup(of: Void.self) { group in
                 group.addTask { await self.monitorSecrets() }
                 if let client {
-                    group.addTask { await follower.follow(client) }
+                    group.addTask(executorPreference: ReservedExecutor.replication) { await follower.follow(client) }
                     group.addTask { await LeaderTime.follow(client) }
                 }
                 group.addTask {

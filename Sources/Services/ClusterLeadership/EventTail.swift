@@ -75,7 +75,7 @@ final class EventTail: Sendable {
     /// - Returns: whether the follower has confirmed the message.
     func deliver(_ message: EventTailMessage) async -> Bool {
         await withTaskGroup(of: Bool.self) { group in
-            group.addTask { [stream] in
+            group.addTask(executorPreference: ReservedExecutor.replication) { [stream] in
                 do throws(PeerError) {
                     try await stream.send(message, compress: true)
                     return try await stream.receive(Bool.self) ?? false
@@ -83,8 +83,8 @@ final class EventTail: Sendable {
                     return false
                 }
             }
-            group.addTask {
-                try? await Task.sleep(for: EventTail.confirmTime)
+            group.addTask(executorPreference: ReservedExecutor.replication) {
+                await JobClock.machine.sleep(EventTail.confirmTime)
                 return false
             }
             defer { group.cancelAll() }

@@ -24,8 +24,7 @@ package struct JobClock: Sendable {
         dataTime = now
     }
 
-    package static let machine = JobClock(
-        elapsed: { .nanoseconds(monotonicNow) }, sleep: { try? await Task.sleep(for: $0) })
+    package static let machine = JobClock(elapsed: { .nanoseconds(monotonicNow) }, sleep: sleepOutsidePool)
 
     /// This clock with the data time of the sources.
     package func following(_ sources: StateClock) -> JobClock {

@@ -1,0 +1,124 @@
+"""The election, heartbeats and BGP keepalives continue while queries occupy every thread of the cooperative pool."""
+
+import contextlib
+import json
+import os
+import pathlib
+import re
+import shutil
+import socket
+import struct
+import subprocess
+
+import pytest
+from weirtest import equal, wait_until, weir
+from weirtest.clusters import Etcd, clustered, request
+from weirtest.tables import message
+
+from cluster.test_encrypted_secrets import FakeKubernetes
+from cluster.test_secured_etcd import enable_users
+
+BGP = ["--bgp-start", "--bgp-address", "127.0.0.1", "--bgp-port", "0", "--http-hostname", "127.0.0.1"]
+OPEN, NOTIFICATION, KEEPALIVE = 1, 3, 4
+# Longer than a leader trusts its lease, and than the silence after which a member has failed.
+BLOCKED_SECONDS = 5
+CHANGES = re.compile("Elected leader|Following the|store unavailable|Shard map|disconnected|stopped replicating")
+
+
+def build_library(directory):
+    symbols = subprocess.check_output(["nm", "--no-sort", "--defined-only", weir()], text=True)
+    offsets = []
+    for name in "dispatch_get_global_queue", "dispatch_async_f":
+        found = re.search(rf"\n(\w+) . {name}\n", symbols)
+        offsets.append(f"-D{name.upper()}=0x{found[1] if found else 0}")
+    source, library = pathlib.Path(__file__).with_name("block_pool.c"), directory / "block_pool.so"
+    subprocess.run(["clang", "-shared", "-fPIC", *offsets, "-o", library, source], check=True)
+    return library
+
+
+@contextlib.contextmanager
+def opened_store(kind, directory, monkeypatch):
+    if kind == "etcd":
+        if not shutil.which("etcd"):
+            pytest.skip("etcd is not installed")
+        with Etcd(directory) as etcd:
+            enable_users(etcd, "secret")
+            yield etcd.store.replace("://", "://weir:secret@")
+    elif kind == "kubernetes":
+        with contextlib.closing(FakeKubernetes(directory)) as api:
+            monkeypatch.setenv("KUBERNETES_SERVICE_HOST", "127.0.0.1")
+            monkeypatch.setenv("KUBERNETES_SERVICE_PORT", str(api.port))
+            yield kind
+    else:
+        yield f"file:{directory}/store"
+
+
+def is_blocked(node):
+    try:
+        request(node.cluster, "/healthz", timeout=0.3)
+    except TimeoutError:
+        return True
+    return False
+
+
+def exchange_keepalives(node, count):
+    """A hold time of 3 seconds gives one keepalive per second."""
+    with socket.create_connection(("127.0.0.1", int(node.ready["bgp"])), timeout=10) as session:
+        session.sendall(message(OPEN, struct.pack(">BHH4sB", 4, 65001, 3, socket.inet_aton("192.0.2.1"), 0)))
+        stream = session.makefile("rb")
+        received = []
+        while received.count(KEEPALIVE) <= count:
+            length, kind = struct.unpack(">16xHB", stream.read(19))
+            body = stream.read(length - 19)
+            assert kind != NOTIFICATION, body
+            received.append(kind)
+            session.sendall(message(KEEPALIVE, b""))
+
+
+def changes(cluster):
+    return [line for line in cluster.log().splitlines() if CHANGES.search(line)]
+
+
+@pytest.mark.parametrize(
+    ("store", "busy"), [("file", "leader"), ("etcd", "leader"), ("kubernetes", "leader"), ("file", "others")]
+)
+def test_no_failover(directory, monkeypatch, store, busy):
+    library = build_library(directory)
+
+    def start(group, add, *arguments):
+        with monkeypatch.context() as patch:
+            if group == busy:
+                patch.setenv("LD_PRELOAD", str(library))
+                patch.setenv("BLOCK_POOL", str(directory / "fifo"))
+            return add(*arguments)
+
+    os.mkfifo(directory / "fifo")
+    with (
+        opened_store(store, directory, monkeypatch) as address,
+        clustered(workers=0, coordinators=0, store=address, options=["--shards", 16, "--min-workers", 2]) as cluster,
+    ):
+        leader = start("leader", cluster.add_coordinator, "leader", *BGP)
+        wait_until("it leads", lambda: leader.leads, 30)
+        others = [
+            start("others", cluster.add_coordinator, "standby"),
+            start("others", cluster.add_worker, "worker-1"),
+            start("others", cluster.add_ingest, "ingest-1", "--sflow-address", "127.0.0.1", "--sflow-port", "0"),
+        ]
+        cluster.add_worker("worker-2")
+        cluster.wait_map(2)
+        wait_until("all are ready", lambda: all(node.probe("/readyz") == 200 for node in others))
+        neighbor = json.dumps({"address": "127.0.0.1", "as": 65001, "localAs": 65000, "id": "192.0.2.2"})
+        response = leader.ask("/bgp/neighbor/edge/json", "PUT", body=neighbor)
+        assert response.status == 204, response.text
+        before = changes(cluster)
+
+        blocked = [leader] if busy == "leader" else others
+        with open(directory / "fifo", "wb"):
+            wait_until("the pools are blocked", lambda: all(map(is_blocked, blocked)))
+            exchange_keepalives(leader, BLOCKED_SECONDS)
+            assert all(map(is_blocked, blocked))
+            if busy == "others":
+                equal("members", {member["state"] for member in leader.status()["members"]}, {"up"})
+
+        equal("the leader", leader.leads, True)
+        equal("changes of the cluster", [line for line in changes(cluster) if line not in before], [])
