@@ -70,6 +70,31 @@ private func device(_ objects: [String: String], failingAt broken: String? = nil
         #expect(try DeviceInventory(device(objects)).lldp.neighbors.map(\.ifIndex) == [11, 12, 13])
     }
 
+    private let twoPorts = [
+        "\(ifName).11": "swp1", "\(ifName).12": "swp2", "\(localPorts).3.1": "swp1", "\(localPorts).3.2": "swp2",
+    ]
+
+    @Test(arguments: ["0.2.7", "81500.2.7", "0.2.1.7", "2.7", "0.2", "81500.2", "7", "0.0.7"])
+    func indexForms(index: String) throws {
+        var objects = twoPorts
+        objects["\(remotes).7.\(index)"] = "Ethernet1"
+        objects["1.3.6.1.4.1.14988.1.1.11.1.1.8.7"] = "12"
+        let inventory = try DeviceInventory(device(objects))
+        #expect(inventory.lldp.neighbors.map(\.ifIndex) == [12])
+        #expect(inventory.failure == nil)
+    }
+
+    @Test(arguments: ["7.0.99.1", "7.99.1", "7.1", "7.0.0.1", "9.0.99.1"])
+    func rowsWithoutAnInterfaceAreReported(object: String) throws {
+        var objects = twoPorts
+        objects["\(remotes).\(object)"] = "Ethernet1"
+        // A blank row is no neighbor.
+        objects["\(remotes).8.0.98.1"] = ""
+        let inventory = try DeviceInventory(device(objects))
+        #expect(inventory.lldp.neighbors.isEmpty)
+        #expect(inventory.failure == "lldpRemTable: no local interface found for 1 of its rows")
+    }
+
     @Test func neighborsAreAtTheInterfacesOfTheirPortNumbers() throws {
         let objects = [
             "\(ifName).3": "swp3", "\(ifName).501": "swp1", "\(ifName).502": "swp2", "\(ifDescr).502": "second port",

@@ -33,6 +33,7 @@ package struct LLDPTables: Sendable {
 
         static let chassisId = lldp("lldpLocChassisId", [3, 2]), sysName = lldp("lldpLocSysName", [3, 3])
         static let portId = lldp("lldpLocPortId", [3, 7, 1, 3]), portDesc = lldp("lldpLocPortDesc", [3, 7, 1, 4])
+        static let remTable = lldp("lldpRemTable", [4, 1])
         static let remChassisIdSubtype = lldp("lldpRemChassisIdSubtype", [4, 1, 1, 4])
         static let remChassisId = lldp("lldpRemChassisId", [4, 1, 1, 5])
         static let remPortIdSubtype = lldp("lldpRemPortIdSubtype", [4, 1, 1, 6]),
@@ -41,16 +42,30 @@ package struct LLDPTables: Sendable {
             remSysName = lldp("lldpRemSysName", [4, 1, 1, 9])
         static let ifPhysAddress = MIBColumn("ifPhysAddress", [1, 3, 6, 1, 2, 1, 2, 2, 1, 6])
         static let basePortIfIndex = MIBColumn("dot1dBasePortIfIndex", [1, 3, 6, 1, 2, 1, 17, 1, 4, 1, 2])
+        static let routerOSInterface = MIBColumn(
+            "mtxrNeighborInterfaceID", [1, 3, 6, 1, 4, 1, 14988, 1, 1, 11, 1, 1, 8])
     }
 
     private struct RemoteIndex: Hashable {
-        let port: UInt32, serial: UInt32
+        /// nil if the index does not name the local port.
+        let port: UInt32?
+        let serial: UInt32
 
-        /// The standard has a time mark, the local port and a serial number. Some devices omit the first, or add a
-        /// fourth part.
-        init?(_ index: [UInt32]) {
-            guard (2...4).contains(index.count) else { return nil }
-            port = index.count == 2 && index[0] != 0 ? index[0] : index[1]
+        /// The upper bound of LldpPortNumber. Devices that use the ifIndex exceed it.
+        private static let portNumberMax: UInt32 = 4096
+
+        /// The standard has a time mark, the local port and a serial number. Devices omit the first, the last, or the
+        /// first two, or add a fourth part.
+        init?(_ index: [UInt32], isPort: (UInt32) -> Bool) {
+            switch index.count {
+            case 1: port = nil
+            case 2:
+                let exceedsPorts = index[0] > Self.portNumberMax && !isPort(index[0])
+                let hasTimeMark = index[0] == 0 || exceedsPorts
+                port = hasTimeMark ? index[1] : index[0]
+            case 3, 4: port = index[1]
+            default: return nil
+            }
             serial = index[index.count - 1]
         }
     }
@@ -62,13 +77,18 @@ package struct LLDPTables: Sendable {
     {
         let failureCount = reader.failures.count
         let ids = reader.rows(Column.portId)
-        let remoteIDs = reader.rows(Column.remPortId, by: RemoteIndex.init)
+        // Without a complete list of the local ports, any number may be one.
+        let arePortsKnown = !ids.isEmpty && !reader.hasFailed(Column.portId)
+        func remoteIndex(_ index: [UInt32]) -> RemoteIndex? {
+            RemoteIndex(index) { !arePortsKnown || ids[$0] != nil || names[$0] != nil }
+        }
+        let remoteIDs = reader.rows(Column.remPortId, by: remoteIndex)
         var interfaces: [UInt32: UInt32] = [:]
         if !ids.isEmpty || !remoteIDs.isEmpty || reader.hasFailed(Column.remPortId) && !reader.hasFailed(Column.portId)
         {
             let texts = reader.texts(Column.portDesc)
             var finder = InterfaceFinder(names: names, descriptions: descriptions, aliases: aliases)
-            for port in Set(ids.keys).union(remoteIDs.keys.map(\.port)).ordered() {
+            for port in Set(ids.keys).union(remoteIDs.keys.compactMap(\.port)).ordered() {
                 guard let ifIndex = finder.interface(ofPort: port, id: ids[port], description: texts[port], &reader)
                 else { continue }
                 interfaces[port] = ifIndex
@@ -79,31 +99,52 @@ package struct LLDPTables: Sendable {
             systemName = reader.scalar(Column.sysName)?.text
         }
         hasAllPorts = reader.failures.dropFirst(failureCount).allSatisfy { $0.column == Column.remPortId }
-        if !remoteIDs.isEmpty || reader.hasFailed(Column.remPortId) && !ports.isEmpty {
-            readNeighbors(&reader, remoteIDs, interfaces)
+        var unmatchedCount = 0
+        if !remoteIDs.isEmpty || !ports.isEmpty {
+            unmatchedCount = readNeighbors(&reader, remoteIDs, interfaces, names: names, by: remoteIndex)
         }
+        // Unmatched rows are no reason to retain neighbors that have left other ports.
         hasAllNeighbors = reader.failures.count == failureCount
+        if unmatchedCount > 0 {
+            reader.fail(Column.remTable, "no local interface found for \(unmatchedCount) of its rows")
+        }
     }
 
+    /// - Returns: the number of neighbors whose local interface is unknown.
     private mutating func readNeighbors(
-        _ reader: inout MIBReader, _ ids: [RemoteIndex: SNMPSession.Row], _ interfaces: [UInt32: UInt32]
-    ) {
-        func rows(_ column: MIBColumn) -> [RemoteIndex: SNMPSession.Row] { reader.rows(column, by: RemoteIndex.init) }
+        _ reader: inout MIBReader, _ ids: [RemoteIndex: SNMPSession.Row], _ interfaces: [UInt32: UInt32],
+        names: [UInt32: String], by remoteIndex: ([UInt32]) -> RemoteIndex?
+    ) -> Int {
+        func rows(_ column: MIBColumn) -> [RemoteIndex: SNMPSession.Row] { reader.rows(column, by: remoteIndex) }
         let chassisTypes = rows(Column.remChassisIdSubtype)
         let chassis = rows(Column.remChassisId)
         let portTypes = rows(Column.remPortIdSubtype)
         let descriptions = rows(Column.remPortDesc)
         let systems = rows(Column.remSysName)
-        let indexes = Set(ids.keys).union(descriptions.keys).ordered { ($0.port, $0.serial) < ($1.port, $1.serial) }
+        // Some devices have a blank row for each port without a neighbor.
+        let filled = [ids, descriptions, systems, chassis].flatMap { $0.filter { !$1.bytes.isEmpty }.keys }
+        let indexes = Set(filled).ordered { ($0.port ?? 0, $0.serial) < ($1.port ?? 0, $1.serial) }
         if indexes.count > LLDPTables.neighborsMax {
             reader.fail(Column.remPortId, "more than \(LLDPTables.neighborsMax) rows")
         }
+        // RouterOS omits the port or reports 0, and has the ifIndex in its own MIB.
+        func lacksPort(_ index: RemoteIndex) -> Bool { index.port == nil || index.port == 0 && interfaces[0] == nil }
+        let routerOSInterfaces = indexes.contains(where: lacksPort) ? reader.rows(Column.routerOSInterface) : [:]
+        let localInterfaces = Set(interfaces.values)
+        func interface(of index: RemoteIndex) -> UInt32? {
+            guard let port = index.port, !lacksPort(index) else {
+                let ifIndex = routerOSInterfaces[index.serial].flatMap { UInt32(exactly: $0.integer) }
+                return ifIndex.flatMap { names[$0] == nil ? nil : $0 }
+            }
+            return interfaces[port] ?? (ids.isEmpty && localInterfaces.contains(port) ? port : nil)
+        }
         var seen: Set<RemoteSystem> = []
+        var unmatchedCount = 0
         for index in indexes.prefix(LLDPTables.neighborsMax) {
-            guard
-                let ifIndex = interfaces[index.port]
-                    ?? (ids.isEmpty && ports.contains { $0.ifIndex == index.port } ? index.port : nil)
-            else { continue }
+            guard let ifIndex = interface(of: index) else {
+                unmatchedCount += 1
+                continue
+            }
             // A MAC address is chassis subtype 4 and port subtype 3; port subtype 4 is a network address.
             let id = ids[index]
             let type = portTypes[index]?.integer
@@ -115,6 +156,7 @@ package struct LLDPTables: Sendable {
                 portDescription: descriptions[index]?.text)
             if seen.insert(remote).inserted { neighbors.append(remote) }
         }
+        return unmatchedCount
     }
 
     /// Finds the ifIndex of LLDP port numbers. The two are often equal, but not on bridges that number their ports
