@@ -13,7 +13,6 @@ install_system_files() {
     local source=$top/deploy/debian share=$1/usr/share
     install -D -m 644 -t "$1/$2" "$source"/*.service
     install -D -m 644 -t "$1/etc/weir" "$source"/{weir,coordinator,worker,ingest}.conf
-    install -D -m 644 "$source/sysctl.conf" "$1/usr/lib/sysctl.d/60-weir.conf"
     install_examples "$share/doc/weir"
     (cd "$top" && find README.md .github Sources Tests cluster deploy -type f \
         \( -name '*.md' -o -path 'deploy/docs/*' -o -name libraries.txt -o -name packages.sh \) -not -path '*/.*cache/*' -exec cp --parents -t "$share/doc/weir" {} +)

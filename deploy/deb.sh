@@ -43,7 +43,7 @@ Maintainer: The Weir project <weir@localhost>
 Recommends: $(printf '%s, ' "${packages_pages[@]}" | sed 's/, $//')
 Section: net
 Priority: optional
-Depends: ${depends#shlibs:Depends=}, adduser, ca-certificates, init-system-helpers, libcurl4, procps
+Depends: ${depends#shlibs:Depends=}, adduser, ca-certificates, init-system-helpers, libcurl4
 Suggests: libjavascriptcoregtk-4.1-0, libsnmp40
 Installed-Size: $(du -sk "$root" | cut -f1)
 Description: sFlow version 5 analytics

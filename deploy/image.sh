@@ -64,7 +64,8 @@ done
 # resolve host names then.
 ldd "${programs[@]}" | sed -n 's/[^/]*\(\/[^ ]*\) (.*/\1/p' | sort -u | while read -r library; do
     case "$library" in
-    /lib64/*) target=$library ;;
+    # The executable names the loader's path: /lib64 on x86-64, /lib on aarch64.
+    */ld-linux*) target=$library ;;
     *) target=/usr/lib/weir/${library##*/} ;;
     esac
     install -D -m 755 "$(readlink -f "$library")" "$root$target"

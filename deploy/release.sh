@@ -34,6 +34,6 @@ image=weir-image_${version}_$(uname -m).tar
     archive=$(bash "$top/deploy/tarball.sh")
     helm package "$top/k8s/chart"
 } >&2
-python3 "$top/deploy/sbom.py" "$version" "$archive" "$image" >"weir_$version.cdx.json"
+python3 "$top/deploy/sbom.py" "$version" "$archive" "$image" >"weir_${version}_$(uname -m).cdx.json"
 gzip -n "-${COMPRESSION_LEVEL:-6}" "$image"
 sha256sum weir* | tee SHA256SUMS

@@ -23,11 +23,11 @@ jobs:
     env:
       SWIFT_SCRATCH: /tmp/weir-build
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - uses: azure/setup-helm@v4
-      - uses: azure/setup-kubectl@v4
+      - uses: azure/setup-helm@v5
+      - uses: azure/setup-kubectl@v5
       - name: Trust the checkout, which belongs to the runner's user
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       # The list says what this container cannot run, and why. Any other skip fails the job.
@@ -35,7 +35,7 @@ jobs:
         run: .ci/run --allow-skips .github/allowed-skips.toml
       - name: Upload the JUnit reports
         if: ${{ !cancelled() }}
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v6
         with:
           name: junit-reports
           path: /tmp/weir-build/reports/*/*.xml

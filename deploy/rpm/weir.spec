@@ -22,10 +22,6 @@ and flows in memory, and serves network-wide queries over a REST API.
 getent group weir >/dev/null || groupadd --system weir
 getent passwd weir >/dev/null || useradd --system --gid weir --home-dir /var/lib/weir --shell /sbin/nologin --comment Weir weir
 
-%post
-[ -d /run/systemd/system ] || exit 0
-/usr/lib/systemd/systemd-sysctl 60-weir.conf || true
-
 %preun
 [ "$1" = 0 ] || exit 0
 [ ! -d /run/systemd/system ] || systemctl stop 'weir*.service' || true
@@ -49,7 +45,6 @@ done
 /usr/bin/weir
 /usr/libexec/weir
 /usr/lib/systemd/system/*.service
-/usr/lib/sysctl.d/60-weir.conf
 /usr/share/doc/weir
 /usr/share/man/man1/weir.1.gz
 /usr/share/bash-completion/completions/weir

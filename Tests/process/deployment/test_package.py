@@ -50,7 +50,6 @@ class Machine:
             "systemctl": SYSTEMCTL,
             "adduser": "#!/bin/sh\n",
             "deluser": "#!/bin/sh\n",
-            "sysctl": "#!/bin/sh\n",
         }.items():
             (self.played / "bin" / name).write_text(text)
             (self.played / "bin" / name).chmod(0o755)
@@ -139,8 +138,12 @@ def test_package_and_image_have_the_version_of_the_program(directory) -> None:
         subprocess.run(["dpkg-deb", "-f", package, "Version"], capture_output=True, text=True).stdout,
         "7.8-9\n",
     )
-    # This podman only logs its arguments.
-    (directory / "podman").write_text(f'#!/bin/sh\necho "$*" >{directory}/log\n')
+    # This ldd also lists the loader of aarch64.
+    loader = shutil.copy(directory / "program", directory / "ld-linux-aarch64.so.1")
+    (directory / "ldd").write_text(f'#!/bin/sh\n{shutil.which("ldd")} "$@"\necho "\t{loader} (0x0)"\n')
+    (directory / "ldd").chmod(0o755)
+    # This podman only logs its arguments, and requires the loader at its original path.
+    (directory / "podman").write_text(f'#!/bin/bash\necho "$*" >{directory}/log\nls "${{!#}}/root{loader}"\n')
     (directory / "podman").chmod(0o755)
     environment = os.environ | {"PATH": f"{directory}:{os.environ['PATH']}", "WEIR_BINARY": str(directory / "program")}
     subprocess.run(["bash", ROOT / "deploy/image.sh"], env=environment, timeout=60, check=True)

@@ -6,6 +6,7 @@ import shutil
 from weirtest import *
 
 FOLDER = ROOT / "deploy" / "debian"
+BUFFER_UNIT = FOLDER / "weir-receive-buffer.service"
 # Exposure in tenths, of at most 10: `systemd-analyze security` rates a unit that may open ports and write below its state
 # directory with 1.4.
 EXPOSURE_MAX = 15
@@ -21,7 +22,9 @@ def analyze(*arguments):
 def test_units():
     if not shutil.which("systemd-analyze"):
         return skip("units", "no systemd-analyze on the path (Debian package systemd)")
-    units = sorted(FOLDER.glob("*.service"))
+    status, said = analyze("verify", "--recursive-errors=no", "--man=no", BUFFER_UNIT)
+    check(f"{BUFFER_UNIT.name}: systemd-analyze verify", status == 0 and BUFFER_UNIT.stem not in said, said)
+    units = sorted(set(FOLDER.glob("*.service")) - {BUFFER_UNIT})
     check("there is a unit for each role", len(units) == 4, units)
     with temporary_directory() as folder:
         for unit in units:
@@ -35,3 +38,13 @@ def test_units():
             equal(f"{unit.name}: may bind port 179 and survives a killed script", [can_bind, "OOMPolicy=continue" in lines], [unit.name in BGP_UNITS] * 2)
             status, said = analyze("security", "--offline=true", f"--threshold={BGP_EXPOSURE_MAX if can_bind else EXPOSURE_MAX}", "--no-pager", copy)
             check(f"{unit.name}: systemd-analyze security", status == 0, said[-200:])
+
+
+def test_receive_buffer_limit_is_only_raised(directory):
+    limit = directory / "rmem_max"
+    command = BUFFER_UNIT.read_text().partition("ExecStart=-")[2].replace("$$", "$")
+    assert "/proc/sys/net/core/rmem_max" in command
+    for before, after in (212992, 16 << 20), (64 << 20, 64 << 20):
+        limit.write_text(f"{before}\n")
+        subprocess.run(command.replace("/proc/sys/net/core", str(directory)), shell=True, check=True)
+        equal(f"a limit of {before}", int(limit.read_text()), after)
