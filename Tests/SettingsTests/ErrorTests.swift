@@ -128,6 +128,19 @@ import Testing
                 == ["job: dance from the command line: expected decode, aggregate, query, script or history"])
     }
 
+    @Test(arguments: ["HOME", "TAG", "IMAGE_TAG", "SHA256", "OPTS", "UID", "ROLE", "BUILD_DATE", ""])
+    func unrelatedVariablesOnlyWarn(name: String) throws {
+        #expect(try resolve([], environment: ["WEIR_" + name: "x"]).warnings.count == 1)
+    }
+
+    @Test(arguments: [
+        "USER_FILE", "USERSFILE", "USERS", "UESRS_FILE", "PASSWORD", "API_TOKEN", "TLS_CERTIFICATE", "READONLY",
+        "READ_ONLY", "AUTHPROXY", "ALLOWED_AGENTS", "HTTP_ADDRESS", "SFLOW_WHITELIST", "DATADIR", "PORT",
+    ])
+    func likelyMisspellingsAreErrors(name: String) {
+        #expect(messages([], environment: ["WEIR_" + name: "x"]).count == 1)
+    }
+
     @Test func placesThatDoNotFit() {
         #expect(messages([], file: "config = x") == ["config from weir.conf line 1: cannot be set in a file"])
         #expect(messages([], file: "dump = yes") == ["dump from weir.conf line 1: is only valid on the command line: --dump"])

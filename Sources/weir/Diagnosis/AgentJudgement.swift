@@ -34,7 +34,7 @@ package struct AgentJudgement: Sendable {
             .fault(
                 "No datagram has been received from \(name), or the agent expired after ten minutes of inactivity.",
                 advice: "On the device, check that sFlow is enabled, that the collector is this host's address and UDP port, and that "
-                    + "there is a route to it (management VRF). On this host, run `tcpdump -ni any udp port 6343`: if datagrams "
+                    + "there is a route to it (management VRF). On this host, run `tcpdump -ni any udp port \(now.sflowPort)`: if datagrams "
                     + "arrive, a local firewall is dropping them. The agent may also be using another of its addresses: see "
                     + "/agents/json.")
         ]
@@ -104,7 +104,7 @@ package struct AgentJudgement: Sendable {
             ? "No agent is reporting: check what they share, such as this host's firewall, address and network, or the pods "
                 + "behind a NodePort."
             : "Other agents are reporting (\(others)): check these devices and their network path. Is the device up, is sFlow "
-                + "still enabled, and does `tcpdump -ni any udp port 6343` show its datagrams on this host?"
+                + "still enabled, and does `tcpdump -ni any udp port \(now.sflowPort)` show its datagrams on this host?"
         let who = silent.count == 1 ? "\(first.name) is" : "\(counted(Double(silent.count), "agent")) are"
         let names = silent.count == 1 ? "" : ": \(listed(silent.map(\.name)))"
         return .fault("\(who) not reporting: last datagram \(spoken(seconds: first.silence)) ago\(names).", advice: advice)

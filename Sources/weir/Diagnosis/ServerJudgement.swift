@@ -32,9 +32,9 @@ package struct ServerJudgement: Sendable {
         }
         return .fault(
             "No datagram has been received since the server started \(spoken(seconds: now.figure("uptime") / 1000)) ago.",
-            advice: "Configure an agent to send to UDP port 6343 on the receiving host. If `tcpdump -ni any udp port 6343` shows "
-                + "datagrams, a firewall is dropping them (`nft list ruleset`). To send test traffic, run `weir simulate --target "
-                + "HOST:6343`."
+            advice: "Configure an agent to send to UDP port \(now.sflowPort) on the receiving host. If "
+                + "`tcpdump -ni any udp port \(now.sflowPort)` shows datagrams, a firewall is dropping them "
+                + "(`nft list ruleset`). To send test traffic, run `weir simulate --target HOST:\(now.sflowPort)`."
         )
     }
 
@@ -62,15 +62,15 @@ package struct ServerJudgement: Sendable {
 
     private var refusals: [Finding] {
         now.reasons("shards.refused.").map { reason, _ in
-            .fault("Rejected \(told("shards.refused.\(reason)")): \(harmless(reason)).", advice: ServerJudgement.advice(onRefusal: reason))
+            .fault("Rejected \(told("shards.refused.\(reason)")): \(harmless(reason)).", advice: advice(onRefusal: reason))
         }
     }
 
-    private static func advice(onRefusal reason: String) -> String {
+    private func advice(onRefusal reason: String) -> String {
         switch reason {
         case "foreign_version":
             "Traffic other than sFlow is arriving on this port, often from a misconfigured NetFlow or IPFIX exporter. `tcpdump "
-                + "-ni any udp port 6343` shows its source."
+                + "-ni any udp port \(now.sflowPort)` shows its source."
         case "unsupported_version": "An agent is sending sFlow version 2 or 4: configure version 5 on the device, or update its software."
         case "too_many_agents":
             "There are more agents than agents.max or memory.max allows. Spoofed agent addresses can cause this: check /agents/json."

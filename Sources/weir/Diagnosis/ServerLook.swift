@@ -55,6 +55,16 @@ package struct ServerLook: Sendable {
     package var shards = 0.0, missingShards = 0.0, warmingShards = 0.0
     package var isFrozen = false
     package var members: [Member] = []
+    /// The sFlow port of the server or its first ingest node, and its setting `sflow.external.port`.
+    package var listeningPort: Int?, externalPort: Int?
+
+    private static let standardPort = 6343
+
+    /// The UDP port to which agents must send, for advice.
+    var sflowPort: String {
+        let port = externalPort ?? listeningPort ?? ServerLook.standardPort
+        return port == 0 ? "PORT" : String(port)
+    }
 
     /// - Parameters: bodies of `/agents/json`, `/analyzer/json`, `/cluster/json` and `/warnings/json`; nil where a path is not served.
     package init(agents: JSONValue, analyzer: JSONValue, cluster: JSONValue?, warnings: JSONValue? = nil) {
@@ -86,6 +96,13 @@ package struct ServerLook: Sendable {
                 state: harmless(member["state"]?.text ?? "?"), dropped: member["load"]?.number("dropped") ?? 0,
                 queued: member["load"]?.number("queued") ?? 0)
         }
+    }
+
+    /// - Parameter setup: the body of `/setup/json`.
+    package mutating func readPorts(setup: JSONValue?) {
+        func port(of target: JSONValue) -> Int? { target["port"]?.number.flatMap { UInt16(exactly: $0) }.map(Int.init) }
+        listeningPort = setup?["listeners"]?.list?.compactMap(port).first
+        externalPort = setup?["external"].flatMap(port)
     }
 
     /// One of the numbers; 0 if it is missing.

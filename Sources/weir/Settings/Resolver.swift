@@ -65,6 +65,11 @@ struct Resolver {
     ) -> Bool {
         let origin = assignment.origin
         if !scope.allows(origin) {
+            // WEIR_ROLE=worker in a server's environment does not mean the option of `weir user`.
+            if case .environment = origin, !commands.contains(command) {
+                warn(["\(origin) has no effect"])
+                return false
+            }
             let option = SettingName.option(name)
             let rule = scope == .outsideFiles ? "cannot be set in a file" : "is only valid on the command line: \(option)"
             report(.wrongPlace, "\(name) from \(origin): \(rule)")
@@ -132,6 +137,9 @@ struct Resolver {
 
     private mutating func reportUnknown(_ assignment: Assignment) {
         let origin = assignment.origin
+        if case .environment = origin, !table.resemblesSetting(assignment.name, of: command) {
+            return warn(["unknown \(origin) has no effect"])
+        }
         let commands: Set<Command> = origin.isCommandLine ? [command] : Set(Command.allCases)
         let isForeign = origin.acceptsForeignProperties && foreignNames.contains(assignment.name)
         let candidates = isForeign ? [] : table.suggestions(for: assignment.name, commands: commands, inFile: origin.isFile)

@@ -38,7 +38,10 @@ package final class SecurityKeys: Sendable {
         help: "Header with the user name")
     package let authProxyGroupsHeader = SettingKey<String>(
         "auth.proxy.groups.header", .text, default: "X-Forwarded-Groups", for: [.serve, .coordinator],
-        help: "Header with the user's groups, separated by commas")
+        help: "Header with the user's groups")
+    package let authProxyGroupsSeparator = SettingKey<Unicode.Scalar?>(
+        "auth.proxy.groups.separator", .optional(.separator), default: nil, for: [.serve, .coordinator],
+        help: "Character between the groups; defaults to a vertical bar for X-authentik-groups, and otherwise a comma")
     package let authProxyRoles = SettingKey<[String]>(
         "auth.proxy.roles", .list(of: .groupRole), default: [], for: [.serve, .coordinator],
         help: "Roles of the proxy's groups, such as noc=protect,dev=write; the highest applies")
@@ -93,9 +96,17 @@ package final class SecurityKeys: Sendable {
         SettingGroup(
             "Security", credentialAction, credentialName, role, passwordStdin, usersFile, anonymousRead, adminTokenFile,
             httpTLSCert,
-            httpTLSKey, authProxy, authProxyUserHeader, authProxyGroupsHeader, authProxyRoles, authProxyDefaultRole,
-            clusterSecretFile,
+            httpTLSKey, authProxy, authProxyUserHeader, authProxyGroupsHeader, authProxyGroupsSeparator,
+            authProxyRoles, authProxyDefaultRole, clusterSecretFile,
             clusterSecretOptional, sflowAllow, sflowAllowAgents, tokenFile, serverCA)
+    }
+}
+
+extension SettingKind where Value == Unicode.Scalar {
+    fileprivate static var separator: SettingKind {
+        SettingKind(
+            expected: "one character", placeholder: "CHAR",
+            parse: { $0.utf8.count == 1 ? $0.unicodeScalars.first : nil }, format: { String($0) })
     }
 }
 

@@ -36,6 +36,12 @@ package final class SettingKeys: Sendable {
     package let sflowPortShared = SettingKey<Bool>(
         "sflow.port.shared", .boolean, default: false, for: [.serve, .ingest],
         help: "Share the sFlow port with other processes of the same user that also set this; the kernel distributes agents among them")
+    package let sflowExternalAddress = SettingKey<String?>(
+        "sflow.external.address", .optional(.hostAddress), default: nil, for: [.serve, .coordinator],
+        help: "Address to which agents send sFlow behind NAT or a Kubernetes service, for the Setup page")
+    package let sflowExternalPort = SettingKey<Int?>(
+        "sflow.external.port", .optional(.port), default: nil, for: [.serve, .coordinator],
+        help: "UDP port to which agents send sFlow behind NAT or a Kubernetes service; 0 if it is not known")
 
     // MARK: Replay and demonstration
 

@@ -3,14 +3,17 @@
 extension SettingsTable {
     package static let weir = SettingsTable(
         groups: groups(of: .shared), withoutEffect: sflowRTProperties, ofApplications: applicationProperties,
-        // The directory of the captures that the project's tests use.
-        foreignVariables: ["WEIR_SHARED"])
+        // Those of Weir's own scripts, and the version as a Dockerfile would set it.
+        foreignVariables: [
+            "WEIR_BINARY", "WEIR_REVISION", "WEIR_SHARED", "WEIR_SLURM_CONFIG", "WEIR_TESTBED", "WEIR_URL",
+            "WEIR_VERSION",
+        ])
 
     private static func groups(of keys: SettingKeys) -> [SettingGroup] {
         [
             SettingGroup(
                 "Receiving sFlow", keys.sflowPort, keys.sflowAddress, keys.sflowRcvbuf, keys.sflowSockets,
-                keys.sflowPortShared),
+                keys.sflowPortShared, keys.sflowExternalAddress, keys.sflowExternalPort),
             SettingGroup("Benchmark", keys.job, keys.seconds, keys.query),
             SettingGroup("Replay and demo", keys.replay, keys.replayPace, keys.replayEnd, keys.demo),
             SettingGroup(

@@ -70,6 +70,22 @@ package struct SettingsTable: Sendable {
         return !word.isEmpty && name.contains(".") && !ownPrefixes.contains(word) && slip(of: word, among: ownPrefixes) == nil
     }
 
+    /// Whether an unknown environment variable was probably meant to configure this command. Deployment scripts use the
+    /// same prefix for their own variables.
+    func resemblesSetting(_ name: String, of command: Command) -> Bool {
+        let words = SettingName.normalised(name).split(separator: ".").map(String.init)
+        guard let section = words.first else { return false }
+        let isInSection = settings.contains { $0.commands.contains(command) && $0.name.hasPrefix(section + ".") }
+        let concernsAccess = (words + [words.joined()]).contains(where: SettingsTable.accessControlWords.contains)
+        return isInSection || concernsAccess || !suggestions(for: name, commands: [command]).isEmpty
+    }
+
+    /// Ignoring a variable with one of these words could leave a server open that its operator believes protected.
+    private static let accessControlWords: Set<String> = [
+        "admin", "allow", "allowed", "anonymous", "auth", "authentication", "bind", "cert", "https", "listen",
+        "password", "readonly", "secret", "ssl", "tls", "token", "users",
+    ]
+
     private static func firstComponent(_ name: String) -> String { String(name.lowercased().prefix { $0 != "." }) }
 
     /// Up to three known names similar to an unknown one. `commands` restricts them to the settings of these commands.
@@ -79,7 +95,10 @@ package struct SettingsTable: Sendable {
         let candidates = settings.indices.filter { index in
             (isAll || !settings[index].commands.isDisjoint(with: commands)) && !(inFile && settings[index].scope != .everywhere)
         }
-        return closest(to: SettingName.normalised(name), among: candidates.map { settings[$0].name })
+        let similar = closest(to: SettingName.normalised(name), among: candidates.map { settings[$0].name }, limit: .max)
+        // `--port` more likely means `http.port` than `sflow.external.port`.
+        func depth(_ name: String) -> Int { name.count { $0 == "." } }
+        return Array(similar.sorted { depth($0) < depth($1) }.prefix(3))
     }
 }
 

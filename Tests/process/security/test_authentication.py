@@ -300,3 +300,17 @@ def test_properties_of_applications_may_share_a_prefix_with_security_settings():
         "as released", command("serve", "--check", "-Dauth.realm=x", "-Dusers.group=y", "-Dtoken.url=z").returncode, 0
     )
     equal("a misspelt security setting is still an error", command("serve", "--check", "-Dusers.fle=x").returncode, 2)
+
+
+def test_group_separators():
+    proxy = ["--sflow-port", "0", "--auth-proxy", "127.0.0.1", "--auth-proxy-roles", "noc=protect"]
+    for header, options, separator in [
+        ("X-Forwarded-Groups", [], ","),
+        ("X-Authentik-Groups", [], "|"),
+        ("X-Forwarded-Groups", ["--auth-proxy-groups-separator", "|"], "|"),
+    ]:
+        with serving(*proxy, "--auth-proxy-groups-header", header, *options) as server:
+            for character in ",|":
+                headers = {"X-Forwarded-User": "alice", header: f"staff{character}noc"}
+                role = server.ask("/session/json", headers=headers).json["role"]
+                equal(f"{headers} with {options}", role, "protect" if character == separator else "read")

@@ -1,7 +1,11 @@
 """The set-up check names the real port, and the reason why nothing arrives."""
 
-from weirtest import check, datagram, equal, send_udp, serving, wait_until
+import re
+import subprocess
+
+from weirtest import check, datagram, equal, send_udp, serving, wait_until, weir
 from weirtest.clusters import clustered, free_port
+from weirtest.console import Console
 
 
 def options(port):
@@ -48,3 +52,24 @@ def test_the_past_of_the_demo_has_incidents():
         kinds = {one["kind"] for one in server.json("/incidents/json")["incidents"]}
         check("its faults, and no outage", "link_down" in kinds and "collector_down" not in kinds, kinds)
         equal("nor a gap", server.json("/history/flows/ALL/json?from=-5m")["gaps"], [])
+
+
+def doctor(server):
+    command = [weir(), "doctor", "--server", f"http://127.0.0.1:{server.http}"]
+    return " ".join(subprocess.run(command, capture_output=True, text=True, timeout=60, check=False).stdout.split())
+
+
+def test_doctor_uses_the_port_of_the_server(server):
+    report = doctor(server)
+    equal("the ports in the report", set(re.findall(r"(?:port |HOST:)(\d+)", report)), {str(server.sflow)})
+
+
+def test_behind_a_node_port(browser):
+    with serving(*options(0), "--sflow-external-address", "192.0.2.7", "--sflow-external-port", 30343) as server:
+        setup = server.json("/setup/json")
+        equal("the target", setup["external"], {"address": "192.0.2.7", "port": 30343})
+        for advice in setup["findings"][0]["advice"], doctor(server):
+            check("the advice has the outer port", "send to UDP port 30343 " in advice, advice)
+        console = Console(browser.page(), f"http://127.0.0.1:{server.http}/")
+        console.page.go(f"{console.base}html/setup.html")
+        console.wait_text("#commands", "192.0.2.7", "30343")

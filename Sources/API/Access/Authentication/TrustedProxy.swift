@@ -8,17 +8,21 @@ package struct TrustedProxy: Sendable {
     private let addresses: [AddressPrefix]
     private let userHeader: String
     private let groupsHeader: String
+    /// Only one: with any other, a user who may create the group `x|noc` would get the role of `noc`.
+    private let groupsSeparator: Unicode.Scalar
     private let groupRoles: [(group: String, role: Role)]
     /// The role of users who are in none of these groups.
     private let defaultRole: Role?
 
     package init(
-        addresses: [AddressPrefix], userHeader: String, groupsHeader: String, groupRoles: [(group: String, role: Role)],
-        defaultRole: Role?
+        addresses: [AddressPrefix], userHeader: String, groupsHeader: String, groupsSeparator: Unicode.Scalar? = nil,
+        groupRoles: [(group: String, role: Role)], defaultRole: Role?
     ) {
         self.addresses = addresses
         self.userHeader = userHeader
         self.groupsHeader = groupsHeader
+        let isAuthentik = groupsHeader.lowercased() == "x-authentik-groups"
+        self.groupsSeparator = groupsSeparator ?? (isAuthentik ? "|" : ",")
         (self.groupRoles, self.defaultRole) = (groupRoles, defaultRole)
     }
 
@@ -30,7 +34,7 @@ package struct TrustedProxy: Sendable {
         guard names.count == 1, name.utf8.count <= 256, name.unicodeScalars.allSatisfy(\.isPrintable) else {
             throw .badRequest("invalid \(userHeader) header: the proxy must send exactly one user name")
         }
-        let groups = Set(items(of: groupsHeader, in: request))
+        let groups = Set(items(of: groupsHeader, in: request, separator: groupsSeparator))
         let role = groupRoles.filter { groups.contains($0.group) }.map(\.role).max() ?? defaultRole
         return Caller(name: name, role: role, authentication: .proxy, address: clientAddress(of: request))
     }
@@ -47,9 +51,9 @@ package struct TrustedProxy: Sendable {
         return addresses.contains { AddressPrefix(source, length: $0.length) == $0 }
     }
 
-    private func items(of header: String, in request: HTTPRequest) -> [String] {
+    private func items(of header: String, in request: HTTPRequest, separator: Unicode.Scalar = ",") -> [String] {
         // Scalars: a client could otherwise hide the comma that the proxy appends, by ending its own value with U+0600.
-        let items = request.headers.values(header).flatMap { $0.unicodeScalars.split(separator: ",") }
+        let items = request.headers.values(header).flatMap { $0.unicodeScalars.split(separator: separator) }
         return items.map { $0.split(separator: " ").map { String($0) }.joined(separator: " ") }
     }
 }

@@ -18,10 +18,11 @@ internal import Transport
 package enum SetupRoute {
     /// - Parameters:
     ///   - isDemo: whether a single server simulates its network.
+    ///   - external: where agents reach the listeners through address translation.
     ///   - listener: the socket of a single server.
     ///   - diagnose: returns the members `findings` and `agents`.
     package static func route(
-        _ context: APIContext, _ monitor: FabricMonitor, isDemo: Bool,
+        _ context: APIContext, _ monitor: FabricMonitor, isDemo: Bool, external: (address: String?, port: Int?),
         listener: @escaping @Sendable () -> SFlowListener?,
         diagnose: @escaping @Sendable () async -> (findings: JSONValue, agents: JSONValue?)
     ) -> Route {
@@ -65,10 +66,14 @@ package enum SetupRoute {
                 "problems": .array(report.problems.filter { $0.kind == .samplingMismatch }.prefix(100).map(\.json)),
             ])
             let source = !listeners.isEmpty ? "udp" : isSimulated ? "demo" : isReplay ? "replay" : "none"
+            let isTranslated = external.address != nil || external.port != nil
+            let target = JSONValue.members([
+                "address": external.address.map(JSONValue.string), "port": external.port.map { .count($0) },
+            ])
             let body = JSONValue.members([
                 "source": .string(source), "listeners": .array(listeners), "datagrams": datagrams,
                 "allowList": .bool(!listeners.isEmpty && !ingest.admission.isOpen), "rejected": .array(rejected),
-                "agents": diagnosis.agents,
+                "external": isTranslated ? target : nil, "agents": diagnosis.agents,
                 "findings": diagnosis.findings, "topology": topology, "sampling": sampling,
             ])
             return .json(indent: context.indent) { $0.value(body) }

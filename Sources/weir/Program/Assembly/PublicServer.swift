@@ -76,10 +76,13 @@ final class PublicServer: Sendable {
             guard withAPI else { return own }
             var builtIn = clusterRoutes(context) + PublicServer.routes(settings, context, control)
             builtIn += accessRoutes.apiRoutes + [SNMPRoute.route(context, control.poller)]
-            let diagnosis = SelfDiagnosis(Router(builtIn, access: access, logger: logger), node),
+            let diagnosis = SelfDiagnosis(Router(builtIn, access: access, logger: logger), node, externalPort: settings.sflowExternalPort),
                 isDemo = node.cluster == nil && settings.demo != .no
             builtIn.append(
-                SetupRoute.route(context, control.fabricMonitor, isDemo: isDemo, listener: node.listener) { await diagnosis.outcome() })
+                SetupRoute.route(
+                    context, control.fabricMonitor, isDemo: isDemo,
+                    external: (settings.sflowExternalAddress, settings.sflowExternalPort), listener: node.listener
+                ) { await diagnosis.outcome() })
             builtIn += HostRoutes.routes(context, control.fabricMonitor, hosts).map(\.reportingCompleteness)
             builtIn += ViewRoutes.routes(views, indent: context.indent)
             return ApplicationRoutes.deferring(builtIn, to: Router(own, access: access, logger: logger), applications) + own

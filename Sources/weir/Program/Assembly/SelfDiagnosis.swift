@@ -15,14 +15,16 @@ actor SelfDiagnosis {
 
     private let router: Router
     private let node: ControlPlane.Node
+    private let externalPort: Int?
     /// The last state, against which the next one shows the counters that are growing.
     private var previous: (look: ServerLook, time: ContinuousClock.Instant)?
     /// Simultaneous requests share it.
     private var running: Task<Outcome, Never>?
 
-    init(_ router: Router, _ node: ControlPlane.Node) {
+    init(_ router: Router, _ node: ControlPlane.Node, externalPort: Int?) {
         self.router = router
         self.node = node
+        self.externalPort = externalPort
     }
 
     func outcome() async -> Outcome {
@@ -37,12 +39,13 @@ actor SelfDiagnosis {
             previous = await look().map { ($0, .now) }
         }
         if let previous { try? await Task.sleep(until: previous.time + .seconds(1)) }
-        guard let before = previous?.look, let now = await look() else {
+        guard let before = previous?.look, var now = await look() else {
             return (json([.notReady("The cluster", "/agents/json")]), nil)
         }
         previous = (now, .now)
         let own = node.listener()
-        let port = (own ?? node.cluster?.snapshot?.members.compactMap(\.listener).first)?.port
+        now.externalPort = externalPort
+        now.listeningPort = (own ?? node.cluster?.snapshot?.members.compactMap(\.listener).first)?.port
         var findings =
             ServerJudgement.securityFindings(before: before, now: now)
             + ServerJudgement(before: before, now: now).findings()
@@ -59,19 +62,15 @@ actor SelfDiagnosis {
             "count": .count(now.agents.count), "withFlowSamples": .count(now.agents.count { $0.flowSamples > 0 }),
             "withCounters": .count(now.agents.count { $0.counterSamples > 0 }),
         ])
-        return (json(findings, port: port), agents)
+        return (json(findings), agents)
     }
 
-    /// - Parameter port: replaces the default port, which the advice assumes.
-    private func json(_ findings: [Finding], port: Int? = nil) -> JSONValue {
+    private func json(_ findings: [Finding]) -> JSONValue {
         .array(
             (findings.filter { $0.weight == .fault } + findings.filter { $0.weight == .hint }).map { finding in
-                let advice = ["port ", "HOST:"].reduce(finding.advice) {
-                    $0.replacing("\($1)6343", with: "\($1)\(port ?? 6343)")
-                }
-                return .members([
+                .members([
                     "severity": .string(finding.weight == .fault ? "fault" : "hint"), "summary": .string(finding.what),
-                    "advice": .string(advice),
+                    "advice": .string(finding.advice),
                 ])
             })
     }

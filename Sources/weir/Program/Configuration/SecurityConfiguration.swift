@@ -34,8 +34,8 @@ private func trustedProxy(_ settings: Settings) -> TrustedProxy? {
     }
     return TrustedProxy(
         addresses: settings.authProxy, userHeader: settings.authProxyUserHeader,
-        groupsHeader: settings.authProxyGroupsHeader, groupRoles: groupRoles,
-        defaultRole: Role(rawValue: settings.authProxyDefaultRole))
+        groupsHeader: settings.authProxyGroupsHeader, groupsSeparator: settings.authProxyGroupsSeparator,
+        groupRoles: groupRoles, defaultRole: Role(rawValue: settings.authProxyDefaultRole))
 }
 
 func publicTLS(_ settings: Settings) -> PeerTLS? {

@@ -42,8 +42,28 @@ form.addEventListener('input', () => {
 byId('copy').append(copyButton('Copy', () => byId('commands').textContent ?? ''));
 showCommands();
 
-/** @param {{source: string, listeners: {port?: number, addresses: string[]}[]}} setup */
-function showListeners({ source, listeners }) {
+/**
+ * Behind address translation, the listeners' own addresses are of no use to a switch.
+ * @param {string} address empty if unknown
+ * @param {number} port 0 if unknown
+ */
+function showExternalTarget(address, port) {
+  const where = address ? `at ${address}` : 'behind NAT or a Kubernetes service';
+  render(byId('listening'), `Weir receives sFlow ${where}${port ? `, UDP port ${port}` : ''}.`);
+  render(byId('target-note'), address && port ? '' : 'Enter the address and port that the switches reach.');
+  if (isEdited) return;
+  [fields.address.value, fields.port.value] = [address, port ? String(port) : ''];
+  showCommands();
+}
+
+/**
+ * @param {{source: string, listeners: {port?: number, addresses: string[]}[], external?: {address?: string, port?:
+ *   number}}} setup
+ */
+function showListeners({ source, listeners, external }) {
+  if (external && listeners.length > 0) {
+    return showExternalTarget(external.address ?? '', external.port ?? listeners[0].port ?? 0);
+  }
   const targets = listeners.flatMap(({ port, addresses }) =>
     port ? addresses.map((address) => ({ address: addressText(address), port })) : []
   );

@@ -19,14 +19,17 @@ struct DoctorCommand {
     /// - Returns: the exit status, which is 1 when something is wrong.
     func run() async throws -> Int32 {
         let client = try ServerClient(settings)
-        let machine = MachineLook(ports: [settings.sflowPort, settings.nodePort])
         var findings: [Finding] = []
         var snmp: JSONValue?, unmatched: JSONValue?
         var looks: (before: ServerLook, now: ServerLook)?
         do {
             let before = try await queryServer(client)
+            async let setup = try? ask(client, "/setup/json")
             try await Task.sleep(for: .seconds(DoctorCommand.pauseSeconds))
-            looks = (before, try await queryServer(client))
+            var now = try await queryServer(client)
+            now.readPorts(setup: await setup)
+            now.listeningPort = sflowPort(now)
+            looks = (before, now)
             snmp = try await ask(client, "/snmp/ALL/json")
             // A cluster without workers rejects this request, and is reported for that already.
             unmatched = try? await ask(client, "/topology/unmatched/json")
@@ -42,11 +45,19 @@ struct DoctorCommand {
             let chosen = settings.agent.map { name in Set(now.agents.filter { $0.address == name || $0.hostName == name }.map(\.address)) }
             findings += NameDiagnosis(snmp: snmp, agents: chosen).findings() + NameDiagnosis.findings(unmatched: unmatched, agents: chosen)
         }
+        let port = sflowPort(looks?.now)
+        let machine = MachineLook(ports: [port, settings.nodePort])
         let judgement = MachineJudgement(
-            machine, sflowPort: settings.sflowPort, nodePort: settings.nodePort, receiving: receiving(looks), senders: senders(looks?.now))
+            machine, sflowPort: port, nodePort: settings.nodePort, receiving: receiving(looks), senders: senders(looks?.now))
         findings += judgement.findings()
         report(looks?.now, judgement, findings)
         return findings.contains { $0.weight == .fault } ? Weir.ExitStatus.failed : Weir.ExitStatus.done
+    }
+
+    /// The port that the user has named, or else the one that the server reports.
+    private func sflowPort(_ look: ServerLook?) -> Int {
+        guard settings.origin(of: \.sflowPort) == .default else { return settings.sflowPort }
+        return look?.listeningPort ?? settings.sflowPort
     }
 
     /// Whether this machine should receive sFlow: yes for a single process on it; unknown in a cluster, whose ingest nodes may
@@ -106,7 +117,7 @@ struct DoctorCommand {
             let received = Int(exactly: look.figure("sFlowDatagramsReceived")) ?? 0
             say("\(received) datagrams received; \(heard) of \(look.agents.count) agents reporting\n")
         }
-        say("UDP port \(settings.sflowPort) on this host: \(machine.listeners)\n")
+        say("UDP port \(sflowPort(look)) on this host: \(machine.listeners)\n")
         if let name = settings.agent, let look {
             for line in AgentJudgement(before: look, now: look).summary(of: name) { say(wrapped(line, indent: 3)) }
         }
