@@ -107,6 +107,7 @@ networkPolicy:
 
 ingress:
   enabled: false
+  # Also sets http.external.url, for links in notifications.
   host: ""
   className: ""
   tlsSecret: ""

@@ -5,6 +5,7 @@ import json
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import urllib.parse
 from typing import Any
@@ -122,7 +123,7 @@ def test_settings_and_definitions(directory: pathlib.Path) -> None:
     (directory / "definitions.json").write_text(rendered["ConfigMap/weir-definitions"]["data"]["definitions.json"])
     (container,) = rendered["Deployment/weir"]["spec"]["template"]["spec"]["containers"]
     (mount,) = (one["mountPath"] for one in container["volumeMounts"] if one["name"] == "definitions")
-    variables = {one["name"]: one["value"].replace(mount, str(directory)) for one in container["env"]}
+    variables = {one["name"]: one.get("value", "").replace(mount, str(directory)) for one in container["env"]}
     with serving("--sflow-port", "0", env=os.environ | variables) as server:
         assert server.json("/flow/web/json")["filter"] == "tcpsourceport=80&ipttl=64"
         assert server.json("/session/json")["readOnly"]
@@ -246,3 +247,36 @@ def test_monitoring(server: Server) -> None:
     sizes = {job["job_name"]: job.get("params", {}).get("n") for job in configuration["scrape_configs"]}
     for one in endpoints:
         assert one["params"].get("n") == sizes[one["relabelings"][0]["replacement"]]
+
+
+def test_chart_is_self_contained(directory: pathlib.Path) -> None:
+    chart = ROOT / "k8s/chart"
+    assert not [path for path in chart.rglob("*") if path.is_symlink()], "Flux omits symbolic links"
+    for name, option in {"rules.yml": "prometheusRule", "prometheus.yml": "serviceMonitor"}.items():
+        original = f"deploy/prometheus/{name}"
+        assert (chart / "files" / name).read_text() == (ROOT / original).read_text(), f"cp {original} k8s/chart/files"
+        incomplete = shutil.copytree(chart, directory / option, ignore=shutil.ignore_patterns(name))
+        done = manifests.run(tool("helm"), "template", incomplete, f"--set={option}.enabled=true")
+        assert f"{name} is missing" in done.stderr
+
+
+def test_external_addresses() -> None:
+    ingress = f"{HOST_NETWORK},ingress.enabled=true,ingress.host=a.example"
+    node = {"fieldRef": {"fieldPath": "status.hostIP"}}
+    for assignment, expected in {
+        ingress: ["http://a.example"],
+        f"{ingress},ingress.tlsSecret=a": ["https://a.example"],
+        f"{ingress},ingress.host=*.example": [],
+        f"{ingress},settings.http-external-url=https://b": ["https://b"],
+        f"{ingress},coordinator.env[0].name=WEIR_HTTP_EXTERNAL_URL,coordinator.env[0].value=https://b": ["https://b"],
+        "sflow.service.nodePort=31000": [node, "31000"],
+        "sflow.service.nodePort=null": [node, "0"],
+        "sflow.service.externalTrafficPolicy=Local": ["30343"],
+        "sflow.service.type=LoadBalancer": ["6343"],
+        "image.tag=0.3": [],
+    }.items():
+        (container,) = objects(helm(assignment))["Deployment/weir-coordinator"]["spec"]["template"]["spec"][
+            "containers"
+        ]
+        values = [one.get("value") or one["valueFrom"] for one in container["env"] if "EXTERNAL" in one["name"]]
+        assert values == expected, assignment

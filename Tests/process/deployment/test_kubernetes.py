@@ -157,7 +157,7 @@ def volumes(name, objects):
 
 def arguments(name, objects, directory):
     """Checks the arguments of each container with the real program."""
-    values = {"metadata.name": "pod-0", "status.podIP": "192.0.2.1"}
+    values = {"metadata.name": "pod-0", "status.podIP": "192.0.2.1", "status.hostIP": "192.0.2.2"}
     for owner, template in pods(objects):
         for container in template["spec"]["containers"]:
             if container["image"].split(":")[0] not in ("weir", "weir-apps"):

@@ -65,3 +65,25 @@ spec:
   selector:
     matchLabels: {{ include "weir.labels" . }}
 {{- end }}
+
+{{/* A file of the chart. Takes root and path. Helm itself would treat a missing file as empty. */}}
+{{- define "weir.file" -}}
+{{ .root.Files.Get .path | required (print "the chart is incomplete: " .path " is missing") }}
+{{- end }}
+
+{{/* How users and switches reach Weir: for each setting, the value or the source of its environment variable. */}}
+{{- define "weir.externalSettings" -}}
+{{- if and .ingress.enabled (not (hasPrefix "*" .ingress.host)) }}
+http.external.url: { value: "http{{ if or .ingress.tlsSecret .secrets.tls }}s{{ end }}://{{ .ingress.host }}" }
+{{- end }}
+{{- if not .sflow.hostNetwork }}
+{{- $service := .sflow.service }}
+{{- $isNodePort := eq $service.type "NodePort" }}
+{{- /* With the policy Local, only nodes with an ingest pod do. */}}
+{{- $ownNodeReceives := or (eq .mode "single") (eq $service.externalTrafficPolicy "Cluster") }}
+sflow.external.port: { value: {{ ternary (int $service.nodePort) 6343 $isNodePort | quote }} }
+{{- if and $isNodePort $ownNodeReceives }}
+sflow.external.address: { valueFrom: { fieldRef: { fieldPath: status.hostIP } } }
+{{- end }}
+{{- end }}
+{{- end }}

@@ -63,6 +63,17 @@ clusterPort.
   {{- $name := regexFind "^--[^=]+" . | trimPrefix "--" | replace "-" "." }}
   {{- if hasKey $settings $name }}{{ fail (printf "the chart sets %s itself: remove it from settings" $name) }}{{ end }}
 {{- end }}
+{{- $env := $role.env | default list }}
+{{- /* Earlier releases reject settings that they do not know. */}}
+{{- $isEarlierRelease := regexMatch "^v?0[.][1-3]($|[^0-9])" (toString $values.image.tag) }}
+{{- if and $hasAPI (not $isEarlierRelease) }}
+  {{- range $name, $source := include "weir.externalSettings" $values | fromYaml }}
+    {{- $variable := print "WEIR_" (upper $name | replace "." "_") }}
+    {{- $isOverridden := hasKey $settings $name }}
+    {{- range $role.env }}{{ if eq .name $variable }}{{ $isOverridden = true }}{{ end }}{{ end }}
+    {{- if not $isOverridden }}{{ $env = append $env (set $source "name" $variable) }}{{ end }}
+  {{- end }}
+{{- end }}
 {{- $args := .args }}
 {{- if $hasAPI }}
   {{- range $name, $_ := $values.properties }}
@@ -125,7 +136,7 @@ template:
         image: {{ print ($role.imageRepository | default $values.image.repository) ":" ($values.image.tag | default .root.Chart.AppVersion) | quote }}
         imagePullPolicy: {{ $values.image.pullPolicy }}
         args: {{- toYaml $args | nindent 10 }}
-        {{- if or (not $isServer) $settings $role.env }}
+        {{- if or (not $isServer) $settings $env }}
         env:
           {{- if not $isServer }}
           - name: POD_NAME
@@ -144,7 +155,7 @@ template:
           - name: {{ print "WEIR_" (upper $name | replace "." "_") | quote }}
             value: {{ include "weir.literal" $value | quote }}
           {{- end }}
-          {{- with $role.env }}
+          {{- with $env }}
           {{- toYaml . | nindent 10 }}
           {{- end }}
         {{- end }}

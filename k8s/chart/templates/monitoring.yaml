@@ -1,7 +1,7 @@
-{{- /* Both objects are derived from the files in deploy/prometheus, to which the chart has symbolic links. */}}
+{{- /* Both objects are derived from copies of the files in deploy/prometheus: Flux omits symbolic links. */}}
 {{- $monitor := .Values.serviceMonitor }}
 {{- if $monitor.enabled }}
-{{- $configuration := .Files.Get "files/prometheus.yml" | fromYaml }}
+{{- $configuration := include "weir.file" (dict "root" . "path" "files/prometheus.yml") | fromYaml }}
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
@@ -55,5 +55,5 @@ kind: PrometheusRule
 metadata:
   name: weir
   labels: {{ toJson .Values.prometheusRule.labels }}
-spec: {{- .Files.Get "files/rules.yml" | nindent 2 }}
+spec: {{- include "weir.file" (dict "root" . "path" "files/rules.yml") | nindent 2 }}
 {{- end }}

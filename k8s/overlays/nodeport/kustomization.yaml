@@ -14,3 +14,4 @@ resources:
   - ../../base
 patches:
   - path: sflow-service.yaml
+  - path: coordinator.yaml

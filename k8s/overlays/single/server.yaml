@@ -30,6 +30,11 @@ spec:
           image: weir
           imagePullPolicy: IfNotPresent
           args: [serve, --sflow-port=6343, --http-port=8008, --data-dir=/data, --prometheus-type]
+          # The Setup page offers the node's address and the NodePort.
+          env:
+            - name: WEIR_SFLOW_EXTERNAL_ADDRESS
+              valueFrom: { fieldRef: { fieldPath: status.hostIP } }
+            - { name: WEIR_SFLOW_EXTERNAL_PORT, value: "30343" }
           ports:
             - { name: sflow, containerPort: 6343, protocol: UDP }
             - { name: http, containerPort: 8008 }
