@@ -5,8 +5,8 @@ extension SettingsTable {
         groups: groups(of: .shared), withoutEffect: sflowRTProperties, ofApplications: applicationProperties,
         // Those of Weir's own scripts, and the version as a Dockerfile would set it.
         foreignVariables: [
-            "WEIR_BINARY", "WEIR_REVISION", "WEIR_SHARED", "WEIR_SLURM_CONFIG", "WEIR_TESTBED", "WEIR_URL",
-            "WEIR_VERSION",
+            "WEIR_BINARY", "WEIR_REVISION", "WEIR_SHARED", "WEIR_SLURM_CONFIG", "WEIR_STATE_DIR", "WEIR_TESTBED",
+            "WEIR_URL", "WEIR_VERSION",
         ])
 
     private static func groups(of keys: SettingKeys) -> [SettingGroup] {

@@ -67,6 +67,23 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Notifications to {{ $labels.destination }} were not delivered: see lastError in /alerts/json"
+      - alert: WeirWorkloadSourceDown
+        expr: sflow_workload_source_up == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Workload names from {{ $labels.source }} are not updated: the incident in Weir has the error"
+      - alert: WeirDefinitionsDamaged
+        expr: sflow_definitions_damaged > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "Definitions in {{ $labels.source }} were not loaded, so alerts may be missing: restore them, then remove the damaged copy"
+      - alert: WeirDestinationMissing
+        expr: sflow_notifications_destination_missing > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Thresholds notify {{ $labels.destination }}, which is not defined: define it, or remove it from their notify"
       - alert: WeirAgentsGone
         # Compared only while both moments are complete.
         expr: sflow_analyzer_agents < 0.9 * (sflow_analyzer_agents offset 15m) and on (instance) (min_over_time(weir:complete[20m]) == 1)
