@@ -139,7 +139,7 @@ let package = Package(
             "Engine/ShardEngine",
             ["BGP", "Bytes", "CPrefetch", "FloodSampling", "FlowLanguage", "NetworkTopology", "Packets", "SFlow", "Wire", "Workloads"],
             pure + busy),
-        module("Engine/NetworkModel", [], pure, exclude: ["README.md"]),
+        module("Engine/NetworkModel", ["Bytes", "JSON", "NetworkTopology", "ShardEngine"], pure, exclude: ["README.md"]),
         module(
             "Engine/Queries", ["Bytes", "ExactStatistics", "FloodSampling", "JSON", "NetworkTopology", "SFlow", "ShardEngine", "Wire"], pure
         ),
@@ -151,7 +151,7 @@ let package = Package(
             ],
             pure),
 
-        module("Engine/FabricHealth", ["Bytes", "JSON", "NetworkTopology", "ShardEngine"], pure),
+        module("Engine/FabricHealth", ["Bytes", "JSON", "NetworkModel", "NetworkTopology", "ShardEngine"], pure),
         module("Engine/GPUJobs", ["Bytes", "FabricHealth", "History", "JSON", "Packets", "Workloads"], pure),
 
         module("Cluster/Membership", ["Bytes", "Wire"], pure + requests, exclude: ["README.md"]),
@@ -350,7 +350,7 @@ let package = Package(
         .testTarget(
             name: "FabricHealthTests",
             dependencies: [
-                "Bytes", "DatagramBuilding", "Definitions", "FabricHealth", "JSON", "NetworkTopology", "PacketBuilding", "Queries",
+                "Bytes", "DatagramBuilding", "Definitions", "FabricHealth", "JSON", "NetworkModel", "NetworkTopology", "PacketBuilding", "Queries",
                 "SeededRandom", "SFlow", "ShardEngine",
             ], swiftSettings: common),
         .testTarget(name: "SNMPTests", dependencies: ["Bytes", "Queries", "SNMP", "SNMPPolling"], swiftSettings: common),

@@ -5,6 +5,7 @@ import ShardEngine
 import Testing
 
 @testable import FabricHealth
+@testable import NetworkModel
 
 @Suite struct LLDPDirectoryTests {
     private let inventory: Inventory

@@ -41,6 +41,10 @@ struct Network {
     private var samples: [Sample] = []
     /// Unit: seconds.
     var uptime: (_ device: String, _ time: Double) -> Double = { _, time in 1000 + time }
+    /// Whether the tracker reads only the agents that have changed between rare surveys, as in a large fabric.
+    var readsOnlyChanges = false
+    /// Called after each evaluation.
+    var observe: (Monitor, _ now: Int64) -> Void = { _, _ in }
 
     private mutating func add(_ time: Double, _ device: String, series: String, _ build: @escaping (UInt32) -> Framed) {
         if agents[device] == nil { agents[device] = IPAddress(v4: 0x0A09_0001 + UInt32(agents.count)) }
@@ -48,7 +52,8 @@ struct Network {
     }
 
     mutating func poll(
-        _ time: Double, _ device: String, _ port: UInt32, _ counters: Counters = Counters(), records: [Framed] = []
+        _ time: Double, _ device: String, _ port: UInt32, _ counters: Counters = Counters(), records: [Framed] = [],
+        name: String? = nil
     ) {
         let interface = Framed.record(
             "if_counters",
@@ -61,13 +66,16 @@ struct Network {
                 "ifOutDiscards": counters.discards,
             ])
         add(time, device, series: "\(port)") {
-            .counters($0, DataSource(classNumber: 0, index: port), [interface, .portName("swp\(port)")] + records)
+            .counters(
+                $0, DataSource(classNumber: 0, index: port), [interface, .portName(name ?? "swp\(port)")] + records)
         }
     }
 
     /// - Parameter adapters: the MAC addresses of the ports from swp1 on.
-    mutating func describe(_ time: Double, _ device: String, adapters: [Int] = []) {
-        let records = [Framed.hostDescription(device), .hostAdapters(adapters.map { [macBits($0)] })]
+    mutating func describe(
+        _ time: Double, _ device: String, adapters: [Int] = [], name: String? = nil, records: [Framed] = []
+    ) {
+        let records = [Framed.hostDescription(name ?? device), .hostAdapters(adapters.map { [macBits($0)] })] + records
         add(time, device, series: "host") { .counters($0, DataSource(classNumber: 2, index: 1), records) }
     }
 
@@ -131,7 +139,8 @@ struct Network {
             while evaluated + interval * second < now {
                 evaluated += interval * second
                 if restart == (evaluated - epoch) / second { monitor = monitor.restarted(at: evaluated) }
-                monitor.evaluate(at: evaluated)
+                monitor.evaluate(at: evaluated, onlyChanges: readsOnlyChanges)
+                observe(monitor, evaluated)
             }
             let milliseconds = UInt32(1000 * uptime(sample.device, sample.time))
             let datagram = Datagram(
@@ -139,7 +148,7 @@ struct Network {
             let bytes = datagram.bytes
             monitor.shard.ingest(bytes.span.bytes, udpSource: agent, arrival: now)
         }
-        monitor.evaluate(at: now)
+        monitor.evaluate(at: now, onlyChanges: readsOnlyChanges)
         return monitor.tracker.report
     }
 
@@ -149,9 +158,11 @@ struct Network {
     }
 }
 
-private final class Monitor {
+final class Monitor {
     let shard = Shard()
     var tracker = FabricTracker()
+    /// The agents whose ports the last evaluation has read because they had changed.
+    private(set) var changed: [IPAddress] = []
     private let topology: Topology
 
     init(_ topology: Topology) {
@@ -168,11 +179,23 @@ private final class Monitor {
         return next
     }
 
-    func evaluate(at now: Int64) {
+    func devices(allPorts: Bool, at now: Int64) -> [DeviceState] {
+        let query = FabricQuery(allPorts: allPorts)
+        return query.sorted(query.answer(of: [shard], at: Instant(nanoseconds: now))).devices
+    }
+
+    func evaluate(at now: Int64, onlyChanges: Bool) {
         shard.removeExpired(asOf: now)
-        let query = FabricQuery(allPorts: true)
-        let devices = query.sorted(query.answer(of: [shard], at: Instant(nanoseconds: now))).devices
-        tracker.survey(devices, isComplete: true, topology: topology, at: now)
+        let surveys = !onlyChanges || now - tracker.report.survey.time >= 360 * second
+        let devices = devices(allPorts: surveys, at: now)
+        if surveys {
+            tracker.survey(devices, isComplete: true, topology: topology, at: now)
+        } else {
+            changed = tracker.changedAgents(among: devices)
+            let query = DeviceQuery(agents: changed.reduce(into: [:]) { $0[$1] = [] }, includesSeries: false)
+            tracker.note(changed: query.answer(of: [shard], at: Instant(nanoseconds: now)).devices, at: now)
+            if tracker.builder.hasChanges { _ = tracker.applyChanges(devices, at: now) }
+        }
         tracker.update(devices, at: now)
     }
 }

@@ -62,6 +62,13 @@ package struct AlertCondition: Equatable, Sendable {
         self.labels = labels.mapValues { $0.shortened(to: 256) }
         location = AlertLocation(labels)
     }
+
+    /// Its labels remain, so that mutes of the old location still apply.
+    /// - Parameter ids: the IDs that it may have, and what each becomes.
+    package mutating func move(to location: AlertLocation, ids: [(old: String, new: String)]) {
+        self.location = location
+        if let id = ids.first(where: { stableHash($0.old) == hash }) { hash = stableHash(id.new) }
+    }
 }
 
 /// A threshold, a kind of fabric problem or DDoS detection, with its conditions at one moment.

@@ -75,6 +75,17 @@ package struct IncidentTracker: Sendable {
         return opened
     }
 
+    /// Follows the symptoms of open incidents to new addresses and ifIndexes. Call it before `update`.
+    package mutating func relocate(_ moved: (Symptom) -> AlertCondition?) {
+        for position in active.indices where active[position].end == nil {
+            for (number, symptom) in active[position].symptoms.enumerated() where symptom.state != .resolved {
+                guard let condition = moved(symptom) else { continue }
+                active[position].symptoms[number].condition = condition
+                changed.insert(active[position].id)
+            }
+        }
+    }
+
     /// Call it when `amend` has added names, which mutes may use.
     package mutating func applyMutes(_ definitions: [MuteDefinition], wallTime: Int64) {
         for position in active.indices where active[position].end == nil {

@@ -91,7 +91,14 @@ extension Topology: DefinitionValue {
             }
             ifIndex = number
         }
-        return Port(name: name, ifIndex: ifIndex, tags: members.value("tags")?.object ?? JSONObject())
+        let kind = try? members.text("kind")
+        // Only a warning: earlier releases accepted any value, which documents may use for their own purposes.
+        if members.value("kind") != nil, !Port.kinds.contains(kind ?? ""), warnings.count < DefinitionWarning.countMax {
+            let error = DefinitionError(
+                .badValue, at: members.place(of: "kind"), "ignored; expected one of \(Port.kinds.joined(separator: ", "))")
+            warnings.append(DefinitionWarning(error, isRefusal: false))
+        }
+        return Port(name: name, ifIndex: ifIndex, tags: members.value("tags")?.object ?? JSONObject(), kind: kind)
     }
 
     private static func readLink(

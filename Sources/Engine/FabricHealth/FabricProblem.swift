@@ -1,6 +1,6 @@
 // Something that is wrong in the fabric now.
 
-package import Bytes
+internal import Bytes
 package import JSON
 
 package struct FabricProblem: Hashable, Sendable {
@@ -38,31 +38,7 @@ package struct FabricProblem: Hashable, Sendable {
         package static func < (a: Severity, b: Severity) -> Bool { a != b && (a == .info || b == .critical) }
     }
 
-    /// A port, or a whole device.
-    package struct Location: Hashable, Sendable, CustomStringConvertible {
-        package let agent: IPAddress?
-        package let node: String
-        package var ifIndex: UInt32?
-        package var port: String?
-        /// For a LAG without a name. It changes with the members, so it is not part of the location's identity.
-        var label: String?
-
-        package var description: String { (label ?? port).map { "\(node) \($0)" } ?? node }
-
-        package static func == (a: Location, b: Location) -> Bool {
-            a.agent == b.agent && a.ifIndex == b.ifIndex && a.node == b.node && a.port == b.port
-        }
-
-        package func hash(into hasher: inout Hasher) {
-            hasher.combine(agent)
-            hasher.combine(ifIndex)
-            hasher.combine(node)
-        }
-
-        static let collector = Location(agent: nil, node: "weir")
-
-        package static func job(_ id: String) -> Location { Location(agent: nil, node: id) }
-    }
+    package typealias Location = NetworkLocation
 
     /// Where PFC pauses start.
     package struct Origin: Hashable, Sendable {
@@ -170,13 +146,10 @@ enum Subject {
     }
 }
 
-extension FabricProblem.Location {
-    package var json: JSONValue {
-        .members([
-            "node": .string(node), "agent": agent.map { .string($0.description) }, "port": port.map(JSONValue.string),
-            "ifindex": ifIndex.map { .string(String($0)) }, "label": label.map(JSONValue.string),
-        ])
-    }
+extension NetworkLocation {
+    static let collector = NetworkLocation(agent: nil, node: "weir")
+
+    package static func job(_ id: String) -> NetworkLocation { NetworkLocation(agent: nil, node: id) }
 }
 
 extension FabricProblem.Origin {

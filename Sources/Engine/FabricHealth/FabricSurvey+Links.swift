@@ -69,9 +69,10 @@ extension FabricSurvey {
         return LinkDetails(name: name, ends: described)
     }
 
-    private func json(ofMember port: Endpoint) -> JSONObject {
+    func json(ofMember port: Endpoint) -> JSONObject {
         var json = inventory.location(port).json.object ?? JSONObject()
         json.set("status", .string(status(port)))
+        json.set("kind", .string(graph.kind(of: port).rawValue))
         guard let state = inventory[port], status(port) != "unknown" else { return json }
         if state.counters.hasChanged { json.set("since", .time(state.counters.statusSince)) }
         if let speed = JSONValue.known((Double(state.counters.speed) / 1e6).rounded() * 1e6) {

@@ -1,30 +1,18 @@
-// The checks that need all ports: discovery, and everything that compares the ends of links or the members of groups.
+// The checks that read the whole graph: everything that compares the ends of links or the members of groups.
 
 internal import Bytes
+// Reports consist of the model's types, so whoever reads one needs their members too.
+@_exported public import NetworkModel
 package import NetworkTopology
 internal import ShardEngine
 
 package struct FabricSurvey: Sendable {
-    /// Unit: nanoseconds since the Unix epoch.
+    /// When the counters of all ports were read. Unit: nanoseconds since the Unix epoch.
     package let time: Int64
     /// Whether all shards responded. Otherwise it has the last known state of their agents.
     package let isComplete: Bool
-    package internal(set) var inventory: Inventory
-    package let topology: Topology
-    /// The links for which there is evidence now, and the other links of the stored inventory.
-    let confirmed: [FabricLink]
-    private(set) var remembered: [FabricLink] = []
-    private var confirmedAt: [Endpoint: Int] = [:]
-    /// Evidence vanishes while a link is down. One that is up without evidence may lead elsewhere by now.
-    private(set) var discovered: [FabricLink] = []
-    /// The switches of the configured topology, also those that do not report.
-    let agentOfNode: [String: IPAddress]
+    package internal(set) var graph: NetworkGraph
     let differences: [TopologyDifference]
-    /// The configured links, or the discovered ones if none are configured.
-    private(set) var links: [FabricLink] = []
-    /// The index in `links` for each end and each member of an end.
-    private(set) var linkAt: [Endpoint: Int] = [:]
-    private(set) var peers: [Endpoint: Endpoint] = [:]
     /// The ports of links that are not up, and other ports that were in use and are down.
     private(set) var portsDown: [Endpoint] = []
     /// By the receiving end.
@@ -32,53 +20,41 @@ package struct FabricSurvey: Sendable {
     /// By the receiving port.
     private var losses: [FabricProblem.Location: LossHistory] = [:]
     package private(set) var groups: [LoadSharingGroup] = []
-    /// Indices in `links`.
-    private(set) var linksOfSwitch: [IPAddress: [Int]] = [:]
     private(set) var problems: [FabricProblem] = []
     package let portCount: Int
     package let hasRDMA: Bool
     private(set) var rails = RailCabling()
 
-    init(
-        _ devices: [DeviceState], isComplete: Bool, topology: Topology, reported: [PolledDevice],
-        stored: StoredInventory,
-        after previous: FabricSurvey?,
-        at now: Int64
-    ) {
-        time = now
+    package var inventory: Inventory { graph.inventory }
+    package var topology: Topology { graph.topology }
+    var links: [FabricLink] { graph.links }
+    var discovered: [FabricLink] { graph.discovered }
+    var linkAt: [Endpoint: Int] { graph.linkAt }
+    var peers: [Endpoint: Endpoint] { graph.peers }
+    var linksOfSwitch: [IPAddress: [Int]] { graph.linksOfSwitch }
+
+    /// - Parameter hasCounters: whether all counters are new. Otherwise the previous comparisons of them remain.
+    init(_ graph: NetworkGraph, isComplete: Bool, hasCounters: Bool, after previous: FabricSurvey?) {
+        let now = graph.time
+        let inventory = graph.inventory
+        time = hasCounters ? now : previous?.time ?? now
         self.isComplete = isComplete
-        self.topology = topology
-        let inventory = Inventory(devices, stored: stored)
-        self.inventory = inventory
-        portCount = devices.reduce(0) { $0 + $1.ports.count }
-        hasRDMA = devices.contains { device in
+        self.graph = graph
+        portCount = inventory.devices.reduce(0) { $0 + $1.ports.count }
+        hasRDMA = inventory.devices.contains { device in
             device.ports.indices.contains { device.ports[$0].frames.traits.contains(.rdma) }
         }
-        agentOfNode = Dictionary(
-            stored.switches.compactMap { agent, record in record.node.map { ($0, agent) } }, uniquingKeysWith: min)
-        confirmed = LinkDiscovery(inventory: inventory, stored: stored, now: now).links(reported: reported).filter {
-            link in
-            !stored.hasLAGLink(containing: link, inventory)
-                && !link.ends.contains { end in
-                    inventory.physicalPorts(end).allSatisfy { stored.isRetired(devices[end.device].agent, $0.ifIndex) }
-                }
-        }
-        differences = inventory.differences(confirmed, from: topology)
-        addRememberedLinks(of: stored)
-        links =
-            topology.links.isEmpty
-            ? (confirmed + remembered).ordered { $0.ends[0] < $1.ends[0] } : inventory.configuredLinks(topology)
-        for (index, link) in links.enumerated() {
-            for end in link.ends { for port in [end] + (inventory.lags[end] ?? []) { linkAt[port] = index } }
-            for end in link.ends { linksOfSwitch[devices[end.device].agent, default: []].append(index) }
-            if link.ends.count == 2 { (peers[link.ends[0]], peers[link.ends[1]]) = (link.ends[1], link.ends[0]) }
-        }
+        differences = inventory.differences(graph.confirmed, from: graph.topology)
         portsDown = links.flatMap { $0.ends.flatMap(inventory.physicalPorts) }.filter {
             [.down, .disabled].contains(inventory.counters($0)?.status)
         }
-        portsDown += usedPortsDown(of: stored)
-        findLoss(after: previous)
-        groups = inventory.loadSharingGroups(peers: peers, at: now)
+        portsDown += usedPortsDown
+        if let previous, !hasCounters {
+            retainComparisons(of: previous)
+        } else {
+            findLoss(after: previous)
+            groups = inventory.loadSharingGroups(peers: peers, at: now)
+        }
         problems += groups.compactMap(\.problem)
         if !topology.links.isEmpty { problems += differences.compactMap { inventory.miscablingProblem($0, at: now) } }
         if hasRDMA { rails = RailCabling(self) }
@@ -87,35 +63,29 @@ package struct FabricSurvey: Sendable {
         for index in problems.indices { problems[index].start = starts[problems[index].id] ?? problems[index].start }
     }
 
-    private mutating func addRememberedLinks(of stored: StoredInventory) {
-        for (index, link) in confirmed.enumerated() {
-            for end in link.ends { for port in [end] + (inventory.lags[end] ?? []) { confirmedAt[port] = index } }
+    /// As far as their ports and links are still the same.
+    private mutating func retainComparisons(of previous: FabricSurvey) {
+        let inventory = inventory
+        func current(_ end: Endpoint) -> Endpoint? {
+            inventory.endpoint(previous.inventory.devices[end.device].agent, end.ifIndex)
         }
-        for (agent, record) in stored.switches {
-            for (ifIndex, link) in record.links {
-                let ends = [inventory.endpoint(agent, ifIndex), inventory.endpoint(link.peer, link.peerIfIndex)]
-                    .compactMap(\.self)
-                guard ends.count == 2,
-                    ends.allSatisfy({ end in
-                        ([end] + inventory.physicalPorts(end)).allSatisfy { confirmedAt[$0] == nil }
-                    })
-                else { continue }
-                let evidence = [LinkEvidence(kind: .inventory, seen: link.lastSeen)]
-                remembered.append(
-                    FabricLink(name: FabricLink.name(ends.map(inventory.location)), ends: ends, evidence: evidence))
-            }
+        func exists(_ location: FabricProblem.Location) -> Bool {
+            guard let agent = location.agent, let ifIndex = location.ifIndex else { return false }
+            return inventory.endpoint(agent, ifIndex).map(inventory.location) == location
         }
-        let down = remembered.filter {
-            $0.ends.flatMap(inventory.physicalPorts).contains { inventory.counters($0)?.status != .up }
+        losses = previous.losses
+        for (old, windows) in previous.lossWindows {
+            if let end = current(old), peers[end] == previous.peers[old].flatMap(current) { lossWindows[end] = windows }
         }
-        discovered = down.isEmpty ? confirmed : (confirmed + down).ordered { $0.ends[0] < $1.ends[0] }
+        problems = previous.problems.filter { $0.kind == .silentLoss && exists($0.location) }
+        groups = previous.groups.filter { exists($0.busiest.location) }
     }
 
     /// Those that a shard has not seen going down.
-    private func usedPortsDown(of stored: StoredInventory) -> [Endpoint] {
+    private var usedPortsDown: [Endpoint] {
         var found: [Endpoint] = []
         for (index, device) in inventory.devices.enumerated() {
-            guard let used = stored.switches[device.agent]?.usedPorts else { continue }
+            guard let used = graph.usedPorts[device.agent] else { continue }
             for port in device.ports.indices
             where device.ports[port].counters.status == .down && !device.ports[port].counters.hasChanged {
                 let end = Endpoint(device: index, ifIndex: device.ports[port].ifIndex)
@@ -124,8 +94,6 @@ package struct FabricSurvey: Sendable {
         }
         return found
     }
-
-    func confirmedLink(at port: Endpoint) -> FabricLink? { confirmedAt[port].map { confirmed[$0] } }
 
     /// Whether a link is known to have been there since its ports came up. Otherwise its cable may have been moved.
     /// A link that rests on equal counters cannot show a loss.
@@ -155,21 +123,11 @@ package struct FabricSurvey: Sendable {
         }
     }
 
-    /// Releases the packet counts, which a shard in this process would otherwise have to copy at its next poll.
-    mutating func removeSeries() {
-        for device in inventory.devices.indices { inventory.devices[device].series = [] }
-    }
-
     /// `configured`, `discovered` or `none`.
     package var topologySource: String {
         !topology.links.isEmpty ? "configured" : links.isEmpty ? "none" : "discovered"
     }
 
-    /// The link at a port or at its LAG, and the other end.
-    func link(at port: Endpoint) -> (name: String, peer: Endpoint?)? {
-        linkAt[port].map { index in
-            let ends = links[index].ends
-            return (links[index].name, peers[port] ?? ends.first { $0.device != port.device })
-        }
-    }
+    func link(at port: Endpoint) -> (name: String, peer: Endpoint?)? { graph.link(at: port) }
+    func confirmedLink(at port: Endpoint) -> FabricLink? { graph.confirmedLink(at: port) }
 }

@@ -12,8 +12,14 @@ package struct Topology: Sendable {
         /// nil: found by the interface's name.
         package let ifIndex: UInt32?
         package let tags: JSONObject
+        /// What the operator states that it leads to.
+        package let kind: String?
 
-        package init(name: String, ifIndex: UInt32?, tags: JSONObject) {
+        /// The values of `kind` that have a meaning.
+        package static let kinds = ["fabric", "host", "external", "virtual", "lag", "unused", "unknown"]
+
+        package init(name: String, ifIndex: UInt32?, tags: JSONObject, kind: String? = nil) {
+            self.kind = kind
             self.name = name
             self.ifIndex = ifIndex
             self.tags = tags

@@ -160,6 +160,7 @@ package actor AlertService: PersistentService {
         try Task.checkCancellation()
         nextEvent = observation.nextEvent
         for (condition, end) in observation.pastOutages { tracker.record(outage: condition, end: end) }
+        if !tracker.active.isEmpty { tracker.relocate(MovedSymptoms(observation.report).condition) }
         let rules = observation.rules + restored.placeholders(besides: observation.rules)
         incomplete = Set(tracker.update(rules, mutes: set.mutes.map(\.value), at: now, wallTime: clock.now()))
         await addDetails(in: set, at: instant)

@@ -85,7 +85,7 @@ struct ThresholdRules: Sendable {
         condition.location = AlertLocation(
             agent: location.agent, node: named.node, ifIndex: location.ifIndex, port: named.port)
         condition.lags = report.lag(of: named).map { [AlertLocation($0)] } ?? []
-        condition.isStale = report.isOverdue(agent)
+        condition.isStale = report.isOverdue(agent) || report.liveness.inventory.hasLeft(agent)
         condition.isUnconfirmed = !report.liveness.hasLatestPolls(of: agent, at: report.time)
         if condition.isStale, report.liveness.retirement(of: agent) != nil { condition.isExpiring = true }
     }

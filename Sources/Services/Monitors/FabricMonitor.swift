@@ -1,8 +1,8 @@
 // Polls the shards for fabric health, on a single server or the leading coordinator, and stores the inventory for its
 // successor.
 //
-// Faulty ports are cheap to poll. A survey of all ports is not, so it is repeated less often in a larger fabric, which
-// bounds its share of the CPU.
+// Each poll has the faulty ports and a revision of each agent. The ports of agents that have changed are read at once.
+// Comparing the counters of all ports is a survey, which is repeated less often in a larger fabric.
 
 package import Bytes
 internal import Clocks
@@ -28,6 +28,7 @@ package actor FabricMonitor: PersistentService {
     private let reportedNeighbors: @Sendable () async -> [PolledDevice]
     private let collector: @Sendable () -> CollectorStatus
     private let storage: InventoryStorage
+    private let storedAddresses: StoredAddresses
     private let isDurable: Bool
     /// The agents that export the two directions of PFC frames reversed.
     let pfcReversed: PrefixSet
@@ -36,6 +37,11 @@ package actor FabricMonitor: PersistentService {
     /// The shards that contributed to the last evaluation.
     private var share: Completeness.Share?
     private var secondsSinceSurvey = Int.max / 2
+    /// Number of ports of the last update of the graph that time has not paid for yet.
+    private var graphDebt = 0
+    private var changedPagesRead = 0
+    /// When the last evaluation for a request ended.
+    private var lastRequested: Duration?
     /// That of the job's latest run; nil unless this process leads.
     private var clock: JobClock?
     /// When the last poll began, on both scales, and when it ended.
@@ -49,8 +55,11 @@ package actor FabricMonitor: PersistentService {
     static let intervalSeconds = 2
     /// Up to this number of ports, requests get a new survey.
     private static let smallFabric = 2_000
-    /// Number of ports in one response.
-    private static let pageSize = 10_000
+    /// Requests that follow each other more closely share an evaluation, in a small and in a large fabric.
+    private static let requestSpacing = (small: Duration.milliseconds(50), large: Duration.seconds(intervalSeconds))
+    /// These bound the work while much changes, as after a start: the pages that one poll reads, and the ports per
+    /// second that updates of the graph process.
+    private static let changedPagesMax = 5, graphPortsPerSecond = 40_000
     /// Number of ports whose samples are compared with their counters in one run.
     private static let comparedPorts = 3_000
     /// Unit: nanoseconds.
@@ -72,6 +81,7 @@ package actor FabricMonitor: PersistentService {
         self.collector = collector
         self.pfcReversed = PrefixSet(pfcReversed)
         storage = InventoryStorage(in: records, logger: logger)
+        storedAddresses = StoredAddresses(in: records, logger: logger)
         persistence = Persistence(of: "the inventory", leader: leader)
         isDurable = records.isDurable
         self.reportedNeighbors = reportedNeighbors
@@ -98,6 +108,7 @@ package actor FabricMonitor: PersistentService {
         try await waitForLoad(on: clock)
         let instant = Instant(nanoseconds: clock.dataTime())
         secondsSinceSurvey += FabricMonitor.intervalSeconds
+        graphDebt = max(0, graphDebt - FabricMonitor.intervalSeconds * FabricMonitor.graphPortsPerSecond)
         let surveys = secondsSinceSurvey >= surveySeconds || isSurveyOutdated(at: instant)
         if surveys { secondsSinceSurvey = 0 }
         try await evaluate(Evaluation(surveys: surveys, instant: clock.isStepped ? instant : nil))
@@ -110,6 +121,7 @@ package actor FabricMonitor: PersistentService {
         endTerm()
         clock = nil
         lastPoll = nil
+        lastRequested = nil
         tracker = FabricTracker()
         secondsSinceSurvey = .max / 2
     }
@@ -126,12 +138,19 @@ package actor FabricMonitor: PersistentService {
             }
         }
         let instant = queries.now
-        let surveys =
-            needsSurvey || report.survey.portCount <= FabricMonitor.smallFabric || isSurveyOutdated(at: instant)
+        let isSmall = report.survey.portCount <= FabricMonitor.smallFabric
+        let isOutdated = needsSurvey || isSurveyOutdated(at: instant)
+        let spacing = isSmall ? FabricMonitor.requestSpacing.small : FabricMonitor.requestSpacing.large
+        let age = abs(instant.nanoseconds - report.time)
+        let followsRequest = !clock.isStepped && lastRequested.map { clock.elapsed() - $0 < spacing } ?? false
         // A storm of problems takes longer to evaluate than a request should wait.
-        let isRecent = report.isComplete && abs(instant.nanoseconds - report.time) < 3 * FabricMonitor.second
-        // After a failure the report says that it is partial.
-        if surveys || !isRecent || report.problems.count < 1_000 { try? await evaluate(Evaluation(surveys: surveys)) }
+        let isStorm = !isSmall && report.isComplete && report.problems.count >= 1_000
+        let isRecent = age < spacing.nanoseconds + FabricMonitor.second
+        if isOutdated || !isRecent || !(followsRequest || isStorm) {
+            // After a failure the report says that it is partial.
+            try? await evaluate(Evaluation(surveys: isSmall || isOutdated))
+            lastRequested = clock.elapsed()
+        }
         if let share {
             Completeness.current?.note(
                 answered: share.answered, of: share.all, warming: share.warming, wrongClocks: share.wrongClocks)
@@ -170,13 +189,15 @@ package actor FabricMonitor: PersistentService {
         try Task.checkCancellation()
         share = completeness.share
         share?.answered = found?.shardCount ?? 0
-        var devices = found?.devices ?? []
-        for index in devices.indices where pfcReversed.contains(devices[index].agent) { devices[index].reversePauses() }
+        let devices = withPausesCorrected(found?.devices ?? [])
         let isComplete = share.map { $0.isComplete && $0.all > 0 } ?? false
         if surveys {
             let reported = await reportedNeighbors()
             tracker.survey(
                 devices, isComplete: isComplete, topology: topology, reported: reported, at: instant.nanoseconds)
+        } else if isComplete, report.survey.isComplete, tracker.builder.hasChanges, graphDebt == 0 {
+            let reported = await reportedNeighbors()
+            graphDebt = tracker.applyChanges(devices, reported: reported, at: instant.nanoseconds)
         }
         var status = collector()
         status.isComplete = isComplete
@@ -202,20 +223,38 @@ package actor FabricMonitor: PersistentService {
 
     private func gather(at instant: Instant, allPorts: Bool) async throws -> FabricQuery.Answer {
         let faults = try await queries.gather(FabricQuery(allPorts: false), at: instant)
-        guard allPorts else { return faults }
-        let pageCount = UInt32(min(faults.sourceCount / FabricMonitor.pageSize + 1, 1_000))
+        let reader = DeviceReader(queries: queries, summary: faults, instant: instant)
+        guard allPorts else {
+            try await readChanges(reader)
+            return faults
+        }
+        let uncompared = report.survey.portCount <= FabricMonitor.smallFabric ? [:] : report.survey.uncomparedPorts
         var pages: [FabricQuery.Answer] = []
-        for page in 0..<pageCount {
-            try Task.checkCancellation()
-            let response = try await queries.gather(
-                FabricQuery(allPorts: true, page: page, pageCount: pageCount), at: instant)
+        for page in reader.allPages {
+            let response = try await reader.read(page, uncompared: uncompared)
             tracker.replacePorts(of: response.devices, at: instant.nanoseconds)
             pages.append(response)
         }
         let query = FabricQuery(allPorts: true)
         var all = query.sorted(query.merge(pages))
-        all.shardCount = pages.map(\.shardCount).min() ?? 0
+        all.shardCount = pages.map(\.shardCount).reduce(faults.shardCount, min)
         return all
+    }
+
+    private func readChanges(_ reader: DeviceReader) async throws {
+        let pages = reader.pages(of: tracker.changedAgents(among: reader.summary.devices))
+        // The first page rotates, so that agents that keep changing cannot crowd out others.
+        for _ in 0..<min(pages.count, FabricMonitor.changedPagesMax) {
+            changedPagesRead += 1
+            let response = try await reader.read(pages[changedPagesRead % pages.count], uncompared: nil)
+            tracker.note(changed: withPausesCorrected(response.devices), at: reader.instant.nanoseconds)
+        }
+    }
+
+    private func withPausesCorrected(_ devices: [DeviceState]) -> [DeviceState] {
+        var devices = devices
+        for index in devices.indices where pfcReversed.contains(devices[index].agent) { devices[index].reversePauses() }
+        return devices
     }
 
     func note(_ findings: JobFindings) { tracker.note(findings) }
@@ -250,6 +289,13 @@ package actor FabricMonitor: PersistentService {
     }
 
     // MARK: The inventory
+
+    /// The other addresses that these switches had in an interval.
+    package func formerAddresses(of agents: Set<IPAddress>, in interval: Range<Int64>) async -> [IPAddress] {
+        let stored = persistence.isLoaded ? [:] : await storedAddresses.current(on: .machine)
+        let former = agents.flatMap { stored[$0] ?? report.liveness.inventory.switches[$0]?.formerAddresses ?? [] }
+        return former.filter { $0.applies(to: interval) }.map(\.address)
+    }
 
     /// Forgets a switch and its links until it reports again.
     /// - Returns: false if it is not in the inventory.

@@ -9,6 +9,8 @@ internal import RecordStorage
 
 actor InventoryStorage {
     private let switches: RecordStore, collector: RecordStore
+    /// Repeats the former addresses, so that other coordinators need not read all switches.
+    private let addresses: RecordStore
     private let logger: Logger
     private var lastCollectorWrite: Duration?
 
@@ -19,6 +21,7 @@ actor InventoryStorage {
     init(in backend: RecordBackend, logger: Logger) {
         switches = RecordStore("inventory", in: backend, logger: logger)
         collector = RecordStore("collector", in: backend, logger: logger)
+        addresses = RecordStore(StoredAddresses.storeName, in: backend, logger: logger)
         self.logger = logger
     }
 
@@ -31,6 +34,7 @@ actor InventoryStorage {
             }
             found[agent] = record
         }
+        _ = try await addresses.load()
         return (found, try await collector.load().first { $0.id == InventoryStorage.collectorID }?.value)
     }
 
@@ -42,7 +46,13 @@ actor InventoryStorage {
         async throws
     {
         await switches.apply(changes.map { ($0.agent.description, $0.record?.record) })
+        await addresses.apply(
+            changes.map { agent, record in
+                let former = record?.formerAddresses ?? []
+                return (agent.description, former.isEmpty ? nil : .array(former.map(\.json)))
+            })
         try await switches.flush()
+        try await addresses.flush()
         if let elapsed, let last = lastCollectorWrite, elapsed - last < InventoryStorage.collectorInterval { return }
         await collector.apply([(InventoryStorage.collectorID, record)])
         try await collector.flush()
@@ -51,6 +61,7 @@ actor InventoryStorage {
 
     func unload() async {
         await switches.unload()
+        await addresses.unload()
         await collector.unload()
     }
 }

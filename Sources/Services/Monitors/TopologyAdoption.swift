@@ -29,11 +29,11 @@ package actor TopologyAdoption {
     private func adopt() async throws {
         let survey = await monitor.report.survey
         // A missing shard may hide the evidence that makes a link ambiguous.
-        guard survey.isComplete, survey.time != lastSurvey,
+        guard survey.isComplete, survey.graph.time != lastSurvey,
             definitions.active.topology.version == survey.topology.version
         else { return }
         guard let document = survey.adoptedTopology else {
-            lastSurvey = survey.time
+            lastSurvey = survey.graph.time
             return
         }
         try await definitions.apply(.put(name: "", Definition(.topology, json: document)))

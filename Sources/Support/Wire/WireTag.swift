@@ -11,4 +11,6 @@ package enum WireTag: UInt32, CaseIterable, Sendable {
     case lagIsDistributing = 6
     case otherInterfaceNames = 7
     case historyHiddenSince = 8
+    case deviceRevision = 10
+    case deviceFacts = 11
 }

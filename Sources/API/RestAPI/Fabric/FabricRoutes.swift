@@ -25,7 +25,7 @@ package struct FabricRoutes: Sendable {
             routes.discovered, routes.adopt, routes.problems, routes.links, routes.ecmp, routes.drops, routes.path,
             routes.host,
         ]
-            + routes.inventory + [routes.roles, routes.link]
+            + routes.inventory + [routes.roles, routes.link, routes.ports]
     }
 
     func response(_ value: JSONValue) -> HTTPResponse { .json(indent: context.indent) { $0.value(value) } }

@@ -87,6 +87,7 @@ package struct ComparisonRoute {
             throw HTTPProblem.badRequest("the baseline is empty: baselineFrom must be before baselineTo")
         }
         query.interval = start..<end
+        query.agents = try await HistoryRoutes.agents(of: request, context, in: query.interval)
         if query.mode == .dedup {
             query.roles = try await context.roles(
                 for: query.definition, agents: query.agents, source: query.source, in: query.interval)

@@ -24,7 +24,7 @@ extension HistoryRoutes {
             pathParameters: [RestAPI.agents], queryParameters: interval, answer: .file, problems: problems
         ) { request in
             let interval = try request.interval(now: context.queries.now)
-            let agents = try await agents(of: request, context)
+            let agents = try await agents(of: request, context, in: interval)
             return try await readingHistory {
                 let pages = try await context.queries.history.datagrams(of: agents, in: interval)
                 // The oldest datagrams are the most downsampled ones.

@@ -95,9 +95,10 @@ extension HistoryRoutes {
     )
         async throws -> HistoryFlowsQuery
     {
+        let interval = try request.interval(now: context.queries.now)
         var query = HistoryFlowsQuery(
-            try await definition(request, context), agents: try await agents(of: request, context),
-            interval: try request.interval(now: context.queries.now))
+            try await definition(request, context), agents: try await agents(of: request, context, in: interval),
+            interval: interval)
         query.mode = mode
         if let text = request.text("aggMode") {
             guard let mode = HistoryFlowsQuery.Mode(rawValue: text.lowercased()) else {

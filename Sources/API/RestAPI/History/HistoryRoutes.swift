@@ -4,6 +4,7 @@ internal import Bytes
 package import HTTPRouter
 internal import History
 internal import JSON
+internal import Monitors
 internal import Queries
 internal import QueryDistribution
 internal import Transport
@@ -46,14 +47,18 @@ package enum HistoryRoutes {
         }
     }
 
-    /// Names are resolved by the live agents, and also passed on: the history knows those that are gone.
-    static func agents(of request: RouteRequest, _ context: APIContext) async throws -> AgentSelector {
+    /// Names are resolved by the live agents, and also passed on: the history knows those that are gone. A switch
+    /// includes the addresses that it had in the interval.
+    static func agents(of request: RouteRequest, _ context: APIContext, in interval: Range<Int64>) async throws
+        -> AgentSelector
+    {
         let selector = try request.agents
         guard case .listed(_, let names) = selector,
             case .listed(let addresses, _) = try await context.resolve(selector),
             addresses.count + names.count <= QueryLimits.agentsMax
         else { return selector }
-        return .listed(addresses: addresses, names: names)
+        let all = addresses.union(await context.fabricMonitor?.formerAddresses(of: addresses, in: interval) ?? [])
+        return .listed(addresses: all.count + names.count <= QueryLimits.agentsMax ? all : addresses, names: names)
     }
 }
 

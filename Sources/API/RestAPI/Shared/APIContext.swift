@@ -42,6 +42,7 @@ package struct APIContext: Sendable {
     /// The configuration changes in a range of nanoseconds since the Unix epoch, the latest first.
     package var changes: @Sendable (Range<Int64>) -> [JSONValue] = { _ in [] }
     package var fabricThresholds: FabricThresholds?
+    package var fabricMonitor: FabricMonitor?
     package var alerts: AlertService?
     package var history: HistoryCoordinator {
         get { queries.history }

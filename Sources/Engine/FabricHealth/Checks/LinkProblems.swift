@@ -27,7 +27,7 @@ struct LinkProblems {
     private var failureAtPort: [Endpoint: Failure] = [:], failuresAtSwitch: [IPAddress: [Failure]] = [:]
 
     /// How long a port without a known link is reported after going down.
-    static let edgeLifetime = hour
+    static let edgeLifetime = StoredInventory.edgeLifetime
     /// How long its incident counts as failing. After that, unplugged ports must make room for new incidents.
     private static let edgeIncidentLifetime = 24 * hour
     /// A switch with at most so many links lacks so much capacity without one of them that this also explains later

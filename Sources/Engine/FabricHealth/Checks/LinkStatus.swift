@@ -128,15 +128,7 @@ extension FabricReport {
         return faulty.endpoint(agent, end.ifIndex).flatMap { faulty[$0] } ?? survey.inventory[end]
     }
 
-    /// A configured link has only one end while the other switch reports no ports, but the inventory knows that switch.
-    func agents(of link: FabricLink) -> [IPAddress] {
-        let agents = link.ends.map { survey.inventory.devices[$0.device].agent }
-        guard agents.count == 1, let configured = survey.topology.link(named: link.name) else { return agents }
-        let named = [configured.end1.node, configured.end2.node].compactMap { node in
-            survey.topology.node(named: node)?.agent ?? survey.agentOfNode[node]
-        }
-        return agents + named.filter { $0 != agents[0] }.prefix(1)
-    }
+    func agents(of link: FabricLink) -> [IPAddress] { survey.graph.agents(of: link) }
 
     /// The cables of a link, or of the port alone if it has none. Those of a LAG that are up and stable are left out.
     func cables(at end: Endpoint) -> [LinkStatus] {

@@ -12,9 +12,6 @@ struct TopologyDifference: Sendable {
 }
 
 extension Inventory {
-    /// The configured links at a port, or at the members of a LAG.
-    func configuredLinkNames(at end: Endpoint) -> [String] { physicalPorts(end).compactMap { self[$0]?.link } }
-
     func differences(_ discovered: [FabricLink], from topology: Topology) -> [TopologyDifference] {
         discovered.compactMap { link in
             let names = link.ends.map(configuredLinkNames)

@@ -3,15 +3,6 @@
 package import Bytes
 internal import ShardEngine
 
-package struct SwitchPort: Hashable, Comparable, Sendable {
-    package let agent: IPAddress
-    package let ifIndex: UInt32
-
-    package init(_ agent: IPAddress, _ ifIndex: UInt32) { (self.agent, self.ifIndex) = (agent, ifIndex) }
-
-    package static func < (a: SwitchPort, b: SwitchPort) -> Bool { (a.agent, a.ifIndex) < (b.agent, b.ifIndex) }
-}
-
 extension FabricSurvey {
     package var servers: [(agent: IPAddress, name: String, macs: [MACAddress])] {
         zip(inventory.devices, inventory.names).filter(\.0.hasNICs).map { ($0.agent, $1, $0.adapters.map(\.mac)) }

@@ -41,6 +41,10 @@ package struct FabricReport: Sendable {
         return location(agent: agent, ifIndex: lag)
     }
 
+    package var inventoryJSON: JSONValue {
+        liveness.inventory.json(naming: survey.inventory) { liveness.isReporting($0, at: time) }
+    }
+
     package var pastOutages: [FabricProblem.Past] { collector.pastOutages }
     /// Since when Weir has received all datagrams; nil during an outage.
     package var listeningSince: Int64? { collector.healthySince }
@@ -51,20 +55,17 @@ package struct FabricTracker: Sendable {
     /// The last time at which all was well, for the next process or leader.
     private var lastListening: Int64?
     private var wasWarming = false
+    package private(set) var builder = GraphBuilder()
 
     package init() {
-        let survey = FabricSurvey(
-            [], isComplete: false, topology: .empty, reported: [], stored: StoredInventory(), after: nil, at: 0)
-        report = FabricReport(survey: survey)
+        report = FabricReport(survey: FabricSurvey(.empty, isComplete: false, hasCounters: true, after: nil))
     }
 
     /// Called with each page of the next survey, whose ports replace those of the last one: the fabric is then in
     /// memory only once. A silent switch retains its last known ports.
     package mutating func replacePorts(of devices: [DeviceState], at now: Int64) {
         for device in devices where !device.isSilent(at: now) {
-            if let index = report.survey.inventory.indexOfAgent[device.agent] {
-                report.survey.inventory.devices[index].ports = device.ports
-            }
+            report.survey.graph.replacePorts(of: report.liveness.inventory.withCurrentPorts(device))
         }
     }
 
@@ -73,40 +74,37 @@ package struct FabricTracker: Sendable {
     package mutating func survey(
         _ devices: [DeviceState], isComplete: Bool, topology: Topology, reported: [PolledDevice] = [], at now: Int64
     ) {
-        report.liveness.inventory.admit(devices, at: now)
-        report.survey = FabricSurvey(
-            withAbsentSwitches(devices, at: now), isComplete: isComplete, topology: topology, reported: reported,
-            stored: report.liveness.inventory, after: report.survey, at: now)
-        report.survey.removeSeries()
-        // A missing shard may hide the evidence that makes a link ambiguous.
-        if isComplete { report.liveness.inventory.remember(linksOf: report.survey) }
+        let previous = report.survey
+        let graph = builder.build(
+            devices, isComplete: isComplete, after: previous.graph, stored: &report.liveness.inventory,
+            topology: topology,
+            reported: reported, at: now)
+        report.survey = FabricSurvey(graph, isComplete: isComplete, hasCounters: true, after: previous)
+        report.survey.graph.removeSeries()
     }
 
-    /// The names and ports of a switch expire before the switch does, so one that is not heard retains its last known
-    /// state.
-    private func withAbsentSwitches(_ devices: [DeviceState], at now: Int64) -> [DeviceState] {
+    /// The agents whose ports have changed since they were last read.
+    package func changedAgents(among devices: [DeviceState]) -> [IPAddress] {
+        builder.changedAgents(among: devices, stored: report.liveness.inventory)
+    }
+
+    /// - Parameter devices: with all their ports, but without packet counts.
+    package mutating func note(changed devices: [DeviceState], at now: Int64) {
         let stored = report.liveness.inventory
-        let previous = report.survey.inventory
-        func lastKnown(_ agent: IPAddress) -> DeviceState? { previous.indexOfAgent[agent].map { previous.devices[$0] } }
-        let present = devices.compactMap { device -> DeviceState? in
-            var current = device
-            if device.isSilent(at: now) {
-                guard stored.retired[device.agent] == nil else { return nil }
-                current = lastKnown(device.agent).flatMap { $0.ports.isEmpty ? nil : $0 } ?? device
-                current.lastArrival = device.lastArrival
-            }
-            current.hostName = current.hostName ?? stored.switches[device.agent]?.hostName
-            return current
-        }
-        let agents = Set(devices.map(\.agent))
-        let absent = stored.switches.filter { !agents.contains($0.key) }.map { agent, record in
-            lastKnown(agent)
-                ?? DeviceState(
-                    agent: agent, firstArrival: record.firstSeen, lastArrival: record.lastSeen,
-                    pollingInterval: record.pollingInterval,
-                    hostName: record.hostName, node: record.node)
-        }
-        return absent.isEmpty ? present : (present + absent).ordered { $0.agent < $1.agent }
+        builder.note(changed: devices, in: &report.survey.graph, stored: stored, at: now)
+    }
+
+    /// Updates devices and links between two surveys. Call `update` next.
+    /// - Parameter devices: all agents, for their latest arrivals.
+    /// - Returns: the number of ports that this has processed.
+    package mutating func applyChanges(_ devices: [DeviceState], reported: [PolledDevice] = [], at now: Int64) -> Int {
+        for device in devices { report.survey.graph.noteArrival(of: device) }
+        let previous = report.survey
+        let graph = builder.applyChanges(
+            to: previous.graph, stored: &report.liveness.inventory, reported: reported, at: now)
+        guard let graph else { return builder.examinedPorts }
+        report.survey = FabricSurvey(graph, isComplete: previous.isComplete, hasCounters: false, after: previous)
+        return builder.examinedPorts + report.survey.portCount
     }
 
     /// - Parameter devices: with at least their faulty ports, ordered by agent.
@@ -173,14 +171,9 @@ package struct FabricTracker: Sendable {
     private mutating func notePorts(of devices: [DeviceState], at now: Int64) {
         var faulty: [DeviceState] = []
         for var device in devices {
-            if let index = report.survey.inventory.indexOfAgent[device.agent] {
-                report.survey.inventory.devices[index].lastArrival = device.lastArrival
-                if device.pollingInterval > 0 {
-                    report.survey.inventory.devices[index].pollingInterval = device.pollingInterval
-                }
-            }
+            report.survey.graph.noteArrival(of: device)
             guard !device.ports.isEmpty else { continue }
-            device.ports = device.ports.filter { $0.faults != nil }
+            device.ports = report.liveness.inventory.withCurrentPorts(device).ports.filter { $0.faults != nil }
             device.series = []
             if !device.ports.isEmpty, !report.liveness.isSilent(device.agent) { faulty.append(device) }
             for port in device.ports where port.counters.status == .disabled {
@@ -234,7 +227,7 @@ package struct FabricTracker: Sendable {
         guard report.liveness.inventory.switches[agent] != nil else { return false }
         let survey = report.survey
         for link in survey.links where report.agents(of: link).contains(agent) {
-            report.liveness.inventory.retire(link, in: survey.inventory)
+            report.liveness.inventory.retire(link, in: survey.inventory, at: report.time)
         }
         report.liveness.inventory.retire(agent, because: "the switch was retired", at: report.time)
         report.liveness.inventory.removeLinksToRetiredSwitches()
@@ -245,8 +238,8 @@ package struct FabricTracker: Sendable {
     /// - Returns: false if there is no such link.
     package mutating func retire(link name: String) -> Bool {
         let survey = report.survey
-        let links = (survey.links + survey.remembered + survey.confirmed).filter { $0.name == name }
-        for link in links { report.liveness.inventory.retire(link, in: survey.inventory) }
+        let links = (survey.links + survey.graph.remembered + survey.graph.confirmed).filter { $0.name == name }
+        for link in links { report.liveness.inventory.retire(link, in: survey.inventory, at: report.time) }
         return !links.isEmpty
     }
 

@@ -8,9 +8,6 @@ internal import ShardEngine
 let second: Int64 = 1_000_000_000
 let hour = 3_600 * second
 
-/// Two missed polls.
-func silenceLimit(_ pollingInterval: Int64) -> Int64 { max(10 * second, pollingInterval / 2 * 5) }
-
 package struct Liveness: Sendable {
     struct Contact: Sendable {
         var lastArrival: Int64

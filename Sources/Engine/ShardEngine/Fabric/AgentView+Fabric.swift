@@ -19,6 +19,10 @@ package struct DeviceState: Sendable {
     package var ports: [PortState] = []
     /// Indexed like `ports`, or empty.
     package var series: [PacketSeries] = []
+    /// Differs once its ports or their neighbors have changed; nil from workers of release 0.3 and earlier.
+    package var revision: UInt64?
+    /// Only with all ports, and not from those workers.
+    package var facts: DeviceFacts?
 
     package init(
         agent: IPAddress, firstArrival: Int64, lastArrival: Int64, pollingInterval: Int64, hostName: String? = nil,
@@ -103,6 +107,7 @@ extension AgentView {
         var state = DeviceState(
             agent: agent.address, firstArrival: agent.firstArrival, lastArrival: agent.lastArrival,
             pollingInterval: agent.fabric.pollingInterval)
+        state.revision = revision
         guard allPorts || !agent.fabric.faults.isEmpty else { return state }
         (state.hostName, state.node) = (hostName, nodeName)
         state.isHost = isServer
@@ -149,7 +154,10 @@ extension AgentView {
             }
             state.ports.append(port)
         }
-        if allPorts { state.adapters = agent.fabric.adapters }
+        if allPorts {
+            state.adapters = agent.fabric.adapters
+            state.facts = facts(names: names)
+        }
         return state
     }
 
@@ -158,7 +166,7 @@ extension AgentView {
 
     private var isServer: Bool {
         switch agent.fabric.forwarding {
-        case .unknown: agent.reports(.load) && agent.fabric.counters.count { $0.last.polled > 0 } <= 4
+        case .unknown: agent.reports(.load) && !hasPortsOfSwitch
         case .absent: true
         // A server forwards between its adapters and those of its containers or virtual machines.
         case .inferred: agent.hasGuests

@@ -278,6 +278,8 @@ extension DeviceState: WireCodable {
         writer.write(adapters)
         writer.write(ports)
         writer.write(series)
+        writer.write(revision, tag: .deviceRevision)
+        writer.write(facts, tag: .deviceFacts)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -291,6 +293,8 @@ extension DeviceState: WireCodable {
         adapters = try reader.value()
         ports = try reader.value()
         series = try reader.value()
+        revision = try reader.value(UInt64.self, tag: .deviceRevision)
+        facts = try reader.value(DeviceFacts.self, tag: .deviceFacts)
         guard pollingInterval <= Expiry.slowRhythms.upperBound, series.isEmpty || series.count == ports.count else {
             throw reader.fault(.badValue)
         }

@@ -36,6 +36,7 @@ package struct PacketSeries: Sendable {
     /// The longest recent time between two polls; 0 until the port has counted a packet. Unit: seconds.
     package internal(set) var longestInterval: Float = 0
 
+    package static var empty: PacketSeries { PacketSeries() }
     package static let levelCount = 3
     /// Ten complete slots are compared, the other end may be behind, and the newest slot is incomplete.
     static let ringCount = 13

@@ -60,6 +60,7 @@ final class PublicServer: Sendable {
         context.cluster = node.cluster
         context.forwardingReports = node.forwarding
         context.fabricThresholds = control.fabricThresholds
+        context.fabricMonitor = control.fabricMonitor
         context.alerts = control.alerts
         context.changes = { access.audit.changes(in: $0) }
         context.jobs = { control.supervisor.statuses }

@@ -2,57 +2,79 @@
 // when they restart; this remains until it is retired, so that a dead switch or a cut cable does not simply disappear.
 
 package import Bytes
+internal import NetworkTopology
 internal import ShardEngine
 
 package struct StoredInventory: Sendable {
     /// All times and intervals are in nanoseconds.
     package struct Switch: Equatable, Sendable {
-        var hostName: String?, node: String?
-        var pollingInterval: Int64
-        var firstSeen: Int64, lastSeen: Int64
-        var isSilent = false
+        package var hostName: String?, node: String?
+        package var pollingInterval: Int64
+        package var firstSeen: Int64, lastSeen: Int64
+        package var isSilent = false
         /// When it last came back from silence or a reboot. Its links may take a while to follow.
-        var returned: Int64?
+        package var returned: Int64?
         /// The discovered links of which it is the first end, by its ifIndex.
         var links: [UInt32: Link] = [:]
         /// The LAG of each member. Some agents omit it while the member is down.
-        var lagOfMember: [UInt32: UInt32] = [:]
+        package var lagOfMember: [UInt32: UInt32] = [:]
         /// Ports that are expected to be down, because their link was retired or their incident closed. They are
         /// checked again once they come up.
         var retiredPorts: Set<UInt32> = []
         /// Ports that are in use. A shard that starts afresh cannot tell one that has failed meanwhile from an unused
         /// one.
-        var usedPorts: Set<UInt32> = []
+        package var usedPorts: Set<UInt32> = []
+        /// The latest links that have ended, oldest first.
+        var formerLinks: [FormerLink] = []
+        /// Oldest first.
+        package internal(set) var formerAddresses: [FormerAddress] = []
+        /// Of the ports that are or were in use.
+        var portNames: [UInt32: String] = [:]
+        var renumbering: Renumbering?
+        var fingerprint = Fingerprint()
     }
 
     struct Link: Equatable, Sendable {
         var peer: IPAddress, peerIfIndex: UInt32
         var portName: String?, peerPortName: String?
         var lastSeen: Int64
+        /// When it was discovered; nil if release 0.3 did that.
+        var since: Int64?
+    }
+
+    /// With the peer's address and the ifIndexes of its time.
+    struct FormerLink: Equatable, Sendable {
+        let ifIndex: UInt32
+        let link: Link
+        let until: Int64
     }
 
     package private(set) var switches: [IPAddress: Switch] = [:]
     /// Why switches have left the inventory. It is only needed until their incidents have ended and their shards have
     /// forgotten them.
-    var retired: [IPAddress: (time: Int64, reason: String)] = [:]
+    package internal(set) var retired: [IPAddress: (time: Int64, reason: String)] = [:]
     /// The switches whose stored records are outdated, and when each was last written.
     private var changed: Set<IPAddress> = [], written: [IPAddress: Int64] = [:]
     private var restored: Int64?
+    var unsettled: [IPAddress: UnsettledPorts] = [:]
+    /// New agents that further samples may show to be a switch that is overdue.
+    var possibleSuccessors: Set<IPAddress> = []
 
-    private static let retention = 30 * 24 * hour
+    private static let retention = 30 * 24 * Nanoseconds.hour
     /// These bound the memory that forged datagrams can occupy.
     package static let switchesMax = 20_000, linksMax = 200_000, portsMax = 2_000
-    /// Host names that identify no switch.
-    private static let defaultNames: Set = [
-        "", "localhost", "localhost.localdomain", "sonic", "cumulus", "switch", "router", "vyos", "openwrt",
-    ]
+    private static let formerLinksMax = 64
+    /// How long a port without a known link counts as used after going down.
+    package static let edgeLifetime = Nanoseconds.hour
     /// A record is rewritten this often if only its times have changed.
-    private static let refreshInterval = 6 * hour
+    private static let refreshInterval = 6 * Nanoseconds.hour
+
+    package init() {}
 
     /// Adds stored switches. What is already known about them is newer, but may lack what has not been heard since the
     /// start.
     /// - Parameter lastListening: when Weir last confirmed that the switches that were not silent were reporting.
-    mutating func restore(_ stored: [IPAddress: Switch], lastListening: Int64?, at now: Int64) {
+    package mutating func restore(_ stored: [IPAddress: Switch], lastListening: Int64?, at now: Int64) {
         restored = now
         for (agent, var record) in stored {
             written[agent] = record.lastSeen
@@ -68,18 +90,18 @@ package struct StoredInventory: Sendable {
 
     /// Nothing expires in the first hour after a start, because a machine may boot with a wrong clock.
     private func hasExpired(_ lastSeen: Int64, at now: Int64) -> Bool {
-        now - lastSeen > StoredInventory.retention && restored.map { abs(now - $0) > hour } ?? true
+        now - lastSeen > StoredInventory.retention && restored.map { abs(now - $0) > Nanoseconds.hour } ?? true
     }
 
     /// The switches to store; nil for those to delete.
-    mutating func takeChanges() -> [(agent: IPAddress, record: Switch?)] {
+    package mutating func takeChanges() -> [(agent: IPAddress, record: Switch?)] {
         defer { changed = [] }
         for agent in changed { written[agent] = switches[agent]?.lastSeen }
         return changed.ordered().map { ($0, switches[$0]) }
     }
 
     /// For changes that must be stored.
-    mutating func change(_ agent: IPAddress, _ body: (inout Switch) -> Void) {
+    package mutating func change(_ agent: IPAddress, _ body: (inout Switch) -> Void) {
         guard var record = switches[agent] else { return }
         body(&record)
         guard record != switches[agent] else { return }
@@ -87,36 +109,38 @@ package struct StoredInventory: Sendable {
         changed.insert(agent)
     }
 
-    mutating func note(arrival: Int64, from agent: IPAddress) {
+    package mutating func note(arrival: Int64, from agent: IPAddress) {
         switches[agent]?.lastSeen = arrival
         // After the clock was set back, the switch would otherwise seem to be its own successor.
         if switches[agent]?.firstSeen ?? .min > arrival { change(agent) { $0.firstSeen = arrival } }
         if let last = written[agent], abs(arrival - last) > StoredInventory.refreshInterval { changed.insert(agent) }
     }
 
-    /// Adds the switches among all devices, updates their names, and removes those that have expired or changed their
-    /// address.
-    mutating func admit(_ devices: [DeviceState], at now: Int64) {
-        retired = retired.filter { abs(now - $0.value.time) < hour }
-        var appeared: [String: Int64] = [:]
+    mutating func insert(_ record: Switch, at agent: IPAddress) {
+        switches[agent] = record
+        retired[agent] = nil
+        changed.insert(agent)
+    }
+
+    /// Adds the switches among all devices, updates their names, and removes those that have expired.
+    mutating func admit(_ devices: [DeviceState], topology: Topology, at now: Int64) {
+        retired = retired.filter { abs(now - $0.value.time) < Nanoseconds.hour }
         for device in devices where !device.isHost || device.node != nil {
             if switches[device.agent] == nil, device.pollingInterval > 0, switches.count < StoredInventory.switchesMax,
                 device.lastArrival > retired[device.agent]?.time ?? .min
             {
-                switches[device.agent] = Switch(
-                    pollingInterval: device.pollingInterval, firstSeen: device.firstArrival,
-                    lastSeen: device.lastArrival)
-                retired[device.agent] = nil
-                changed.insert(device.agent)
+                // The shard may still have the agent that has left this address.
+                let start = hasLeft(device.agent) ? device.lastArrival : device.firstArrival
+                var record = Switch(
+                    pollingInterval: device.pollingInterval, firstSeen: start, lastSeen: device.lastArrival)
+                PortNames(device, topology).record(in: &record)
+                insert(record, at: device.agent)
             }
-            if !device.isSilent(at: now) || switches[device.agent]?.hostName == nil {
-                change(device.agent) { $0.describe(device, at: now) }
-            }
-            guard let name = device.hostName, !StoredInventory.defaultNames.contains(name.lowercased()) else {
-                continue
-            }
-            appeared[name] = max(
-                appeared[name] ?? .min, min(switches[device.agent]?.firstSeen ?? .max, device.firstArrival))
+            guard unsettled[device.agent] == nil else { continue }
+            guard !device.isSilent(at: now) || switches[device.agent]?.hostName == nil else { continue }
+            change(device.agent) { $0.describe(device, at: now) }
+            // It differs with every poll, so it is stored only along with other changes.
+            switches[device.agent]?.fingerprint.update(from: device)
         }
         let retiredCount = retired.count
         defer { if retired.count > retiredCount { removeLinksToRetiredSwitches() } }
@@ -126,13 +150,8 @@ package struct StoredInventory: Sendable {
             else { continue }
             retire(device.agent, because: "the agent is a server", at: now)
         }
-        let namesakes = Dictionary(switches.values.compactMap(\.hostName).map { ($0, 1) }, uniquingKeysWith: +)
-        for (agent, record) in switches where now - record.lastSeen > silenceLimit(record.pollingInterval) {
-            if let name = record.hostName, namesakes[name] ?? 0 <= 2, appeared[name] ?? .min > record.lastSeen {
-                retire(agent, because: "the switch reports under a new address", at: now)
-            } else if record.isSilent, hasExpired(record.lastSeen, at: now) {
-                retire(agent, because: "the switch was not heard for 30 days", at: now)
-            }
+        for (agent, record) in switches where record.isSilent && hasExpired(record.lastSeen, at: now) {
+            retire(agent, because: "the switch was not heard for 30 days", at: now)
         }
     }
 
@@ -156,70 +175,112 @@ package struct StoredInventory: Sendable {
         }
     }
 
-    /// Stores the links that a survey has confirmed, and removes those that they replace or that have expired.
-    mutating func remember(linksOf survey: FabricSurvey) {
-        let inventory = survey.inventory
+    /// Stores the links that the graph has confirmed, and removes those that they replace or that have expired.
+    mutating func remember(linksOf graph: NetworkGraph) {
+        let inventory = graph.inventory
         for (agent, record) in switches {
-            for (ifIndex, link) in record.links {
+            for (ifIndex, link) in record.links where isSettled(agent, link.peer) {
                 let ends = [inventory.endpoint(agent, ifIndex), inventory.endpoint(link.peer, link.peerIfIndex)]
                     .compactMap(\.self)
-                let others = ends.flatMap { [$0] + inventory.physicalPorts($0) }.compactMap(survey.confirmedLink)
+                let others = ends.flatMap { [$0] + inventory.physicalPorts($0) }.compactMap(graph.confirmedLink)
                 if others.contains(where: { $0.ends != ends }) {
-                    change(agent) { $0.links[ifIndex] = nil }
+                    endLink(of: agent, ifIndex, at: graph.time)
                     // Otherwise only the level has changed, between a LAG and its members.
                     let hasLAG = (ends + others.flatMap(\.ends)).contains { inventory.lags[$0] != nil }
                     guard !hasLAG || others.contains(where: { $0.ends.map(\.device) != ends.map(\.device) }) else {
                         continue
                     }
-                    let unused = ends.filter { survey.confirmedLink(at: $0) == nil }.flatMap(inventory.physicalPorts)
+                    let unused = ends.filter { graph.confirmedLink(at: $0) == nil }.flatMap(inventory.physicalPorts)
                     retirePorts(unused.filter { inventory.counters($0)?.status ?? .unknown != .unknown }, in: inventory)
                 } else if ends.count == 2, let polled = inventory.lastUp(ends) {
                     switches[agent]?.links[ifIndex]?.lastSeen = polled
-                } else if hasExpired(link.lastSeen, at: survey.time) {
-                    change(agent) { $0.links[ifIndex] = nil }
+                } else if hasExpired(link.lastSeen, at: graph.time) {
+                    endLink(of: agent, ifIndex, at: link.lastSeen)
                     retirePorts(ends, in: inventory)
                 }
             }
         }
         var count = switches.values.reduce(0) { $0 + $1.links.count }
-        for link in survey.confirmed {
+        for link in graph.confirmed {
             let near = inventory.location(link.ends[0])
             let far = inventory.location(link.ends[1])
             guard let agent = near.agent, let peer = far.agent, let record = switches[agent], switches[peer] != nil
             else { continue }
+            guard isSettled(agent, peer) else { continue }
             let known = record.links[link.ends[0].ifIndex]
             guard known != nil || count < StoredInventory.linksMax && record.links.count < StoredInventory.portsMax
             else { continue }
             let current = Link(
                 peer: peer, peerIfIndex: link.ends[1].ifIndex, portName: near.port, peerPortName: far.port,
-                lastSeen: known?.lastSeen ?? survey.time)
+                lastSeen: known?.lastSeen ?? graph.time, since: known == nil ? graph.time : known?.since)
             if known == nil { count += 1 }
             if known != current { change(agent) { $0.links[link.ends[0].ifIndex] = current } }
         }
     }
 
+    /// Whether it is known which port each ifIndex of two switches stands for.
+    private func isSettled(_ agent: IPAddress, _ peer: IPAddress) -> Bool {
+        unsettled[agent] == nil && unsettled[peer] == nil
+    }
+
+    private mutating func endLink(of agent: IPAddress, _ ifIndex: UInt32, at time: Int64) {
+        change(agent) { record in
+            guard let link = record.links.removeValue(forKey: ifIndex) else { return }
+            let all = record.formerLinks + [FormerLink(ifIndex: ifIndex, link: link, until: time)]
+            let ordered = all.ordered { ($0.until, $0.ifIndex) < ($1.until, $1.ifIndex) }
+            record.formerLinks = Array(ordered.suffix(StoredInventory.formerLinksMax))
+        }
+    }
+
+    /// Follows ports to new addresses or ifIndexes. Each link stays in the record of its lower end.
+    /// - Parameter current: nil for a port that no longer exists.
+    mutating func moveLinks(to current: (SwitchPort) -> SwitchPort?) {
+        var moved: [(near: SwitchPort, link: Link)] = []
+        for (agent, record) in switches {
+            for (ifIndex, var link) in record.links {
+                let old = [SwitchPort(agent, ifIndex), SwitchPort(link.peer, link.peerIfIndex)]
+                let new = old.compactMap(current)
+                let ends = new.ordered()
+                guard ends != old else { continue }
+                change(agent) { $0.links[ifIndex] = nil }
+                guard ends.count == 2, ends[0].agent != ends[1].agent else { continue }
+                if ends != new { (link.portName, link.peerPortName) = (link.peerPortName, link.portName) }
+                link.peer = ends[1].agent
+                link.peerIfIndex = ends[1].ifIndex
+                moved.append((ends[0], link))
+            }
+        }
+        // Of a link that was discovered again meanwhile, the older entry remains.
+        for (near, link) in moved.ordered(by: { $0.link.since ?? 0 > $1.link.since ?? 0 }) {
+            change(near.agent) { $0.links[near.ifIndex] = link }
+        }
+    }
+
     // MARK: Retiring
 
-    mutating func retire(_ agent: IPAddress, because reason: String, at now: Int64) {
+    package mutating func retire(_ agent: IPAddress, because reason: String, at now: Int64) {
         switches[agent] = nil
+        unsettled[agent] = nil
         retired[agent] = (now, reason)
         changed.insert(agent)
     }
 
     /// Call it after retiring switches.
-    mutating func removeLinksToRetiredSwitches() {
-        let retired = retired
-        for (agent, record) in switches where record.links.values.contains(where: { retired[$0.peer] != nil }) {
-            change(agent) { $0.links = $0.links.filter { retired[$0.value.peer] == nil } }
+    package mutating func removeLinksToRetiredSwitches() {
+        guard !retired.isEmpty else { return }
+        for (agent, record) in switches {
+            for (ifIndex, link) in record.links {
+                if let time = retired[link.peer]?.time { endLink(of: agent, ifIndex, at: time) }
+            }
         }
     }
 
-    mutating func retire(_ link: FabricLink, in inventory: Inventory) {
-        change(inventory.devices[link.ends[0].device].agent) { $0.links[link.ends[0].ifIndex] = nil }
+    package mutating func retire(_ link: FabricLink, in inventory: Inventory, at now: Int64) {
+        endLink(of: inventory.devices[link.ends[0].device].agent, link.ends[0].ifIndex, at: now)
         retirePorts(link.ends, in: inventory)
     }
 
-    mutating func retirePorts(_ ends: [Endpoint], in inventory: Inventory) {
+    package mutating func retirePorts(_ ends: [Endpoint], in inventory: Inventory) {
         for port in ends.flatMap(inventory.physicalPorts) where inventory.counters(port)?.status != .up {
             change(inventory.devices[port.device].agent) { record in
                 if record.retiredPorts.count < StoredInventory.portsMax { record.retiredPorts.insert(port.ifIndex) }
@@ -227,7 +288,7 @@ package struct StoredInventory: Sendable {
         }
     }
 
-    func isRetired(_ agent: IPAddress, _ ifIndex: UInt32) -> Bool {
+    package func isRetired(_ agent: IPAddress, _ ifIndex: UInt32) -> Bool {
         switches[agent]?.retiredPorts.contains(ifIndex) ?? false
     }
 }
@@ -259,7 +320,7 @@ extension StoredInventory.Switch {
             if !usedPorts.contains(ifIndex) {
                 if poll.status == .up, usedPorts.count < StoredInventory.portsMax { usedPorts.insert(ifIndex) }
             } else if poll.status == .disabled
-                || poll.status == .down && poll.polled - poll.statusSince > LinkProblems.edgeLifetime
+                || poll.status == .down && poll.polled - poll.statusSince > StoredInventory.edgeLifetime
             {
                 usedPorts.remove(ifIndex)
             }

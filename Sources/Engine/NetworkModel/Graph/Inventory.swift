@@ -1,30 +1,44 @@
 // All devices and their ports at one instant, with the look-ups that the checks share.
 
 package import Bytes
-internal import ShardEngine
+package import ShardEngine
+
+/// The unit of all times in the graph.
+enum Nanoseconds {
+    static let second: Int64 = 1_000_000_000
+    static let hour = 3_600 * second
+}
+
+/// Two missed polls.
+package func silenceLimit(_ pollingInterval: Int64) -> Int64 { max(10 * Nanoseconds.second, pollingInterval / 2 * 5) }
 
 /// A port or a LAG.
-struct Endpoint: Hashable, Comparable, Sendable {
+package struct Endpoint: Hashable, Comparable, Sendable {
     /// Index in the inventory's `devices`.
-    let device: Int
-    let ifIndex: UInt32
+    package let device: Int
+    package let ifIndex: UInt32
 
-    static func < (a: Endpoint, b: Endpoint) -> Bool { (a.device, a.ifIndex) < (b.device, b.ifIndex) }
+    package init(device: Int, ifIndex: UInt32) {
+        self.device = device
+        self.ifIndex = ifIndex
+    }
+
+    package static func < (a: Endpoint, b: Endpoint) -> Bool { (a.device, a.ifIndex) < (b.device, b.ifIndex) }
 }
 
 package struct Inventory: Sendable {
     /// Ordered by agent address.
-    var devices: [DeviceState]
+    package internal(set) var devices: [DeviceState]
     /// A unique name for each device: its node in the configured topology, its host name, or its address.
-    let names: [String]
-    let indexOfAgent: [IPAddress: Int]
+    package let names: [String]
+    package let indexOfAgent: [IPAddress: Int]
     /// The members of each LAG, ordered by ifIndex.
-    let lags: [Endpoint: [Endpoint]]
+    package let lags: [Endpoint: [Endpoint]]
 
     /// The stored names of the ends of links, for ports that are not reported now.
     private var formerPortNames: [Endpoint: String] = [:]
 
-    init(_ devices: [DeviceState], stored: StoredInventory = StoredInventory()) {
+    package init(_ devices: [DeviceState], stored: StoredInventory = StoredInventory()) {
         self.devices = devices
         let indexOfAgent = Dictionary(devices.enumerated().map { ($1.agent, $0) }) { first, _ in first }
         self.indexOfAgent = indexOfAgent
@@ -52,34 +66,36 @@ package struct Inventory: Sendable {
         self.lags = lags
     }
 
-    func endpoint(_ agent: IPAddress, _ ifIndex: UInt32) -> Endpoint? {
+    package func endpoint(_ agent: IPAddress, _ ifIndex: UInt32) -> Endpoint? {
         indexOfAgent[agent].map { Endpoint(device: $0, ifIndex: ifIndex) }
     }
 
     /// The index of a port in its device's `ports`.
-    func index(of endpoint: Endpoint) -> Int? { devices[endpoint.device].index(ofPort: endpoint.ifIndex) }
+    package func index(of endpoint: Endpoint) -> Int? { devices[endpoint.device].index(ofPort: endpoint.ifIndex) }
 
-    subscript(endpoint: Endpoint) -> PortState? { index(of: endpoint).map { devices[endpoint.device].ports[$0] } }
+    package subscript(endpoint: Endpoint) -> PortState? {
+        index(of: endpoint).map { devices[endpoint.device].ports[$0] }
+    }
 
     /// nil for a LAG without counters of its own.
-    func counters(_ endpoint: Endpoint) -> PortPoll? {
+    package func counters(_ endpoint: Endpoint) -> PortPoll? {
         index(of: endpoint).map { devices[endpoint.device].ports[$0].counters }
     }
 
     /// The members of a LAG, or else the port itself.
-    func physicalPorts(_ endpoint: Endpoint) -> [Endpoint] { lags[endpoint] ?? [endpoint] }
+    package func physicalPorts(_ endpoint: Endpoint) -> [Endpoint] { lags[endpoint] ?? [endpoint] }
 
     /// The port's LAG if that has several members, or else the port itself.
-    func logicalPort(_ port: PortState, of device: Int) -> Endpoint {
+    package func logicalPort(_ port: PortState, of device: Int) -> Endpoint {
         let lag = port.aggregation.map { Endpoint(device: device, ifIndex: $0.ifIndex) }
         return lag.flatMap { lags[$0, default: []].count > 1 ? $0 : nil }
             ?? Endpoint(device: device, ifIndex: port.ifIndex)
     }
 
-    func location(_ endpoint: Endpoint) -> FabricProblem.Location {
+    package func location(_ endpoint: Endpoint) -> NetworkLocation {
         let ports = devices[endpoint.device].ports
         let index = index(of: endpoint)
-        var location = FabricProblem.Location(
+        var location = NetworkLocation(
             agent: devices[endpoint.device].agent, node: index.flatMap { ports[$0].node } ?? names[endpoint.device],
             ifIndex: endpoint.ifIndex,
             port: index.flatMap { ports[$0].name } ?? formerPortNames[endpoint] ?? String(endpoint.ifIndex))
@@ -91,19 +107,19 @@ package struct Inventory: Sendable {
     }
 
     /// Names an agent or one of its ports, as far as they are known.
-    package func location(agent: IPAddress, ifIndex: UInt32?) -> FabricProblem.Location {
+    package func location(agent: IPAddress, ifIndex: UInt32?) -> NetworkLocation {
         guard let device = indexOfAgent[agent] else {
-            return FabricProblem.Location(
+            return NetworkLocation(
                 agent: agent, node: agent.description, ifIndex: ifIndex, port: ifIndex?.description)
         }
         return ifIndex.map { location(Endpoint(device: device, ifIndex: $0)) }
-            ?? FabricProblem.Location(agent: agent, node: names[device])
+            ?? NetworkLocation(agent: agent, node: names[device])
     }
 }
 
 extension DeviceState {
     /// Binary search.
-    func index(ofPort ifIndex: UInt32) -> Int? {
+    package func index(ofPort ifIndex: UInt32) -> Int? {
         var low = 0
         var high = ports.count
         while low < high {
@@ -114,9 +130,11 @@ extension DeviceState {
     }
 
     /// Even if a datagram was lost.
-    var hasPolledAllPorts: Bool { pollingInterval > 0 && lastArrival - firstArrival > 2 * pollingInterval }
+    package var hasPolledAllPorts: Bool { pollingInterval > 0 && lastArrival - firstArrival > 2 * pollingInterval }
 
     /// Whether it has missed two polls. Without counters, silence means nothing: an idle switch has no packets to
     /// sample.
-    func isSilent(at now: Int64) -> Bool { pollingInterval > 0 && now - lastArrival > silenceLimit(pollingInterval) }
+    package func isSilent(at now: Int64) -> Bool {
+        pollingInterval > 0 && now - lastArrival > silenceLimit(pollingInterval)
+    }
 }

@@ -1,38 +1,47 @@
 // A link whose ends are matched with agents' ports.
 
-internal import Bytes
+package import Bytes
 internal import NetworkTopology
 internal import ShardEngine
 
-struct FabricLink: Sendable {
-    var name: String
+package struct FabricLink: Sendable {
+    package var name: String
     /// One or two, in ascending order. A configured link has one if its other end is not monitored.
-    let ends: [Endpoint]
+    package let ends: [Endpoint]
     /// Of a discovered link.
-    var evidence: [LinkEvidence] = []
+    package var evidence: [LinkEvidence] = []
+
+    package init(name: String, ends: [Endpoint], evidence: [LinkEvidence] = []) {
+        self.name = name
+        self.ends = ends
+        self.evidence = evidence
+    }
 
     /// Of a link that is not configured.
-    static func name(_ ends: [FabricProblem.Location]) -> String {
+    package static func name(_ ends: [NetworkLocation]) -> String {
         ends.map { "\($0.node):\($0.port ?? "")" }.joined(separator: "-")
     }
 }
 
-struct LinkEvidence: Sendable {
+package struct LinkEvidence: Sendable {
     /// From the most to the least reliable.
-    enum Kind: String, Sendable {
+    package enum Kind: String, Sendable {
         case lldpMIB = "lldp-mib"
         case lldp, lacp, lag, mac, adapter, counters, inventory
     }
 
-    let kind: Kind
+    package let kind: Kind
     /// Unit: nanoseconds since the Unix epoch.
-    let seen: Int64
+    package var seen: Int64
     /// MAC addresses or LACP system IDs of the link's ends, in their order; empty for LLDP.
-    var addresses: [MACAddress] = []
-    var samples: Int?
+    package var addresses: [MACAddress] = []
+    package var samples: Int?
 }
 
 extension Inventory {
+    /// The configured links at a port, or at the members of a LAG.
+    package func configuredLinkNames(at end: Endpoint) -> [String] { physicalPorts(end).compactMap { self[$0]?.link } }
+
     /// The links of the configured topology that have a monitored end, by name.
     func configuredLinks(_ topology: Topology) -> [FabricLink] {
         var ports: [String: [Endpoint]] = [:]

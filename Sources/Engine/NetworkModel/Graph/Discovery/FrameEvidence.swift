@@ -17,7 +17,7 @@ struct FrameEvidence {
     private var ports = UniqueIndex<PortFrames.Pair, Endpoint>()
     /// The device that receives frames for an address. None for an address that several routers share.
     private var receivers = UniqueIndex<MACAddress, Int>()
-    private let summaries: [AddressSummary]
+    private let summaries: [Int: AddressSummary]
     private var inventory: Inventory { discovery.inventory }
 
     /// With fewer, a second neighbor or a parallel link has probably not been sampled yet.
@@ -25,7 +25,7 @@ struct FrameEvidence {
 
     init(_ discovery: LinkDiscovery) {
         self.discovery = discovery
-        summaries = discovery.inventory.devices.map(AddressSummary.init)
+        summaries = discovery.scope.reduce(into: [:]) { $0[$1] = AddressSummary(discovery.inventory.devices[$1]) }
         var last: (MACAddress, Int)?
         discovery.forEachPort { device, port in
             let frames = port.frames
@@ -50,8 +50,7 @@ struct FrameEvidence {
             let pair = observation.frames.pair
             found[pair] = observation
             guard let other = found[pair.mirrored],
-                Int(observation.frames.samples) + Int(other.frames.samples) >= FrameEvidence.samplesMin,
-                !inventory.receivesMoreThanSent(observation.end, other.end)
+                Int(observation.frames.samples) + Int(other.frames.samples) >= FrameEvidence.samplesMin
             else { continue }
             let evidence = LinkEvidence(
                 kind: .mac, seen: max(observation.frames.seen, other.frames.seen),
@@ -65,7 +64,9 @@ struct FrameEvidence {
     /// Traffic in one direction suffices if the sender lists an address for each of its ports, as Linux does.
     var adapterLinks: [FabricLink] {
         var owners = UniqueIndex<MACAddress, Endpoint>()
-        for (index, device) in inventory.devices.enumerated() where !device.isHost && device.listsPortAddresses {
+        for index in discovery.scope {
+            let device = inventory.devices[index]
+            guard !device.isHost, device.listsPortAddresses else { continue }
             for adapter in device.adapters {
                 owners.add(adapter.mac, Endpoint(device: index, ifIndex: adapter.ifIndex))
             }
@@ -76,7 +77,7 @@ struct FrameEvidence {
                 let other = owners[frames.pair.remote], let port = inventory[other],
                 port.aggregation == nil,
                 port.frames.samples == 0 || port.frames.isPointToPoint && port.frames.pair == frames.pair.mirrored,
-                isRouterPort(observation), !inventory.receivesMoreThanSent(observation.end, other)
+                isRouterPort(observation)
             else { return nil }
             let evidence = LinkEvidence(
                 kind: .adapter, seen: frames.seen, addresses: [frames.pair.local, frames.pair.remote],
@@ -92,7 +93,7 @@ struct FrameEvidence {
             let pair = observation.frames.pair
             guard !isLinked(end), observation.frames.hasPassedRouter, ports[pair] == end,
                 let neighbor = receivers[pair.remote],
-                neighbor != end.device, !summaries[neighbor].sources.contains(pair.remote),
+                neighbor != end.device, summaries[neighbor]?.sources.contains(pair.remote) == false,
                 !inventory.devices[neighbor].isSilent(at: discovery.now),
                 !inventory.devices[end.device].isSilent(at: discovery.now)
             else { return nil }
@@ -107,7 +108,7 @@ struct FrameEvidence {
         let frames = observation.frames
         let local = observation.frames.pair.local
         guard ports[frames.pair] == end, receivers[local] == end.device else { return false }
-        let device = summaries[end.device]
+        guard let device = summaries[end.device] else { return false }
         let members = inventory.physicalPorts(end).compactMap(inventory.index(of:))
         var isOutput = inventory.lags[end] != nil && inventory[end]?.isOutput == true
         for index in members {

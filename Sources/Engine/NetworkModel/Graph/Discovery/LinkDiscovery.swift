@@ -20,13 +20,29 @@ struct LinkDiscovery {
     let stored: StoredInventory
     /// Unit: nanoseconds since the Unix epoch.
     let now: Int64
+    let polled: [IPAddress: PolledDevice]
+    /// The devices whose ports are examined, in ascending order.
+    var scope: [Int] = []
+    /// The earlier result. What packet counts have decided remains while there are no new ones.
+    var known: [[Endpoint]: [LinkEvidence.Kind]] = [:]
 
     /// How long evidence counts without being confirmed, and how long after its port has come up again. Unit:
     /// nanoseconds.
     private static let lifetime: Int64 = 86_400_000_000_000, grace: Int64 = 300_000_000_000
 
-    /// Ordered by their ends.
-    func links(reported: [PolledDevice]) -> [FabricLink] {
+    init(_ inventory: Inventory, stored: StoredInventory, reported: [PolledDevice], at now: Int64) {
+        self.inventory = inventory
+        self.stored = stored
+        self.now = now
+        polled = Dictionary(reported.map { ($0.agent, $0) }) { $1 }
+    }
+
+    static func kinds(of links: [FabricLink]) -> [[Endpoint]: [LinkEvidence.Kind]] {
+        Dictionary(links.map { ($0.ends, $0.evidence.map(\.kind)) }) { $1 }
+    }
+
+    /// The links without names, and the devices at which later packet counts may change them.
+    var result: (links: [FabricLink], undecided: Set<Int>) {
         var links: [FabricLink?] = []
         var linkAt: [Endpoint: Int] = [:]
         func accept(_ all: [FabricLink]) {
@@ -55,15 +71,24 @@ struct LinkDiscovery {
             }
         }
         let frames = FrameEvidence(self)
-        for proposals in lldpLinks(reported) + [lacpLinks, lagLinks, frames.mirroredLinks, frames.adapterLinks] {
-            accept(proposals)
+        var undecided: Set<Int> = []
+        for proposals in lldpLinks + [lacpLinks, lagLinks] { accept(proposals) }
+        for proposals in [frames.mirroredLinks, frames.adapterLinks] {
+            let byVerdict = Dictionary(grouping: proposals, by: isSharedSegment)
+            accept(byVerdict[false] ?? [])
+            undecided.formUnion((byVerdict[true] ?? []).map { $0.ends[0].device })
         }
         let isLinked = { (end: Endpoint) in linkAt[end] != nil }
-        accept(CounterMatching.links(of: frames.unresolvedPorts(isLinked: isLinked), self, isLinked: isLinked))
-        return links.compactMap { $0 }.ordered { $0.ends[0] < $1.ends[0] }.map { link in
-            FabricLink(
-                name: FabricLink.name(link.ends.map(inventory.location)), ends: link.ends, evidence: link.evidence)
-        }
+        let unresolved = frames.unresolvedPorts(isLinked: isLinked)
+        accept(CounterMatching.links(of: unresolved, self, isLinked: isLinked))
+        return (links.compactMap(\.self), undecided.union(unresolved.map(\.end.device)))
+    }
+
+    /// Whether counters show more than two stations. Without packet counts, a doubtful new link waits for them.
+    private func isSharedSegment(_ link: FabricLink) -> Bool {
+        let hasCounts = link.ends.allSatisfy { !inventory.devices[$0.device].series.isEmpty }
+        if hasCounts { return inventory.receivesMoreThanSent(link.ends[0], link.ends[1]) }
+        return known[link.ends] == nil && inventory.mayReceiveMoreThanSent(link.ends[0], link.ends[1])
     }
 
     /// Whether the cable may have been moved since: a port has come up again, or its switch is no longer heard.
@@ -110,7 +135,8 @@ struct LinkDiscovery {
     }
 
     func forEachPort(_ body: (_ device: Int, PortState) -> Void) {
-        for (index, device) in inventory.devices.enumerated() where !device.isHost {
+        for index in scope where !inventory.devices[index].isHost {
+            let device = inventory.devices[index]
             // By index, because an iterator would copy each port.
             for port in device.ports.indices { body(index, device.ports[port]) }
         }
@@ -160,20 +186,20 @@ struct LinkDiscovery {
     // MARK: LLDP
 
     /// The proposals of the LLDP-MIB, and those of sampled frames.
-    private func lldpLinks(_ reported: [PolledDevice]) -> [[FabricLink]] {
+    private var lldpLinks: [[FabricLink]] {
         var sampled: [(Endpoint, LLDPNeighbor)] = []
         forEachPort { device, port in
             guard let neighbor = port.lldp, isCurrent(neighbor.seen, at: port) else { return }
             sampled.append((Endpoint(device: device, ifIndex: port.ifIndex), neighbor))
         }
-        let polled = reported.flatMap { entry in
-            inventory.indexOfAgent[entry.agent].map { device in
-                entry.neighbors.map { (Endpoint(device: device, ifIndex: $0), $1) }
-            } ?? []
+        let walked = scope.flatMap { device in
+            (polled[inventory.devices[device].agent]?.neighbors ?? []).map {
+                (Endpoint(device: device, ifIndex: $0), $1)
+            }
         }
-        guard !polled.isEmpty || !sampled.isEmpty else { return [] }
-        var directory = LLDPDirectory(inventory, polled: reported)
-        return [(LinkEvidence.Kind.lldpMIB, polled), (.lldp, sampled)].map { kind, neighbors in
+        guard !walked.isEmpty || !sampled.isEmpty else { return [] }
+        var directory = LLDPDirectory(inventory, polled: Array(polled.values))
+        return [(LinkEvidence.Kind.lldpMIB, walked), (.lldp, sampled)].map { kind, neighbors in
             neighbors.compactMap { end, neighbor in
                 directory.endpoint(of: neighbor).flatMap {
                     proposal(end, $0, LinkEvidence(kind: kind, seen: neighbor.seen))

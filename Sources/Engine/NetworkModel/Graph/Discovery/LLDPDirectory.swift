@@ -7,7 +7,7 @@ package import ShardEngine
 /// What an agent reports by SNMP rather than in samples.
 package struct PolledDevice: Sendable {
     /// What the device advertises on one of its ports.
-    package struct Port: Sendable {
+    package struct Port: Hashable, Sendable {
         let ifIndex: UInt32
         let name: String?, mac: MACAddress?, description: String?
 

@@ -19,6 +19,8 @@ struct CounterMatching {
     private let discovery: LinkDiscovery
     private let isLinked: (Endpoint) -> Bool
     private var storedPeers: [Endpoint: Endpoint] = [:]
+    /// The links that the last packet counts have shown.
+    private var matchedPeers: [Endpoint: Endpoint] = [:]
     private var inventory: Inventory { discovery.inventory }
 
     /// Fewer may agree by chance.
@@ -40,8 +42,12 @@ struct CounterMatching {
     private init(_ discovery: LinkDiscovery, isLinked: @escaping (Endpoint) -> Bool) {
         self.discovery = discovery
         self.isLinked = isLinked
-        for (agent, record) in discovery.stored.switches {
-            for (ifIndex, link) in record.links {
+        for (ends, kinds) in discovery.known where kinds == [.counters] {
+            matchedPeers[ends[0]] = ends[1]
+            matchedPeers[ends[1]] = ends[0]
+        }
+        for agent in discovery.scope.map({ discovery.inventory.devices[$0].agent }) {
+            for (ifIndex, link) in discovery.stored.switches[agent]?.links ?? [:] {
                 guard let near = inventory.endpoint(agent, ifIndex),
                     let far = inventory.endpoint(link.peer, link.peerIfIndex)
                 else {
@@ -63,6 +69,10 @@ struct CounterMatching {
         var claims = UniqueIndex<Endpoint, Endpoint>()
         var found: [(port: UnresolvedPort, peer: Endpoint)] = []
         for port in ports {
+            if inventory.devices[neighbor].series.isEmpty, let peer = matchedPeers[port.end], peer.device == neighbor {
+                claims.add(peer, port.end)
+                found.append((port, peer))
+            }
             guard let own = counts(port.end) else { continue }
             let matches = matches(of: own, among: port.mirror.flatMap(counts).map { unsampled + [$0] } ?? unsampled)
             let convincing = matches.filter { isConvincing(own, $0) }

@@ -1,0 +1,185 @@
+// Recognizes a switch under a new agent address. The new agent must have begun when the old one had ended, two of their
+// attributes must agree, and neither may have a second such match.
+
+package import Bytes
+package import ShardEngine
+
+package struct FormerAddress: Equatable, Sendable {
+    package let address: IPAddress
+    /// Unit: nanoseconds since the Unix epoch.
+    let since: Int64, until: Int64
+    /// From when another agent may have had the address.
+    var reused: Int64?
+
+    /// Whether the address has data of this switch in an interval, and of no other device.
+    package func applies(to interval: Range<Int64>) -> Bool {
+        interval.lowerBound <= until && interval.upperBound > since && interval.upperBound <= reused ?? .max
+    }
+}
+
+extension StoredInventory {
+    private static let newAddressReason = "the switch reports under a new address"
+    private static let attributesMin = 2, formerAddressesMax = 8
+    /// How long a new agent has to show its attributes.
+    private static let recognitionTime = Nanoseconds.hour
+    /// Datagrams of the old agent may still be on their way.
+    private static let overlapMax = 2 * Nanoseconds.second
+    /// Bounds the comparisons for each new agent. More that share an attribute are ambiguous anyway.
+    private static let candidatesMax = 64
+    /// Host names that identify no switch.
+    private static let defaultNames: Set = [
+        "", "localhost", "localhost.localdomain", "sonic", "cumulus", "switch", "router", "vyos", "openwrt",
+    ]
+
+    package var formerAddresses: [IPAddress: [FormerAddress]] {
+        switches.compactMapValues { $0.formerAddresses.isEmpty ? nil : $0.formerAddresses }
+    }
+
+    /// The current address for each former one that no other agent has taken.
+    package var currentAddresses: [IPAddress: IPAddress] {
+        let pairs = formerAddresses.flatMap { agent, all in all.filter { $0.reused == nil }.map { ($0.address, agent) }
+        }
+        return Dictionary(pairs, uniquingKeysWith: min)
+    }
+
+    /// Whether a switch has left this address so recently that shards may still have its state.
+    package func hasLeft(_ agent: IPAddress) -> Bool { retired[agent]?.reason == StoredInventory.newAddressReason }
+
+    /// Gives the records of switches that have changed their address to the new one.
+    /// - Parameter devices: all of them.
+    package mutating func followAddresses(of devices: [DeviceState], at now: Int64) {
+        let arrivals = Dictionary(devices.map { ($0.agent, $0.lastArrival) }, uniquingKeysWith: max)
+        noteReusedAddresses(devices)
+        var overdue: [IPAddress: Switch] = [:]
+        for (agent, var record) in switches {
+            record.lastSeen = arrivals[agent] ?? record.lastSeen
+            if now - record.lastSeen > record.pollingInterval { overdue[agent] = record }
+        }
+        possibleSuccessors = []
+        guard let earliestEnd = overdue.values.map(\.lastSeen).min() else { return }
+        let newcomers = devices.filter { device in
+            let start = start(of: device)
+            let isNew =
+                start + StoredInventory.overlapMax > earliestEnd && now - start < StoredInventory.recognitionTime
+            return isNew && overdue[device.agent] == nil && device.lastArrival > retired[device.agent]?.time ?? .min
+        }
+        guard !newcomers.isEmpty else { return }
+        possibleSuccessors = Set(newcomers.filter { !$0.isHost }.map(\.agent))
+        let moves = matches(of: newcomers, among: overdue)
+        for (old, device) in moves {
+            guard let record = overdue.removeValue(forKey: old) else { continue }
+            move(record, from: old, to: device, at: now)
+        }
+        if !moves.isEmpty { moveLinks { SwitchPort(moves[$0.agent]?.agent ?? $0.agent, $0.ifIndex) } }
+        retireReplaced(overdue, by: newcomers, at: now)
+    }
+
+    private func start(of device: DeviceState) -> Int64 {
+        switches[device.agent]?.addressSince ?? max(device.firstArrival, retired[device.agent]?.time ?? .min)
+    }
+
+    private static func distinctive(_ name: String?) -> String? {
+        name.flatMap { defaultNames.contains($0.lowercased()) ? nil : $0 }
+    }
+
+    /// The new agents by their old addresses.
+    private func matches(of newcomers: [DeviceState], among overdue: [IPAddress: Switch]) -> [IPAddress: DeviceState] {
+        var byName: [String: Set<IPAddress>] = [:]
+        var byMAC: [MACAddress: Set<IPAddress>] = [:]
+        for (agent, record) in overdue {
+            if let name = record.hostName { byName[name, default: []].insert(agent) }
+            for mac in record.fingerprint.cables.flatMap({ [$0.local, $0.remote] }) {
+                byMAC[mac, default: []].insert(agent)
+            }
+        }
+        let shared = sharedAddresses(without: Set(newcomers.map(\.agent)))
+        var successors = UniqueIndex<IPAddress, Int>()
+        var predecessors = UniqueIndex<Int, IPAddress>()
+        for (index, device) in newcomers.enumerated() where !device.isHost || device.node != nil {
+            var groups = device.ports.flatMap { [byMAC[$0.frames.pair.local], byMAC[$0.frames.pair.remote]] }
+            groups.append(device.hostName.flatMap { byName[$0] })
+            for agent in Set(groups.compactMap(\.self).filter { $0.count <= StoredInventory.candidatesMax }.joined()) {
+                guard let record = overdue[agent], isSame(record, device, shared: shared) else { continue }
+                successors.add(agent, index)
+                predecessors.add(index, agent)
+            }
+        }
+        var found: [IPAddress: DeviceState] = [:]
+        for (index, device) in newcomers.enumerated() {
+            if let old = predecessors[index], successors[old] == index { found[old] = device }
+        }
+        return found
+    }
+
+    private func sharedAddresses(without newcomers: Set<IPAddress>) -> Set<MACAddress> {
+        var seen: Set<MACAddress> = []
+        var shared: Set<MACAddress> = []
+        for (agent, record) in switches where !newcomers.contains(agent) {
+            for mac in Set(record.fingerprint.cables.map(\.local)) where !seen.insert(mac).inserted {
+                shared.insert(mac)
+            }
+        }
+        return shared
+    }
+
+    private func isSame(_ record: Switch, _ device: DeviceState, shared: Set<MACAddress>) -> Bool {
+        let start = start(of: device)
+        guard start + StoredInventory.overlapMax > record.lastSeen else { return false }
+        // Its name and all its counters have arrived after one round of polls.
+        guard device.pollingInterval > 0 else { return false }
+        let hasOwnAddresses = record.fingerprint.hasOwnAddresses(of: device, shared: shared)
+        let hasNeighbors = record.fingerprint.hasNeighbors(of: device)
+        if hasOwnAddresses == false, hasNeighbors == false { return false }
+        let names = [record.hostName, device.hostName].compactMap(StoredInventory.distinctive)
+        let hasName: Bool? = names.count == 2 ? names[0] == names[1] : nil
+        let attributes = [hasName, hasOwnAddresses, hasNeighbors, record.fingerprint.isContinued(by: device)]
+        return attributes.count { $0 == true } >= StoredInventory.attributesMin + (hasName == false ? 1 : 0)
+    }
+
+    private mutating func move(_ old: Switch, from address: IPAddress, to device: DeviceState, at now: Int64) {
+        var record = old
+        let former = FormerAddress(address: address, since: old.addressSince, until: old.lastSeen)
+        record.formerAddresses = Array((old.formerAddresses + [former]).suffix(StoredInventory.formerAddressesMax))
+        record.links.merge(switches[device.agent]?.links ?? [:]) { old, _ in old }
+        if old.isSilent { record.returned = start(of: device) }
+        record.isSilent = false
+        record.lastSeen = device.lastArrival
+        retire(address, because: StoredInventory.newAddressReason, at: now)
+        insert(record, at: device.agent)
+        possibleSuccessors.remove(device.agent)
+    }
+
+    /// A silent switch whose name has passed to a new agent was replaced, unless that one is cabled elsewhere. The name
+    /// alone does not make them one device, so nothing is inherited.
+    private mutating func retireReplaced(_ overdue: [IPAddress: Switch], by newcomers: [DeviceState], at now: Int64) {
+        let heirs = Dictionary(grouping: newcomers.filter { !$0.isHost || $0.node != nil }, by: \.hostName)
+        let namesakes = Dictionary(switches.values.compactMap(\.hostName).map { ($0, 1) }, uniquingKeysWith: +)
+        for (agent, record) in overdue where now - record.lastSeen > silenceLimit(record.pollingInterval) {
+            guard let name = StoredInventory.distinctive(record.hostName), namesakes[name] ?? 0 <= 2 else { continue }
+            guard let heir = heirs[name]?.first(where: { start(of: $0) > record.lastSeen }) else { continue }
+            // Until its second poll, it may yet turn out to be the same device.
+            guard heir.pollingInterval > 0, record.fingerprint.hasNeighbors(of: heir) != false else { continue }
+            retire(agent, because: StoredInventory.newAddressReason, at: now)
+        }
+        removeLinksToRetiredSwitches()
+    }
+
+    private mutating func noteReusedAddresses(_ devices: [DeviceState]) {
+        let current = currentAddresses
+        for device in devices {
+            guard let agent = current[device.agent] else { continue }
+            change(agent) { record in
+                guard let index = record.formerAddresses.lastIndex(where: { $0.address == device.agent }) else {
+                    return
+                }
+                let until = record.formerAddresses[index].until
+                guard device.lastArrival > until + StoredInventory.overlapMax else { return }
+                record.formerAddresses[index].reused = max(until, device.firstArrival)
+            }
+        }
+    }
+}
+
+extension StoredInventory.Switch {
+    fileprivate var addressSince: Int64 { formerAddresses.last?.until ?? firstSeen }
+}

@@ -1,0 +1,72 @@
+// The parts of a stored switch that identify it. A damaged one is left out, since the rest is useful without it.
+
+internal import Bytes
+package import JSON
+
+extension FormerAddress {
+    package var json: JSONValue {
+        .members([
+            "agent": .string("\(address)"), "since": .time(since), "until": .time(until),
+            "reused": reused.map(JSONValue.time),
+        ])
+    }
+
+    package init?(json: JSONValue) {
+        guard let stored = json.object, let address = stored["agent"]?.text.flatMap({ IPAddress($0) }),
+            let since = stored["since"]?.nanoseconds, let until = stored["until"]?.nanoseconds
+        else { return nil }
+        self.init(address: address, since: since, until: until, reused: stored["reused"]?.nanoseconds)
+    }
+}
+
+extension Renumbering {
+    /// Stored times have whole milliseconds, and the period must still include its last poll.
+    private static let roundingUp: Int64 = 999_999
+
+    var json: JSONValue {
+        .members([
+            "since": .time(period.lowerBound), "until": .time(period.upperBound + Renumbering.roundingUp),
+            "ifindexes": .byIfIndex(moves.mapValues { .count(Int($0)) }),
+        ])
+    }
+
+    init?(json: JSONValue) {
+        guard let stored = json.object, let since = stored["since"]?.nanoseconds,
+            let until = stored["until"]?.nanoseconds, since <= until, let moves = stored["ifindexes"]?.membersByIfIndex
+        else { return nil }
+        self.init(period: since...until, moves: moves.compactMapValues(\.ifIndex))
+    }
+}
+
+extension Fingerprint {
+    var json: JSONValue {
+        let cables = cables.map { cable in
+            JSONValue.members([
+                "ifindex": .count(Int(cable.ifIndex)), "port": cable.name.map(JSONValue.string),
+                "local": .string(String(cable.local.bits, radix: 16)),
+                "remote": .string(String(cable.remote.bits, radix: 16)),
+            ])
+        }
+        return .members([
+            "cables": .array(cables), "octets": .known(counters?.octets), "rate": .known(counters?.octetsPerSecond),
+            "polled": counters.map { .time($0.polled) },
+        ])
+    }
+
+    init(stored: JSONObject) {
+        self.init()
+        func mac(_ value: JSONValue?) -> MACAddress? {
+            value?.text.flatMap { UInt64($0, radix: 16) }.flatMap { $0 >> 48 == 0 ? MACAddress($0) : nil }
+        }
+        for case .object(let cable) in (stored["cables"]?.elements ?? []).prefix(Fingerprint.cablesMax) {
+            guard let ifIndex = cable["ifindex"]?.ifIndex, let local = mac(cable["local"]),
+                let remote = mac(cable["remote"])
+            else { continue }
+            cables.append(Cable(ifIndex: ifIndex, name: cable["port"]?.text, local: local, remote: remote))
+        }
+        guard case .number(let octets)? = stored["octets"], case .number(let rate)? = stored["rate"],
+            let polled = stored["polled"]?.nanoseconds
+        else { return }
+        counters = Counters(octets: octets, octetsPerSecond: rate, polled: polled)
+    }
+}

@@ -1,0 +1,163 @@
+// Compares the packets that one end of a link has sent with those that the other end has received.
+//
+// The ends are polled at different times, and nothing is known about when the packets between two polls were sent. So
+// the counts may differ by the traffic of one polling interval. That difference does not accumulate, but loss does: a
+// longer window shows a smaller loss.
+
+internal import Bytes
+internal import ShardEngine
+
+/// One direction of a link over one window.
+package struct LossWindow: Sendable {
+    /// Unit: nanoseconds since the Unix epoch.
+    package let start: Int64, end: Int64
+    /// Packets. `lost` is negative if more were received than sent.
+    package let sent: Double, lost: Double
+    /// The smallest loss that the times of the polls cannot explain. Unit: packets.
+    package let detectable: Double
+    /// Whether the difference grows with the traffic throughout the window. A burst between two polls shifts it only
+    /// once.
+    package let isSustained: Bool
+
+    /// Unit: slots.
+    package static let lengths = [6, 10], count = lengths.count * PacketSeries.levelCount
+    /// Agents report cached counters (Cumulus Linux is up to four seconds behind), and delay a sample by up to a
+    /// second.
+    package static let stalenessSeconds = 5.0
+    /// Devices count a few frames differently.
+    private static let packetsMin = 100.0, shareMin = 0.001
+
+    package var seconds: Double { Double(end - start) / 1e9 }
+
+    /// - Parameters:
+    ///   - slots: the packets sent and received in each slot, oldest first.
+    ///   - pollingSeconds: the longer interval of the two ends.
+    ///   - missing: the part of the last slot that lies after `end`. Unit: nanoseconds.
+    package init(
+        _ slots: ArraySlice<(sent: Double, received: Double)>, end: Int64, slotLength: Int64, pollingSeconds: Double,
+        missing: Int64 = 0
+    ) {
+        var sent = 0.0
+        var lost = 0.0
+        var peak = 0.0
+        var thirds = SIMD3<Double>()
+        for (index, slot) in slots.enumerated() {
+            sent = sent + slot.sent
+            lost = lost + slot.sent - slot.received
+            peak = max(peak, slot.sent, slot.received)
+            thirds[3 * index / slots.count] += slot.sent - slot.received
+        }
+        // How far the difference strays from a constant share of the traffic.
+        var residual = 0.0
+        var lowest = 0.0
+        var highest = 0.0
+        for slot in slots {
+            residual += slot.sent - slot.received - (sent > 0 ? lost * slot.sent / sent : lost / Double(slots.count))
+            (lowest, highest) = (min(lowest, residual), max(highest, residual))
+        }
+        start = end + missing - Int64(slots.count) * slotLength
+        self.end = end
+        self.sent = sent
+        self.lost = lost
+        let timing = (pollingSeconds + LossWindow.stalenessSeconds) * peak / (Double(slotLength) / 1e9)
+        detectable = max(timing, LossWindow.packetsMin, LossWindow.shareMin * sent)
+        // A window with a partial slot begins with the series, so it would report a later loss as older and smaller
+        // than it is.
+        isSustained = (thirds / lost).min() >= 0.1 && lost.magnitude > (missing > 0 ? 8 : 2) * (highest - lowest)
+    }
+}
+
+extension Inventory {
+    /// From the shortest to the longest; empty if the ends cannot be compared.
+    package func lossWindows(from sender: Endpoint, to receiver: Endpoint) -> [LossWindow] {
+        // Servers count offloaded segments as one packet, and the members of an MLAG lead to different switches.
+        let senders = physicalPorts(sender).compactMap(series)
+        let receivers = physicalPorts(receiver).compactMap(series)
+        guard !devices[sender.device].isHost, !devices[receiver.device].isHost, !senders.isEmpty,
+            senders.count == receivers.count
+        else { return [] }
+        let ports = senders + receivers
+        let pollingSeconds = Double(ports.reduce(0) { max($0, $1.series.longestInterval) })
+        // A port that has only ever reported zeros may not count at all.
+        guard ports.allSatisfy({ $0.series.longestInterval > 0 }) else { return [] }
+        var windows: [LossWindow] = []
+        var slots: [(sent: Double, received: Double)] = []
+        for level in 0..<PacketSeries.levelCount {
+            let common = ports.reduce(0..<Int64.max) {
+                $0.clamped(to: $1.series.slotNumbers(level: level, polled: $1.polled))
+            }
+            guard common.count >= LossWindow.lengths[0] else { continue }
+            slots.removeAll(keepingCapacity: true)
+            for number in common {
+                var slot = (sent: 0.0, received: 0.0)
+                for index in senders.indices {
+                    slot.sent += Double(senders[index].series.packets(inSlot: number, level: level).sent)
+                    slot.received += Double(receivers[index].series.packets(inSlot: number, level: level).received)
+                }
+                slots.append(slot)
+            }
+            let length = PacketSeries.slotLength(level: level)
+            for count in LossWindow.lengths where count <= slots.count {
+                windows.append(
+                    LossWindow(
+                        slots.suffix(count), end: common.upperBound * length, slotLength: length,
+                        pollingSeconds: pollingSeconds))
+            }
+            // Until the second window is complete, one over everything that both ends have reported shows a smaller
+            // loss.
+            guard level == 0, slots.count < LossWindow.lengths[1], let end = ports.map(\.polled).min() else { continue }
+            let begin = common.upperBound * length
+            guard end - begin > Nanoseconds.second else { continue }
+            func part(_ port: (series: PacketSeries, polled: Int64), _ count: KeyPath<PacketSeries.Packets, Float>)
+                -> Double
+            {
+                let share = Double(end - begin) / Double(min(port.polled - begin, length))
+                return share * Double(port.series.packets(inSlot: common.upperBound, level: 0)[keyPath: count])
+            }
+            slots.append(
+                (senders.reduce(0) { $0 + part($1, \.sent) }, receivers.reduce(0) { $0 + part($1, \.received) }))
+            windows.append(
+                LossWindow(
+                    slots[...], end: end, slotLength: length, pollingSeconds: pollingSeconds,
+                    missing: begin + length - end))
+        }
+        // An agent that captures only received packets, as pmacct may, counts none as sent.
+        let isUncounted = windows.allSatisfy { $0.sent == 0 } && windows.contains { -$0.lost > $0.detectable }
+        return isUncounted ? [] : windows
+    }
+
+    /// nil also for a switch that only an earlier survey has seen.
+    func series(_ port: Endpoint) -> (series: PacketSeries, polled: Int64)? {
+        guard let index = index(of: port), !devices[port.device].series.isEmpty else { return nil }
+        return (devices[port.device].series[index], devices[port.device].ports[index].counters.polled)
+    }
+
+    /// Proof that two ports are not the only ones on their segment.
+    func receivesMoreThanSent(_ a: Endpoint, _ b: Endpoint) -> Bool {
+        [(a, b), (b, a)].contains { sender, receiver in
+            let (sent, received) = rates(from: sender, to: receiver)
+            if received < Inventory.excessMin * sent { return false }
+            return lossWindows(from: sender, to: receiver).contains {
+                -$0.lost > max($0.detectable, $0.sent) && $0.isSustained
+            }
+        }
+    }
+
+    /// A hint of the same from the latest polls alone.
+    func mayReceiveMoreThanSent(_ a: Endpoint, _ b: Endpoint) -> Bool {
+        [rates(from: a, to: b), rates(from: b, to: a)].contains { $0.received > Inventory.excessMin * $0.sent }
+    }
+
+    /// Polls at different times can explain a smaller ratio of rates.
+    private static let excessMin: Float = 1.5
+
+    private func rates(from sender: Endpoint, to receiver: Endpoint) -> (sent: Float, received: Float) {
+        // Output discards are subtracted from the sent packets, although Linux has never counted them there. Octets
+        // are not affected.
+        let sent = physicalPorts(sender).compactMap(counters).reduce(0) {
+            $0 + Float.maximum($1.outputRate, $1.previousOutputRate)
+        }
+        let received = physicalPorts(receiver).compactMap(counters).reduce(0) { $0 + $1.inputRate }
+        return (sent, received)
+    }
+}

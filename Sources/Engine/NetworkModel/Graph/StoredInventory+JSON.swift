@@ -1,0 +1,133 @@
+// The inventory as stored records, one for each switch with its links, and as a response.
+
+package import Bytes
+package import JSON
+
+extension StoredInventory.Switch {
+    package var record: JSONValue {
+        let links = links.ordered { $0.key < $1.key }.map { $1.record(at: $0, until: nil) }
+        return .members([
+            "hostName": hostName.map(JSONValue.string), "node": node.map(JSONValue.string),
+            "pollingInterval": .time(pollingInterval),
+            "firstSeen": .time(firstSeen), "lastSeen": .time(lastSeen), "silent": .bool(isSilent),
+            "returned": returned.map(JSONValue.time),
+            "links": .array(links),
+            "formerLinks": .array(formerLinks.map { $0.link.record(at: $0.ifIndex, until: $0.until) }),
+            "formerAddresses": .array(formerAddresses.map(\.json)),
+            "portNames": .byIfIndex(portNames.mapValues(JSONValue.string)),
+            "renumbering": renumbering?.json, "fingerprint": fingerprint.json,
+            "lagOfMember": .byIfIndex(lagOfMember.mapValues { .count(Int($0)) }),
+            "retiredPorts": .array(retiredPorts.ordered().map { .count(Int($0)) }),
+            "usedPorts": .array(usedPorts.ordered().map { .count(Int($0)) }),
+        ])
+    }
+
+    /// nil if the record is damaged.
+    package init?(record: JSONValue) {
+        guard let stored = record.object, let interval = stored["pollingInterval"]?.nanoseconds,
+            (1...Nanoseconds.hour).contains(interval),
+            let firstSeen = stored["firstSeen"]?.nanoseconds, let lastSeen = stored["lastSeen"]?.nanoseconds
+        else { return nil }
+        self.init(
+            hostName: stored["hostName"]?.text, node: stored["node"]?.text, pollingInterval: interval,
+            firstSeen: firstSeen,
+            lastSeen: lastSeen, isSilent: stored["silent"] == .bool(true))
+        returned = stored["returned"]?.nanoseconds
+        for case .object(let entry) in stored["links"]?.elements ?? [] {
+            guard let ifIndex = entry["ifindex"]?.ifIndex, let link = StoredInventory.Link(entry) else { return nil }
+            links[ifIndex] = link
+        }
+        for case .object(let entry) in stored["formerLinks"]?.elements ?? [] {
+            guard let ifIndex = entry["ifindex"]?.ifIndex, let link = StoredInventory.Link(entry),
+                let until = entry["until"]?.nanoseconds
+            else { continue }
+            formerLinks.append(StoredInventory.FormerLink(ifIndex: ifIndex, link: link, until: until))
+        }
+        formerAddresses = (stored["formerAddresses"]?.elements ?? []).compactMap(FormerAddress.init)
+        portNames = stored["portNames"]?.membersByIfIndex.compactMapValues(\.text) ?? [:]
+        renumbering = stored["renumbering"].flatMap(Renumbering.init)
+        fingerprint = Fingerprint(stored: stored["fingerprint"]?.object ?? JSONObject())
+        lagOfMember = stored["lagOfMember"]?.membersByIfIndex.compactMapValues(\.ifIndex) ?? [:]
+        retiredPorts = Set((stored["retiredPorts"]?.elements ?? []).compactMap(\.ifIndex))
+        usedPorts = Set((stored["usedPorts"]?.elements ?? []).compactMap(\.ifIndex))
+    }
+}
+
+extension StoredInventory.Link {
+    fileprivate func record(at ifIndex: UInt32, until: Int64?) -> JSONValue {
+        .members([
+            "ifindex": .count(Int(ifIndex)), "port": portName.map(JSONValue.string), "peer": .string("\(peer)"),
+            "peerIfindex": .count(Int(peerIfIndex)), "peerPort": peerPortName.map(JSONValue.string),
+            "lastSeen": .time(lastSeen), "since": since.map(JSONValue.time), "until": until.map(JSONValue.time),
+        ])
+    }
+
+    fileprivate init?(_ stored: JSONObject) {
+        guard let peer = stored["peer"]?.text.flatMap({ IPAddress($0) }),
+            let peerIfIndex = stored["peerIfindex"]?.ifIndex,
+            let seen = stored["lastSeen"]?.nanoseconds
+        else { return nil }
+        self.init(
+            peer: peer, peerIfIndex: peerIfIndex, portName: stored["port"]?.text,
+            peerPortName: stored["peerPort"]?.text,
+            lastSeen: seen, since: stored["since"]?.nanoseconds)
+    }
+}
+
+extension StoredInventory {
+    /// The latest ones, which bounds the record.
+    package var retirementsRecord: JSONValue {
+        let latest = retired.ordered { ($1.value.time, $0.key) < ($0.value.time, $1.key) }.prefix(1_000)
+        return .array(
+            latest.map {
+                .members([
+                    "agent": .string("\($0.key)"), "time": .time($0.value.time), "reason": .string($0.value.reason),
+                ])
+            })
+    }
+
+    package mutating func restore(retirements record: JSONValue?) {
+        for case .object(let entry) in record?.elements ?? [] {
+            guard let agent = entry["agent"]?.text.flatMap({ IPAddress($0) }), switches[agent] == nil,
+                let time = entry["time"]?.nanoseconds,
+                let reason = entry["reason"]?.text
+            else { continue }
+            retired[agent] = (time, reason)
+        }
+    }
+
+    package func json(naming inventory: Inventory, isReporting: (IPAddress) -> Bool) -> JSONValue {
+        let all = self.switches.ordered { $0.key < $1.key }
+        let switches = all.map { agent, record in
+            JSONValue.members([
+                "agent": .string("\(agent)"), "name": .string(inventory.location(agent: agent, ifIndex: nil).node),
+                "state": .string(record.isSilent ? "silent" : isReporting(agent) ? "up" : "unknown"),
+                "firstSeen": .time(record.firstSeen), "lastSeen": .time(record.lastSeen),
+                "pollingSeconds": .number((Double(record.pollingInterval) / 1e9).rounded()),
+                "formerAddresses": record.formerAddresses.isEmpty ? nil : .array(record.formerAddresses.map(\.json)),
+                "renumbering": record.renumbering?.json,
+            ])
+        }
+        func json(_ agent: IPAddress, _ ifIndex: UInt32, _ link: Link, until: Int64?) -> JSONValue {
+            var ends = [
+                inventory.location(agent: agent, ifIndex: ifIndex),
+                inventory.location(agent: link.peer, ifIndex: link.peerIfIndex),
+            ]
+            if until != nil { (ends[0].port, ends[1].port) = (link.portName, link.peerPortName) }
+            return .members([
+                "name": .string(FabricLink.name(ends)), "ends": .array(ends.map(\.json)),
+                "lastSeen": .time(link.lastSeen),
+                "since": link.since.map(JSONValue.time), "until": until.map(JSONValue.time),
+            ])
+        }
+        let links = all.flatMap { agent, record in
+            record.links.ordered { $0.key < $1.key }.map { json(agent, $0, $1, until: nil) }
+        }
+        let former = all.flatMap { agent, record in
+            record.formerLinks.map { json(agent, $0.ifIndex, $0.link, until: $0.until) }
+        }
+        return .members([
+            "switches": .array(switches), "links": .array(links), "formerLinks": former.isEmpty ? nil : .array(former),
+        ])
+    }
+}

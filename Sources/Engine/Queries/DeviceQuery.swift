@@ -1,0 +1,48 @@
+// The query for all ports of some agents: those that have reported a change, or whose counters are compared next.
+
+package import Bytes
+package import ShardEngine
+package import Wire
+
+package struct DeviceQuery: GatheredQuery {
+    package typealias Answer = FabricQuery.Answer
+
+    /// Each with the ifIndexes whose packet counts are not needed.
+    private let agents: [IPAddress: [UInt32]]
+    /// Packet counts are most of a port's state.
+    private let includesSeries: Bool
+
+    package init(agents: [IPAddress: [UInt32]], includesSeries: Bool) {
+        self.agents = agents
+        self.includesSeries = includesSeries
+    }
+
+    package static let number: UInt8 = 70
+    package static let protocolVersion = 6
+
+    package func answer(of shards: [Shard], at instant: Instant) -> Answer {
+        var answer = Answer(shardCount: shards.count)
+        shards.forEachView(of: .listed(addresses: Set(agents.keys), names: []), at: instant) { view in
+            var device = view.deviceState(allPorts: true)
+            if !includesSeries { device.series = [] }
+            let omitted = Set(agents[device.agent] ?? [])
+            for index in device.series.indices where omitted.contains(device.ports[index].ifIndex) {
+                device.series[index] = .empty
+            }
+            answer.devices.append(device)
+        }
+        return answer
+    }
+
+    package func merge(_ answers: [Answer]) -> Answer { FabricQuery(allPorts: true).merge(answers) }
+    package func sorted(_ answer: Answer) -> Answer { FabricQuery(allPorts: true).sorted(answer) }
+
+    package func encode(into writer: inout WireWriter) {
+        writer.write(agents)
+        writer.write(includesSeries)
+    }
+
+    package init(from reader: inout WireReader) throws(WireError) {
+        self.init(agents: try reader.value(), includesSeries: try reader.value())
+    }
+}

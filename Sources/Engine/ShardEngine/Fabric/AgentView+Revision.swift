@@ -1,0 +1,70 @@
+// How a shard reports that an agent's ports have changed. The revision is a digest of the state, not a counter, so it
+// costs ingest nothing and is the same after the shard has moved.
+
+internal import Bytes
+
+/// FNV-1a over words. Unlike `Hasher`, it is the same in every process.
+private struct Digest {
+    private(set) var value: UInt64 = 0xCBF2_9CE4_8422_2325
+
+    mutating func add(_ word: UInt64) { value = (value ^ value >> 32 ^ word) &* 0x100_0000_01B3 }
+    mutating func add(time: Int64) { add(UInt64(bitPattern: time)) }
+    mutating func add(flag: Bool) { add(flag ? 1 : 0) }
+
+    mutating func add(text: String?) {
+        for byte in (text ?? "").utf8 { add(UInt64(byte)) }
+    }
+}
+
+extension AgentView {
+    /// Changes with the status of a port, a restart of its counters, and its neighbor, but not with steady traffic.
+    var revision: UInt64 {
+        var digest = Digest()
+        digest.add(time: agent.firstArrival)
+        digest.add(UInt64(agent.fabric.forwarding.rawValue))
+        digest.add(flag: agent.fabric.pollingInterval > 0)
+        digest.add(text: hostName)
+        for source in agent.fabric.counters.indices {
+            digest.add(time: agent.fabric.counters[source].last.statusSince)
+            digest.add(time: agent.fabric.counters[source].series.start)
+        }
+        for frames in agent.fabric.frames { digest.add(frames.revision) }
+        for adapter in agent.fabric.adapters { digest.add(adapter.mac.bits) }
+        digest.add(neighborsRevision)
+        return digest.value
+    }
+
+    /// A sum, because dictionaries have no order.
+    private var neighborsRevision: UInt64 {
+        var sum: UInt64 = 0
+        for (source, neighbor) in agent.fabric.lldp {
+            var digest = Digest()
+            digest.add(UInt64(source))
+            digest.add(neighbor.chassisMAC?.bits ?? 0)
+            digest.add(neighbor.portMAC?.bits ?? 0)
+            digest.add(text: neighbor.systemName)
+            digest.add(text: neighbor.portName)
+            sum &+= digest.value
+        }
+        for (source, neighbor) in agent.fabric.lacp {
+            var digest = Digest()
+            digest.add(UInt64(source))
+            digest.add(neighbor.remote)
+            sum &+= digest.value
+        }
+        return sum
+    }
+}
+
+extension PortFrames {
+    /// Constant once further samples add nothing: they suffice for a link, or have shown several neighbors.
+    package var revision: UInt64 {
+        guard isPointToPoint else { return samples > 0 ? 1 : 0 }
+        var digest = Digest()
+        digest.add(pair.remote.bits)
+        digest.add(pair.local.bits)
+        digest.add(UInt64(traits.rawValue))
+        digest.add(isSettled ? 0 : UInt64(samples))
+        return digest.value
+    }
+}

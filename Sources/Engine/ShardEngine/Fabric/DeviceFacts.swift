@@ -1,0 +1,126 @@
+// What one agent shows about its own identity, and about the kinds of its ports.
+
+internal import Bytes
+package import Wire
+
+package struct DeviceFacts: Sendable {
+    /// The sum of the octet counters of its ports that are up. They continue when only the agent restarts.
+    package var octets: UInt64 = 0
+    /// The latest time at which the counters of a port began; 0 if unknown. Unit: nanoseconds since the Unix epoch.
+    package var countersStart: Int64 = 0
+    /// The ifIndexes of the interfaces without a cable of their own.
+    package var virtualPorts: [UInt32] = [], aggregates: [UInt32] = []
+}
+
+extension DeviceFacts: WireCodable {
+    package func encode(into writer: inout WireWriter) {
+        writer.write(octets)
+        writer.write(countersStart)
+        writer.write(virtualPorts)
+        writer.write(aggregates)
+    }
+
+    package init(from reader: inout WireReader) throws(WireError) {
+        octets = try reader.value()
+        countersStart = try reader.time()
+        virtualPorts = try reader.value()
+        aggregates = try reader.value()
+    }
+}
+
+private enum InterfaceMedium {
+    case cable, virtual, aggregate
+
+    static let typeMetric = MetricName("iftype")
+    /// From IANAifType-MIB.
+    private static let virtualTypes: Set = [
+        "softwareLoopback", "propVirtual", "tunnel", "l2vlan", "l3ipvlan", "ipForward", "mplsTunnel", "mpls", "bridge",
+    ]
+    /// Linux reports all interfaces as Ethernet.
+    private static let virtualPrefixes = [
+        "veth", "vnet", "tap", "tun", "cali", "lxc", "docker", "virbr", "br", "cni", "flannel", "vxlan", "vlan", "Vlan",
+    ]
+    private static let aggregatePrefixes = ["bond", "PortChannel", "Port-Channel", "port-channel"]
+
+    init(type: String, name: String) {
+        func hasPrefix(_ prefix: String) -> Bool { name.utf8.starts(with: prefix.utf8) }
+        if type == "ieee8023adLag" || Self.aggregatePrefixes.contains(where: hasPrefix) {
+            self = .aggregate
+        } else if Self.virtualTypes.contains(type) || name == "lo" || Self.virtualPrefixes.contains(where: hasPrefix) {
+            self = .virtual
+        } else {
+            self = .cable
+        }
+    }
+}
+
+extension AgentView {
+    /// A GPU server has up to 16 ports for its GPUs and a few others. Switches have 24 or more.
+    private static let serverPortsMax = 20
+    /// The front panel ports of Cumulus Linux, DENT and SONiC.
+    private static let switchPortPrefixes = ["swp", "Ethernet"]
+    /// Windows also calls its first few NICs `Ethernet`.
+    private static let switchPortsMin = 5
+
+    /// - Parameter names: from `readInterfaceNames`.
+    func facts(names: [String?]) -> DeviceFacts {
+        var facts = DeviceFacts()
+        for port in agent.fabric.counters where port.series.start > 0 {
+            facts.octets &+= port.totals.sentOctets &+ port.totals.receivedOctets
+            facts.countersStart = max(facts.countersStart, port.series.start)
+        }
+        forEachReading(of: InterfaceMedium.typeMetric) { source, reading in
+            guard case .text(let type) = reading.value, let ifIndex = ifIndex(ofSource: source) else { return }
+            switch InterfaceMedium(type: type, name: names.isEmpty ? "" : names[source] ?? "") {
+            case .virtual: facts.virtualPorts.append(ifIndex)
+            case .aggregate: facts.aggregates.append(ifIndex)
+            case .cable: break
+            }
+        }
+        return facts
+    }
+
+    /// Tells a Linux switch from a server while neither has sampled a packet.
+    var hasPortsOfSwitch: Bool {
+        guard agent.fabric.counters.count >= AgentView.switchPortsMin else { return false }
+        var names: [String?] = []
+        readInterfaceNames(into: &names)
+        let frontPanelCount = names.count { AgentView.switchPortPrefixes.contains(where: ($0 ?? "").hasPrefix) }
+        if frontPanelCount >= AgentView.switchPortsMin { return true }
+        if agent.hasGuests { return false }
+        var cableCount = 0
+        forEachReading(of: InterfaceMedium.typeMetric) { source, reading in
+            guard case .text(let type) = reading.value else { return }
+            if InterfaceMedium(type: type, name: names.isEmpty ? "" : names[source] ?? "") == .cable { cableCount += 1 }
+        }
+        return cableCount > AgentView.serverPortsMax
+    }
+}
+
+extension PortFrames {
+    /// Whether its frames come from one station, which has originated them.
+    package var comeFromOneHost: Bool {
+        let hasOneSource = changed == 0 || previous.remote == pair.remote
+        return hasOneSource && initialTTLScore > 0 && !receivesRoutedPackets
+    }
+}
+
+extension PortState {
+    /// Removes what was observed while the ifIndex belonged to another port.
+    /// - Parameter period: in which the ifIndex was first polled for this port.
+    package mutating func forgetFormerPort(replacedIn period: ClosedRange<Int64>) {
+        if frames.seen < period.lowerBound { frames = PortFrames() }
+        if counters.statusSince <= period.upperBound {
+            counters.hasChanged = false
+            counters.statusSince = min(counters.polled, max(counters.statusSince, period.lowerBound))
+        }
+        guard let old = details else { return }
+        var faults = old.faults
+        faults?.transitions.removeAll { $0 <= period.upperBound }
+        faults?.active.removeAll { $0.start < period.lowerBound && $0.isFading }
+        details = Details(
+            link: old.link, node: old.node, aggregation: old.aggregation, faults: faults,
+            lldp: old.lldp.filter { $0.seen >= period.lowerBound },
+            lacp: old.lacp.filter { $0.seen >= period.lowerBound })
+    }
+}

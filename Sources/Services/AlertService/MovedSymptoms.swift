@@ -1,0 +1,47 @@
+// An open incident stays with its switch and its port when their address or ifIndex changes.
+
+internal import Alerts
+internal import Bytes
+internal import FabricHealth
+
+struct MovedSymptoms {
+    private let inventory: StoredInventory
+    private let addresses: [IPAddress: IPAddress]
+
+    init(_ report: FabricReport) {
+        inventory = report.liveness.inventory
+        addresses = inventory.currentAddresses
+    }
+
+    /// The symptom's condition at its new location; nil if it has not moved.
+    func condition(of symptom: Symptom) -> AlertCondition? {
+        // A new address ends the silence of the old one.
+        guard symptom.rule.kind != FabricProblem.Kind.switchSilent.rawValue else { return nil }
+        let old = symptom.condition.location
+        guard let address = old.agent.flatMap({ IPAddress($0) }) else { return nil }
+        let agent = addresses[address] ?? address
+        var new = old
+        if agent != address { new.agent = agent.description }
+        if let ifIndex = old.ifIndex.flatMap({ UInt32($0) }), let name = old.port {
+            new.ifIndex = inventory.newIfIndex(of: SwitchPort(agent, ifIndex), named: name)?.description ?? old.ifIndex
+        }
+        guard new != old else { return nil }
+        var condition = symptom.condition
+        condition.move(to: new, ids: Array(zip(ids(of: symptom, at: old), ids(of: symptom, at: new))))
+        return condition
+    }
+
+    /// The IDs that its condition can have. Only a hash of the real one is stored.
+    private func ids(of symptom: Symptom, at location: AlertLocation) -> [String] {
+        let place = [location.agent, location.ifIndex].compactMap(\.self)
+        switch symptom.rule.source {
+        case .problem:
+            let id = ([symptom.rule.name] + place).joined(separator: ":")
+            return ["", ":in", ":out", ":reversed", " mild"].map { id + $0 }
+        case .threshold:
+            return ["", symptom.condition.labels["flowKey"] ?? ""].map { (place + [$0]).joined(separator: " ") }
+        case .attack, .test:
+            return []
+        }
+    }
+}

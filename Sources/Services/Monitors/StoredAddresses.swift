@@ -1,0 +1,48 @@
+// The former addresses of switches on a coordinator that does not lead, and so has no inventory.
+
+internal import Bytes
+internal import Clocks
+internal import FabricHealth
+internal import JSON
+internal import Logging
+internal import RecordStorage
+internal import Supervision
+
+actor StoredAddresses {
+    private let backend: RecordBackend
+    private let logger: Logger
+    private var addresses: [IPAddress: [FormerAddress]] = [:]
+    private var lastRead: Duration?
+    private var isReading = false
+
+    static let storeName = "addresses"
+    private static let lifetime = Duration.seconds(10)
+    /// The history does not depend on the store, so its queries must not wait long for it.
+    private static let patience = Duration.milliseconds(500)
+
+    init(in backend: RecordBackend, logger: Logger) {
+        self.backend = backend
+        self.logger = logger
+    }
+
+    /// The last known ones while the store is unavailable.
+    func current(on clock: JobClock) async -> [IPAddress: [FormerAddress]] {
+        let isRecent = lastRead.map { clock.elapsed() - $0 < StoredAddresses.lifetime } ?? false
+        guard !isRecent, !isReading else { return addresses }
+        lastRead = clock.elapsed()
+        isReading = true
+        await clock.wait(for: Task { await read() }, atMost: StoredAddresses.patience)
+        return addresses
+    }
+
+    private func read() async {
+        defer { isReading = false }
+        let store = RecordStore(StoredAddresses.storeName, in: backend, logger: logger)
+        guard let records = try? await store.load() else { return }
+        addresses = [:]
+        for (id, value) in records {
+            guard let agent = IPAddress(id), case .array(let elements) = value else { continue }
+            addresses[agent] = elements.compactMap(FormerAddress.init)
+        }
+    }
+}

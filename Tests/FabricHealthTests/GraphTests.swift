@@ -1,0 +1,131 @@
+// The graph follows changes without repeating its work, and knows what its ports lead to.
+
+import Bytes
+import DatagramBuilding
+import JSON
+import NetworkTopology
+import SeededRandom
+import ShardEngine
+import Testing
+
+@testable import FabricHealth
+@testable import NetworkModel
+
+@Suite struct GraphTests {
+    private static let names = "abcdefghijklmnopqrst"
+
+    /// Each switch's swp1 leads to the next one's swp2.
+    private func chain(until end: Double) -> Network {
+        var network = Network()
+        let names = Self.names.map(String.init)
+        for time in stride(from: 0, through: end, by: 20) { network.switches(Self.names, at: time) }
+        for index in names.indices.dropLast() {
+            network.cable(
+                (names[index], 1), (names[index + 1], 2), macs: (100 + index, 200 + index),
+                times: [1, 2, 3, 4, end - 25])
+        }
+        return network
+    }
+
+    @Test func linksAreNotRediscoveredWhileNothingChanges() {
+        var network = chain(until: 140)
+        network.observe = { monitor, now in
+            if now > epoch + 70 * second { #expect(monitor.tracker.builder.examinedPorts == 0) }
+        }
+        let seen = network.report().survey.discovered.map { $0.evidence[0].seen }
+        #expect(seen == Array(repeating: epoch + 115 * second, count: 19))
+    }
+
+    @Test func aNewCableCostsOnlyItsNeighborhood() {
+        var network = chain(until: 140)
+        network.readsOnlyChanges = true
+        network.cable(("a", 3), ("c", 3), macs: (1, 2), times: [101, 102, 103, 104])
+        var read: [IPAddress?] = []
+        network.observe = { monitor, now in
+            if now > epoch + 70 * second { read += monitor.changed }
+        }
+        #expect(network.discovered["a:swp3-c:swp3"] == ["mac"])
+        #expect(read == [network.agents["a"], network.agents["c"]])
+
+        network.readsOnlyChanges = false
+        var examined = 0
+        network.observe = { monitor, now in
+            if now > epoch + 70 * second { examined += monitor.tracker.builder.examinedPorts }
+        }
+        #expect(network.discovered.count == 20)
+        #expect(examined == 5 * 6)
+    }
+
+    /// Cables, shared addresses and LLDP neighbors appear at random, and contradict each other.
+    @Test(arguments: 0..<8 as Range<UInt64>) func incrementalDiscoveryEqualsACompleteOne(seed: UInt64) {
+        var random = SeededGenerator(seed: seed)
+        var network = chain(until: 300)
+        let names = Self.names.map(String.init)
+        var free = names.flatMap { name in (1...4 as ClosedRange<UInt32>).map { (name, $0) } }.shuffled(using: &random)
+        var used: [(String, UInt32)] = [("a", 1)]
+        for time in stride(from: 71.0, to: 270, by: 10) {
+            let near = free.removeLast()
+            if Bool.random(using: &random), let far = used.randomElement(using: &random) {
+                network.receive(near.0, near.1, lldpFrame(far.0, "swp\(far.1)"), times: [time])
+            } else if near.1 > 2, let index = free.lastIndex(where: { $0.1 > 2 }) {
+                let macs = (Int.random(in: 95...103, using: &random), Int.random(in: 195...203, using: &random))
+                network.cable(near, free.remove(at: index), macs: macs, times: [time, time + 1, time + 2, time + 3])
+            }
+            used.append(near)
+        }
+        network.readsOnlyChanges = seed.isMultiple(of: 2)
+        network.observe = { monitor, now in
+            var fresh = FabricTracker()
+            fresh.survey(monitor.devices(allPorts: true, at: now), isComplete: true, topology: .empty, at: now)
+            let links = [fresh, monitor.tracker].map { LinkDiscovery.kinds(of: $0.report.survey.graph.confirmed) }
+            // What idle counters show depends on the links that were known before.
+            #expect(links[0] == links[1].filter { $0.value != [.counters] })
+        }
+        _ = network.report()
+    }
+
+    @Test func aReplacedLinkRetainsItsTimes() throws {
+        var network = Network()
+        for time in stride(from: 0.0, through: 120, by: 20) { network.switches("abc", at: time) }
+        network.receive("a", 1, lldpFrame("b", "swp1"), times: [35])
+        network.receive("a", 1, lldpFrame("c", "swp1"), times: [75])
+        let stored = network.report(restartingAt: 100).liveness.inventory
+        let record = try #require(network.agents["a"].flatMap { stored.switches[$0] })
+        #expect(record.formerLinks.map(\.link.since) == [epoch + 40 * second])
+        #expect(record.formerLinks.map(\.until) == [epoch + 80 * second])
+        #expect(record.links[1]?.since == epoch + 80 * second)
+    }
+
+    @Test func kindsOfPorts() throws {
+        var network = Network()
+        network.switches("ab")
+        network.cable(("a", 1), ("b", 1), macs: (1, 2))
+        network.receive("a", 2, routedFrame(3, 4, ttl: 64))
+        network.receive("a", 3, routedFrame(5, 6))
+        network.poll(1, "a", 4, records: [lagRecord(actor: 7, partner: 8, aggregate: 5)])
+        network.poll(1, "a", 6, records: [lagRecord(actor: 7, partner: 9, aggregate: 7)])
+        network.poll(1, "a", 8, name: "veth1")
+        network.poll(1, "a", 9, .init(status: .down))
+        let text = "{nodes:{a:{ports:{transit:{ifindex:'7',kind:'external'},swp3:{kind:'sfp'}}}}}"
+        let topology = try Topology(document: RelaxedJSON.parse(Array(text.utf8), sizeMax: 1 << 20))
+        let survey = network.report(topology: topology).survey
+        let agent = try #require(network.agents["a"])
+        let kinds = (1...9).map { survey.graph.kind(of: Endpoint(device: 0, ifIndex: $0)) }
+        #expect(kinds == [.fabric, .host, .unknown, .unknown, .lag, .external, .external, .virtual, .unused])
+        #expect(survey.statedKinds == [agent: [6: .external, 7: .external]])
+        #expect([1, 2].map { survey.neighbor(of: agent, $0) } == [network.agents["b"], nil])
+        #expect(Topology.Port.kinds == PortKind.allCases.map(\.rawValue))
+    }
+
+    @Test(arguments: [("eth", 5, false), ("veth", 40, false), ("swp", 5, true), ("port", 24, true)])
+    func onlyASwitchCanBeSilent(prefix: String, count: Int, isSwitch: Bool) {
+        var network = Network()
+        let cpu = Framed(2003) { record in for _ in 0..<17 { record.u32(0) } }
+        for time in stride(from: 0.0, through: 160, by: 20) { network.switches("a", at: time) }
+        for time in [0.0, 20, 40] {
+            network.describe(time, "linux", records: [cpu])
+            for port in 1...UInt32(count) { network.poll(time, "linux", port, name: "\(prefix)\(port)") }
+        }
+        #expect(network.report().problems.map(\.kind) == (isSwitch ? [.switchSilent] : []))
+    }
+}
