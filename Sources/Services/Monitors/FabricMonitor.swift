@@ -225,7 +225,8 @@ package actor FabricMonitor: PersistentService {
         let faults = try await queries.gather(FabricQuery(allPorts: false), at: instant)
         let reader = DeviceReader(queries: queries, summary: faults, instant: instant)
         guard allPorts else {
-            try await readChanges(reader)
+            // A page that fails is read by the next poll, and does not make this one's faults partial.
+            try? await Completeness.$current.withValue(Completeness()) { try await readChanges(reader) }
             return faults
         }
         let uncompared = report.survey.portCount <= FabricMonitor.smallFabric ? [:] : report.survey.uncomparedPorts
