@@ -13,6 +13,13 @@
 enum { job_count = 1000 };
 
 static int fifo;
+static _Atomic int is_blocking;
+
+// With FAST_WATCHDOG, the watchdog's seconds pass a hundred times faster once the pool is blocked.
+unsigned sleep(unsigned seconds) {
+    usleep(seconds * (is_blocking && getenv("FAST_WATCHDOG") ? 10000 : 1000000));
+    return 0;
+}
 
 static void wait_for_close(void *unused) {
     char byte;
@@ -29,6 +36,7 @@ static void *block(void *path) {
     void *(*global_queue)(long, unsigned long) = find("dispatch_get_global_queue", DISPATCH_GET_GLOBAL_QUEUE);
     void (*enqueue)(void *, void *, void (*)(void *)) = find("dispatch_async_f", DISPATCH_ASYNC_F);
     for (int job = 0; job < job_count; job++) enqueue(global_queue(0, 0), NULL, wait_for_close);
+    is_blocking = 1;
     return NULL;
 }
 

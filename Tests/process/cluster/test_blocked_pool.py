@@ -122,3 +122,22 @@ def test_no_failover(directory, monkeypatch, store, busy):
 
         equal("the leader", leader.leads, True)
         equal("changes of the cluster", [line for line in changes(cluster) if line not in before], [])
+
+
+def test_nodes_that_stay_blocked_exit(directory, monkeypatch):
+    library = build_library(directory)
+    os.mkfifo(directory / "fifo")
+    with clustered(workers=0, coordinators=0, options=["--shards", 16]) as cluster:
+        with monkeypatch.context() as patch:
+            patch.setenv("LD_PRELOAD", str(library))
+            patch.setenv("BLOCK_POOL", str(directory / "fifo"))
+            patch.setenv("FAST_WATCHDOG", "1")
+            leader = cluster.add_coordinator("leader")
+            worker = cluster.add_worker("worker")
+        wait_until("it leads", lambda: leader.leads, 30)
+        standby = cluster.add_coordinator("standby")
+        with open(directory / "fifo", "wb"):
+            for node in leader, worker:
+                equal(f"the exit status of {node.name}", node.wait_exit(30), 1)
+                assert any("thread pool is unresponsive" in line for line in node.errors)
+        wait_until("the standby leads", lambda: standby.leads, 30)

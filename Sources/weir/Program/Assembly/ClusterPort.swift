@@ -42,10 +42,12 @@ struct ClusterPort {
         late.set(server)
     }
 
+    /// Also starts the watchdog, since other nodes depend on this one from now on.
     /// - Returns: the port.
     func start() async throws -> Int {
         let port = try await server.start()
         logger.notice("Listening, cluster port \(port)")
+        PoolWatchdog(logger: logger).start()
         return port
     }
 
