@@ -128,7 +128,7 @@ import Testing
                 == ["job: dance from the command line: expected decode, aggregate, query, script or history"])
     }
 
-    @Test(arguments: ["HOME", "TAG", "IMAGE_TAG", "SHA256", "OPTS", "UID", "ROLE", "BUILD_DATE", ""])
+    @Test(arguments: ["HOME", "TAG", "IMAGE_TAG", "SHA256", "OPTS", "UID", "ROLE", "BUILD_DATE", "BIN", ""])
     func unrelatedVariablesOnlyWarn(name: String) throws {
         #expect(try resolve([], environment: ["WEIR_" + name: "x"]).warnings.count == 1)
     }
@@ -136,6 +136,7 @@ import Testing
     @Test(arguments: [
         "USER_FILE", "USERSFILE", "USERS", "UESRS_FILE", "PASSWORD", "API_TOKEN", "TLS_CERTIFICATE", "READONLY",
         "READ_ONLY", "AUTHPROXY", "ALLOWED_AGENTS", "HTTP_ADDRESS", "SFLOW_WHITELIST", "DATADIR", "PORT",
+        "PASWORD", "HTPASSWD", "USERNAME", "API_KEY", "TOKENS", "ALLOWLIST",
     ])
     func likelyMisspellingsAreErrors(name: String) {
         #expect(messages([], environment: ["WEIR_" + name: "x"]).count == 1)

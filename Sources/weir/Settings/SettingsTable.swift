@@ -76,14 +76,21 @@ package struct SettingsTable: Sendable {
         let words = SettingName.normalised(name).split(separator: ".").map(String.init)
         guard let section = words.first else { return false }
         let isInSection = settings.contains { $0.commands.contains(command) && $0.name.hasPrefix(section + ".") }
-        let concernsAccess = (words + [words.joined()]).contains(where: SettingsTable.accessControlWords.contains)
+        let concernsAccess = (words + [words.joined()]).contains(where: SettingsTable.concernsAccessControl)
         return isInSection || concernsAccess || !suggestions(for: name, commands: [command]).isEmpty
+    }
+
+    private static func concernsAccessControl(_ word: String) -> Bool {
+        // Short words have unrelated neighbors, such as "bin" and "auto".
+        let mayBeMisspelt = word.count > 4
+        return accessControlWords.contains(word) || mayBeMisspelt && slip(of: word, among: accessControlWords) != nil
     }
 
     /// Ignoring a variable with one of these words could leave a server open that its operator believes protected.
     private static let accessControlWords: Set<String> = [
-        "admin", "allow", "allowed", "anonymous", "auth", "authentication", "bind", "cert", "https", "listen",
-        "password", "readonly", "secret", "ssl", "tls", "token", "users",
+        "admin", "allow", "allowed", "allowlist", "anonymous", "apikey", "auth", "authentication", "bind", "cert",
+        "certificate", "credentials", "htpasswd", "https", "listen", "login", "pass", "passwd", "password", "readonly",
+        "secret", "ssl", "tls", "token", "trusted", "username", "users", "whitelist",
     ]
 
     private static func firstComponent(_ name: String) -> String { String(name.lowercased().prefix { $0 != "." }) }
