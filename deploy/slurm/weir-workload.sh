@@ -106,13 +106,16 @@ report() {
         body="[{$members,\"end\":$now}]"
         # If its start was queued, its end must be too.
         if rm "$job.running" 2>/dev/null; then has_room=true; fi
+        # Delivered late, the report without an end would replace the next run of a requeued job.
+        rm -f "$state"/*-"$SLURM_JOB_ID"-prolog_slurmctld.json
         retries=2
     else
         members=$(job_members "${start:-$now}")
         body="[{$members,\"shared\":true}]"
-        if $has_room; then echo "$members" >"$job.running"; fi
+        # A full disk must not prevent the report.
+        if $has_room; then echo "$members" >"$job.running" || rm -f "$job.running"; fi
     fi
-    local file=$state/$now-$SLURM_JOB_ID.json
+    local file=$state/$now-$SLURM_JOB_ID-$SLURM_SCRIPT_CONTEXT.json
     if $has_room; then
         echo "$body" >"$file.new" && mv "$file.new" "$file"
     else

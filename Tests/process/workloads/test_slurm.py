@@ -85,7 +85,7 @@ def configure(directory, config):
     )
 
 
-def run(directory, context, config, job="42"):
+def run(directory, context, config, job="42", start=1_700_000_000):
     """Calls the script with the environment of a Slurm release that provides the start time."""
     configure(directory, config)
     environment = {
@@ -94,7 +94,7 @@ def run(directory, context, config, job="42"):
         "SLURM_CLUSTER_NAME": "hpc",
         "SLURM_JOB_ID": job,
         "SLURM_JOB_NODELIST": "node[1-2]",
-        "SLURM_JOB_START_TIME": "1700000000",
+        "SLURM_JOB_START_TIME": str(start),
         "SLURM_JOB_NAME": b'"a"\\\n$HOME \xc3\xa9\xff',
         "SLURM_JOB_PARTITION": "batch",
     }
@@ -145,6 +145,25 @@ def test_reports_are_queued_during_an_outage(directory):
             {"hpc-1": True, "hpc-2": False, "hpc-3": True, "hpc-4": False},
         )
         equal("the queue is empty", list(directory.glob("state/*.json")), [])
+
+
+def test_job_is_requeued_after_an_outage(directory):
+    with serving(*LOCAL) as server:
+        url = f"WEIR_URL=http://127.0.0.1:{server.http}"
+        for context in "prolog", "epilog":
+            run(directory, context, url + "/absent")
+        restart = int(time.time()) + 1
+        run(directory, "prolog", url, start=restart)
+        runs = {start // 1000: end is None for start, end in intervals(server, "hpc-42")}
+        equal("the queued run does not replace the current one", runs, {1_700_000_000: False, restart: True})
+
+
+def test_full_disk(directory):
+    (directory / "state").mkdir()
+    (directory / "state/42.running").symlink_to("/dev/full")
+    with serving(*LOCAL) as server:
+        run(directory, "prolog", f"WEIR_URL=http://127.0.0.1:{server.http}")
+        equal("the job is reported", intervals(server, "hpc-42"), [(1_700_000_000_000, None)])
 
 
 def test_prolog_and_epilog(directory):
