@@ -33,6 +33,8 @@ package struct MuteDefinition: DefinitionValue {
         "threshold",
         "hash_collision", "rail_mismatch", "job_stalled", "job_slowed", "workload_source_down",
     ]
+    /// For kinds that are newer than mutes: the first version of the node protocol whose coordinators accept them.
+    private static let protocolVersions = ["workload_source_down": 6]
 
     private static let listNames = ["switches", "ports", "kinds"], members = listNames + ["end", "comment"]
     /// From 1973, which in seconds would be the year 5138, to the last time that fits into nanoseconds.
@@ -53,6 +55,11 @@ package struct MuteDefinition: DefinitionValue {
             || locations.contains {
                 $0.switches.contains(where: switches.contains) || $0.ports.contains(where: ports.contains)
             }
+    }
+
+    /// One of its kinds that coordinators before this version of the node protocol reject.
+    package func kind(addedSince protocolVersion: Int) -> String? {
+        kinds.filter { Self.protocolVersions[$0, default: 0] >= protocolVersion }.min()
     }
 
     package init(json: JSONValue, _ warnings: inout [DefinitionWarning]) throws(DefinitionError) {

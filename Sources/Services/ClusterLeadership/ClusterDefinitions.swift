@@ -59,7 +59,7 @@ package actor ClusterDefinitions: DefinitionKeeper {
     /// Releases before 0.2 read only a single value, and those before 0.3 only clear text.
     private var withoutChunks = OldFollowers(supportedSince: 4)
     private var withoutEncryption = OldFollowers(supportedSince: 5)
-    /// Releases before 0.4 lack the destination formats `email` and `teams`.
+    /// Releases before 0.4 lack the destination formats `email` and `teams`, and a kind of incident that mutes can name.
     private var withoutMail = OldFollowers(supportedSince: 6)
     /// Workers and ingest nodes of releases before 0.3.
     private var oldMembers = OldFollowers(supportedSince: 5)
@@ -199,12 +199,12 @@ package actor ClusterDefinitions: DefinitionKeeper {
     package nonisolated func damage() async -> [String: Int] { ["cluster store": skippedCount.load(ordering: .relaxed)] }
 
     package func keep(_ set: DefinitionSet, kinds: [DefinitionKind]) async throws(StoreError) {
-        try await checkDestinationsAreSupported(set)
+        try await checkAlertingIsSupported(set)
         let addsMutes = kinds.contains(.mute) && !set.mutes.isEmpty
         if addsMutes { await withoutEncryption.waitUntilCounted() }
         guard let term else { throw StoreError(.system, "this coordinator is not the leader") }
         if addsMutes, withoutEncryption.count > 0 {
-            throw StoreError(.unusable, "a coordinator runs an earlier release, which cannot read mutes; upgrade it first")
+            throw StoreError(.needsUpgrade, "a coordinator runs an earlier release, which cannot read mutes; upgrade it first")
         }
         try checkFlowsAreSupported(set)
         let sections = DefinitionSections(set.kept, changed: kinds, previous: term.stored)
@@ -224,23 +224,32 @@ package actor ClusterDefinitions: DefinitionKeeper {
         }
     }
 
-    /// A coordinator that cannot read a destination would stop following, and drop the destination when it leads.
-    private func checkDestinationsAreSupported(_ set: DefinitionSet) async throws(StoreError) {
-        let added = set.notifications.first { name, destination in
-            destination.format.protocolVersion >= withoutMail.supportedSince
-                && destination.format != term?.stored.set.notifications[name]?.format
-        }
-        guard let format = added?.value.format else { return }
+    /// A coordinator that cannot read a destination or a mute would stop following, and drop it when it leads.
+    private func checkAlertingIsSupported(_ set: DefinitionSet) async throws(StoreError) {
+        guard let feature = addedAlertingFeature(in: set) else { return }
         await withoutMail.waitUntilCounted()
         guard withoutMail.count == 0 else {
-            throw StoreError(.unusable, "a coordinator runs an earlier release, which lacks the format \(format); upgrade it first")
+            throw StoreError(.needsUpgrade, "a coordinator runs an earlier release, which lacks \(feature); upgrade it first")
         }
+    }
+
+    /// Names something that releases before 0.4 lack, and that is not stored yet.
+    private func addedAlertingFeature(in set: DefinitionSet) -> String? {
+        let stored = term?.stored.set
+        for (name, destination) in set.notifications where destination.format != stored?.notifications[name]?.format {
+            if destination.format.protocolVersion >= withoutMail.supportedSince { return "the format \(destination.format)" }
+        }
+        for (name, mute) in set.mutes {
+            guard let kind = mute.kind(addedSince: withoutMail.supportedSince) else { continue }
+            if kind != stored?.mutes[name]?.kind(addedSince: withoutMail.supportedSince) { return "the kind \(kind)" }
+        }
+        return nil
     }
 
     /// A node that cannot compile one flow would reject all definitions.
     private func checkFlowsAreSupported(_ set: DefinitionSet) throws(StoreError) {
         if oldMembers.count + withoutEncryption.count > 0, set.protocolVersion(ofFlowsChangedSince: checked) >= oldMembers.supportedSince {
-            throw StoreError(.unusable, "a node runs an earlier release, which lacks a key or function of this flow; upgrade it first")
+            throw StoreError(.needsUpgrade, "a node runs an earlier release, which lacks a key or function of this flow; upgrade it first")
         }
         checked = set
     }

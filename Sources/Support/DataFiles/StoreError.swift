@@ -8,6 +8,8 @@ package struct StoreError: Error, Hashable, Sendable, CustomStringConvertible {
         case notADirectory, notPermitted, notFound, inUse, diskFull, tooLarge, damaged, unusable
         /// A remote store did not confirm that it has stored the data.
         case unanswered
+        /// A node of an earlier release could not read the data.
+        case needsUpgrade
         /// Any other error of the operating system.
         case system
     }

@@ -185,8 +185,15 @@ def test_all_coordinators_must_know_the_format(directory, monkeypatch):
             patch.setenv("WEIR", str(release_of((0, 3)).unpack(directory)))
             old = cluster.add_coordinator("old")
         wait_equal("it follows", lambda: old.ask(NOC).status, 200, 30)
-        for definition in mailbox.definition, {"url": hook.url("teams"), "format": "teams"}:
-            assert "earlier release" in leader.ask(NOC, "PUT", body=json.dumps(definition)).text
+        for path, definition in [
+            (NOC, mailbox.definition),
+            (NOC, {"url": hook.url("teams"), "format": "teams"}),
+            ("/mute/pods/json", {"kinds": ["workload_source_down"]}),
+        ]:
+            response = leader.ask(path, "PUT", body=json.dumps(definition))
+            assert response.status == 409 and "earlier release" in response.text, definition
+        put(leader, "/mute/links/json", kinds=["link_down"])
         put(leader, NOC, url=hook.url("json"))
         old.terminate()
         assert failure(cluster.add_coordinator("new"), mailbox, tls=False) == ""
+        put(leader, "/mute/pods/json", kinds=["workload_source_down"])

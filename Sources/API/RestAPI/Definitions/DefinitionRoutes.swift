@@ -160,6 +160,7 @@ private struct DefinitionResource: Sendable {
             ? (named ? [404: "definition not found"] : [:])
             : [
                 400: "invalid name or definition; see the message for details", 403: "changes are not allowed",
+                409: "a node runs an earlier release, which does not support the definition",
                 413: "the definition exceeds \(configuration.bytesMax(of: kind)) bytes",
                 500: "the change could not be persisted and is not active; the message says if it may have been stored anyway",
                 507: "insufficient storage; the change is not active",
@@ -289,6 +290,7 @@ extension HTTPProblem {
                 the change is not active, but may have been stored for the next leader: send it again, or send the intended state; \
                 \(error.message)
                 """)
+        case .needsUpgrade: self.init(409, "nothing was changed: \(error.message)")
         case .diskFull, .tooLarge: self.init(507, "nothing was changed: \(error.message)")
         default: self.init(500, "nothing was changed: \(error.message)")
         }
