@@ -139,14 +139,14 @@ let package = Package(
             "Engine/ShardEngine",
             ["BGP", "Bytes", "CPrefetch", "FloodSampling", "FlowLanguage", "NetworkTopology", "Packets", "SFlow", "Wire", "Workloads"],
             pure + busy),
-        module("Engine/NetworkModel", ["Bytes", "JSON", "NetworkTopology", "ShardEngine"], pure, exclude: ["README.md"]),
+        module("Engine/NetworkModel", ["Bytes", "JSON", "NetworkTopology", "ShardEngine", "Wire"], pure, exclude: ["README.md"]),
         module(
             "Engine/Queries", ["Bytes", "ExactStatistics", "FloodSampling", "JSON", "NetworkTopology", "SFlow", "ShardEngine", "Wire"], pure
         ),
         module(
             "Engine/History",
             [
-                "BGP", "Bytes", "CPrefetch", "CZstd", "FlowLanguage", "NetworkTopology", "Packets", "Queries", "SFlow", "ShardEngine",
+                "BGP", "Bytes", "CPrefetch", "CZstd", "FlowLanguage", "NetworkModel", "NetworkTopology", "Packets", "Queries", "SFlow", "ShardEngine",
                 "Wire", "Workloads",
             ],
             pure),
@@ -263,7 +263,7 @@ let package = Package(
             [
                 "ActiveDefinitions", "Alerts", "AlertService", "BGP", "BGPSpeaker", "Bytes", "Capture", "Clocks", "ClusterLeadership",
                 "Daemon", "DataFiles", "Definitions", "EventLogs", "ExactStatistics", "FabricHealth", "FlowExport", "FlowLanguage",
-                "GPUJobs", "History", "HTTPRouter", "Ingest", "JSON", "Membership", "Monitors", "NetworkTopology", "Notifications",
+                "GPUJobs", "History", "HTTPRouter", "Ingest", "JSON", "Membership", "Monitors", "NetworkModel", "NetworkTopology", "Notifications",
                 "OutboundHTTP", "Packets", "Protection", "ProtectionService", "Queries", "QueryDistribution", "RecordStorage", "SFlow",
                 "ShardEngine", "SNMP", "SNMPPolling", "Supervision", "Timestamps", "TopologyImport", "Transport", "Workloads",
                 "WorkloadService", nioCore, logging,
@@ -356,6 +356,8 @@ let package = Package(
         .testTarget(name: "SNMPTests", dependencies: ["Bytes", "Queries", "SNMP", "SNMPPolling"], swiftSettings: common),
         .testTarget(
             name: "TopologyImportTests", dependencies: ["Definitions", "JSON", "NetworkTopology", "TopologyImport"], swiftSettings: common),
+        .testTarget(
+            name: "NetworkModelTests", dependencies: ["Bytes", "NetworkModel", "SeededRandom", "ShardEngine", "Wire"], swiftSettings: common),
         .testTarget(name: "BytesTests", dependencies: ["Bytes", "SeededRandom"], swiftSettings: common),
         .testTarget(name: "WorkloadsTests", dependencies: ["Bytes", "SeededRandom", "Wire", "Workloads"], swiftSettings: common),
         .testTarget(name: "WireTests", dependencies: ["Bytes", "SeededRandom", "Wire"], swiftSettings: common),

@@ -29,12 +29,13 @@ package struct MuteDefinition: DefinitionValue {
     package static let kinds = [
         "switch_silent", "link_down", "link_flapping", "silent_loss", "optical_power", "errors", "discards",
         "pfc_pause", "saturation",
+        "subagent_silent", "sampling_stopped",
         "ecmp_imbalance", "lag_imbalance", "miscabling", "sampling_mismatch", "collector_down", "ddos_attack",
         "threshold",
         "hash_collision", "rail_mismatch", "job_stalled", "job_slowed", "workload_source_down",
     ]
     /// For kinds that are newer than mutes: the first version of the node protocol whose coordinators accept them.
-    private static let protocolVersions = ["workload_source_down": 6]
+    private static let protocolVersions = ["workload_source_down": 6, "subagent_silent": 6, "sampling_stopped": 6]
 
     private static let listNames = ["switches", "ports", "kinds"], members = listNames + ["end", "comment"]
     /// From 1973, which in seconds would be the year 5138, to the last time that fits into nanoseconds.

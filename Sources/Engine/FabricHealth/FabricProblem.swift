@@ -8,6 +8,7 @@ package struct FabricProblem: Hashable, Sendable {
     package enum Kind: String, CaseIterable, Sendable {
         case collectorDown = "collector_down"
         case switchSilent = "switch_silent"
+        case subAgentSilent = "subagent_silent"
         case linkDown = "link_down"
         case linkFlapping = "link_flapping"
         case silentLoss = "silent_loss"
@@ -22,6 +23,7 @@ package struct FabricProblem: Hashable, Sendable {
         case railMismatch = "rail_mismatch"
         case jobStalled = "job_stalled"
         case jobSlowed = "job_slowed"
+        case samplingStopped = "sampling_stopped"
         case samplingMismatch = "sampling_mismatch"
 
         var isCongestion: Bool {
@@ -29,7 +31,10 @@ package struct FabricProblem: Hashable, Sendable {
         }
         /// The `node` of such a problem's location is the job.
         package var isOfJob: Bool { self == .jobStalled || self == .jobSlowed }
-        package var affectsJobs: Bool { !isOfJob && self != .collectorDown && self != .samplingMismatch }
+        package var affectsJobs: Bool { !isOfJob && self != .collectorDown && !isOfSampling }
+        package var isOfSampling: Bool { self == .samplingStopped || self == .samplingMismatch }
+        /// The `magnitude` of such a problem is the number of the sub-agent.
+        package var isOfSubAgent: Bool { self == .subAgentSilent || self == .samplingStopped }
     }
 
     package enum Severity: String, Comparable, CaseIterable, Sendable {
@@ -90,7 +95,9 @@ package struct FabricProblem: Hashable, Sendable {
 
     /// What `FabricReport.state` needs to know about its size.
     package var magnitude: Double? {
-        evidence.first { ["lossPercent", "utilization", "baselineSeconds", "expectedWorkers"].contains($0.name) }?.value
+        evidence.first {
+            ["lossPercent", "utilization", "baselineSeconds", "expectedWorkers", "subAgent"].contains($0.name)
+        }?.value
     }
 
     /// - Parameter variant: distinguishes problems of one kind at one location.

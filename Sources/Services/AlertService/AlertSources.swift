@@ -67,13 +67,19 @@ package struct AlertSources: Sendable {
             nextEvent: found.nextEvent)
     }
 
-    /// Retires the unplugged edge ports or the lost workers of an incident. They would otherwise open another incident
-    /// when it is closed.
+    /// Retires the unplugged edge ports, the sub-agents or the lost workers of an incident. They would otherwise open
+    /// another incident when it is closed.
     func retireCauses(of incident: Incident) async throws {
         if incident.rule.kind == FabricProblem.Kind.collectorDown.rawValue,
             incident.symptoms[0].condition.magnitude != nil
         {
             await fabricMonitor.retireLostWorkers()
+        }
+        for symptom in incident.symptoms where FabricProblem.Kind(rawValue: symptom.rule.kind)?.isOfSubAgent == true {
+            guard let agent = symptom.condition.location.agent.flatMap({ IPAddress($0) }),
+                let subAgent = symptom.condition.magnitude.flatMap({ UInt32(exactly: $0) })
+            else { continue }
+            try await fabricMonitor.retire(subAgent: subAgent, of: agent)
         }
         let key = AlertRule(.problem, name: FabricProblem.Kind.linkDown.rawValue, destinations: [:]).key
         let ports = incident.symptoms.filter { $0.rule == key }.map(\.condition.location).compactMap { location in

@@ -13,11 +13,10 @@ actor IncidentStorage {
     /// Whether the alert document of release 0.2 has alerts. It is emptied once they are stored as incidents.
     private var isMigrating = false
     private var storedOutages: [Range<Int64>]?
-    private var storedSilences: [String: [Range<Int64>]] = [:]
 
     private static let alertsKey = "alerts"
-    /// Copies for the other coordinators, which also serve the history.
-    private static let outagesKey = "outages", silencesKey = "silences"
+    /// A copy for the other coordinators, which also serve the history.
+    private static let outagesKey = "outages"
 
     init(in backend: RecordBackend, logger: Logger) {
         self.backend = backend
@@ -53,21 +52,8 @@ actor IncidentStorage {
         storedOutages = outages
     }
 
-    func write(silences: [String: [Range<Int64>]]) async throws {
-        guard silences != storedSilences else { return }
-        let object = silences.reduce(into: JSONObject()) { $0.set($1.key, JSONValue(periods: $1.value)) }
-        try await backend.write(IncidentStorage.silencesKey, JSONValue.object(object).bytes(indent: 0))
-        storedSilences = silences
-    }
-
     /// What the leader has written.
     func readOutages() async throws -> [Range<Int64>] { try await read(IncidentStorage.outagesKey)?.periods ?? [] }
-
-    func readSilences() async throws -> [String: [Range<Int64>]] {
-        (try await read(IncidentStorage.silencesKey)?.object?.members ?? []).reduce(into: [:]) {
-            $0[$1.name] = $1.value.periods
-        }
-    }
 
     private func read(_ key: String) async throws -> JSONValue? {
         try await backend.read(key).map { try RelaxedJSON.parse($0, sizeMax: 1 << 20) }
@@ -76,7 +62,6 @@ actor IncidentStorage {
     func unload() async {
         isMigrating = false
         storedOutages = nil
-        storedSilences = [:]
         await records.unload()
     }
 }

@@ -102,6 +102,7 @@ package final class HistoryService: Sendable {
             let expiry = expire(&maintenance).flatMap {
                 maintenance.retention?.isDeletionDue(at: now) == true ? $0 : nil
             }
+            if expiry != nil { store.expireCoverage() }
             guard let writer = maintenance.writer else { return expiry == nil ? () : store.compact() }
             guard store.seen != nil || expiry != nil else { return }
             let unsaved = writer.unsaved

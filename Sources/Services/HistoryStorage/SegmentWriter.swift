@@ -27,9 +27,12 @@ final class SegmentWriter {
     /// The state at the last checkpoint.
     private var checkpoint = (numbers: Set<Int>(), fileBytes: 0, serial: 0)
     private var profilesVersion = 0
+    private var flushesUntilCoverage = 0
     private var error: String?
 
-    private static let profilesName = "names"
+    private static let profilesName = "names", portsName = "ports", coverageName = "coverage"
+    /// The coverage is written as a whole, so a larger one is written less often.
+    private static let coverageBytesPerFlush = 64 << 10
     private static let flushesPerCheckpoint = 15
 
     /// Continues the history that the directory has. Throws if the directory cannot be used at all.
@@ -40,9 +43,21 @@ final class SegmentWriter {
         segments = try SegmentSet(path: path, bytesMax: bytesMax, logger: logger)
         let index = segments.index
         let names = try? VersionedFile(SegmentWriter.profilesName, in: segments.directory)
-        store.restore(
-            segments.reader(error: nil), until: index.until, index.metadata,
-            names.flatMap { try? AgentProfiles(wireBytes: $0.contents) } ?? AgentProfiles())
+        var profiles = names.flatMap { try? AgentProfiles(wireBytes: $0.contents) } ?? AgentProfiles()
+        read(SegmentWriter.portsName) { try profiles.restore(ports: $0) }
+        store.restore(segments.reader(error: nil), until: index.until, index.metadata, profiles)
+        read(SegmentWriter.coverageName) { try store.restore(coverage: $0) }
+    }
+
+    /// Reads a file that earlier releases do not write.
+    private func read(_ name: String, _ restore: ([UInt8]) throws -> Void) {
+        do {
+            if let file = try VersionedFile(name, in: segments.directory) { try restore(file.contents) }
+        } catch {
+            logger.warning(
+                "Failed to read a file of the history; continuing without it",
+                metadata: ["file": "\(name)", "error": "\(error)"])
+        }
     }
 
     var hasFailed: Bool { error != nil }
@@ -70,6 +85,7 @@ final class SegmentWriter {
         segments.shrink(diskLimit: diskLimit)
         attempt { () throws(StoreError) in try writeCheckpoint(isDue: isLast) }
         attempt(writeProfiles)
+        attempt { () throws(StoreError) in try writeCoverage(isDue: isLast || expiry != nil) }
         segments.commit { committed, indexFailure in
             report(failure ?? indexFailure)
             store.publish(committed.reader(error: error), including: unsaved.layers.map(\.lost))
@@ -160,8 +176,20 @@ final class SegmentWriter {
     private func writeProfiles() throws(StoreError) {
         let profiles = store.profiles
         guard profiles.version != profilesVersion else { return }
-        try segments.directory.replace(
-            SegmentWriter.profilesName, with: VersionedFile.bytes(profiles.wireBytes), isPrivate: true)
+        try replace(SegmentWriter.portsName, with: profiles.storedPorts)
+        try replace(SegmentWriter.profilesName, with: profiles.wireBytes)
         profilesVersion = profiles.version
+    }
+
+    private func writeCoverage(isDue: Bool) throws(StoreError) {
+        flushesUntilCoverage -= 1
+        guard isDue || flushesUntilCoverage < 0 else { return }
+        let contents = store.storedCoverage
+        flushesUntilCoverage = contents.count / SegmentWriter.coverageBytesPerFlush
+        try replace(SegmentWriter.coverageName, with: contents)
+    }
+
+    private func replace(_ name: String, with contents: [UInt8]) throws(StoreError) {
+        try segments.directory.replace(name, with: VersionedFile.bytes(contents), isPrivate: true)
     }
 }

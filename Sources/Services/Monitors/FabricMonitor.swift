@@ -289,6 +289,31 @@ package actor FabricMonitor: PersistentService {
         }
     }
 
+    // MARK: Coverage
+
+    package nonisolated var coverageJob: Job {
+        Job("coverage-check", every: .seconds(10), [.leaderOnly, .followsData]) { _ in try await self.checkCoverage() }
+    }
+
+    private func checkCoverage() async throws {
+        do {
+            let statuses = try await queries.history.streamStatuses()
+            tracker.note(statuses)
+        } catch HistoryError.disabled {
+            // Coverage is recorded with the history.
+        } catch {
+            try Task.checkCancellation()
+            throw JobError("failed to read the coverage: \(error)")
+        }
+    }
+
+    /// Accepts that a sub-agent is silent or sends no samples, until it does again.
+    package func retire(subAgent: UInt32, of agent: IPAddress) async throws {
+        await queries.history.retire(agent, subAgent: subAgent)
+        try await checkCoverage()
+        try? await evaluate(Evaluation(surveys: false))
+    }
+
     // MARK: The inventory
 
     /// The other addresses that these switches had in an interval.
@@ -300,7 +325,11 @@ package actor FabricMonitor: PersistentService {
 
     /// Forgets a switch and its links until it reports again.
     /// - Returns: false if it is not in the inventory.
-    package func retire(switch agent: IPAddress) async throws -> Bool { try await retire { $0.retire(switch: agent) } }
+    package func retire(switch agent: IPAddress) async throws -> Bool {
+        guard try await retire({ $0.retire(switch: agent) }) else { return false }
+        await queries.history.retire(agent, subAgent: nil)
+        return true
+    }
 
     /// Forgets a link, and ignores its ports until they come up.
     /// - Returns: false if there is no such link.

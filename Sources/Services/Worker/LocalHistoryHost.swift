@@ -79,19 +79,15 @@ package final class LocalHistoryHost: HistoryHost {
                 }
             }
             for start in stride(from: 0, to: agents.count, by: LocalHistoryHost.agentsPerJob) {
-                let profiles = await executor.run { shards in
-                    agents[start...].prefix(LocalHistoryHost.agentsPerJob).compactMap {
-                        index, address -> (IPAddress, AgentProfile)? in
+                // On the executor, so that an older profile never replaces one that the shard has recorded.
+                await executor.run { [store = service.store] shards in
+                    for (index, address) in agents[start...].prefix(LocalHistoryHost.agentsPerJob) {
                         guard let agent = shards[index].agents[address], agent.statistics.datagrams >= datagramsMin
-                        else { return nil }
-                        return (
-                            address,
-                            AgentProfile(
-                                AgentView(agent, at: Instant(nanoseconds: agent.lastArrival), of: shards[index]))
-                        )
+                        else { continue }
+                        let view = AgentView(agent, at: Instant(nanoseconds: agent.lastArrival), of: shards[index])
+                        store.update(AgentProfile(view), of: address, since: agent.namesSince)
                     }
                 }
-                service.store.update(profiles)
             }
         }
     }

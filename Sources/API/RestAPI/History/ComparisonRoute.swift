@@ -1,6 +1,5 @@
 // The route that explains a spike or a dip: what has grown and shrunk most against the time before.
 
-internal import AlertService
 internal import Bytes
 internal import FabricHealth
 internal import FlowLanguage
@@ -8,6 +7,7 @@ package import HTTPRouter
 internal import History
 internal import JSON
 package import Monitors
+internal import NetworkModel
 internal import Queries
 internal import QueryDistribution
 internal import ShardEngine
@@ -52,7 +52,8 @@ package struct ComparisonRoute {
                 services and ports \
                 that `grew` and `shrank` most, and the flows of `keys` if that is given. Only a `change` beyond its \
                 `margin`, the \
-                sampling error, is listed. Rates are per second. `comparable` is false if an interval was not \
+                sampling error and what lost samples explain, is listed. \
+                Rates are per second. `comparable` is false if an interval was not \
                 recorded, and `warnings` \
                 explain why a result is not `complete`.
                 """,
@@ -147,9 +148,10 @@ package struct ComparisonRoute {
                 throw HTTPProblem.badRequest("value: only rates can be compared; remove the function")
             }
         }
+        let isSubset = during.definition.filter != nil || during.source != nil
         let sides = results.map { result in
             // A switch that samples in both directions sees each packet twice.
-            RateComparison.Side(result, count: ComparisonRoute.depth) {
+            RateComparison.Side(result, count: ComparisonRoute.depth, isSubset: isSubset) {
                 dimension.isPort ? values($0).dropLast().joined(separator: String(ComparisonRoute.separator)) : $0
             }
         }
@@ -171,19 +173,11 @@ package struct ComparisonRoute {
         if result.unknownShare ?? 0 >= 0.05 {
             found.append("Some traffic in the \(name) is at ports of unknown role, so its rates are lower bounds")
         }
-        var silent = (context.alerts?.silences ?? [:]).filter { $0.value.contains { $0.overlaps(query.interval) } }.keys
-            .compactMap {
-                IPAddress($0)
-            }
-        if case .listed(let addresses, _) = query.agents { silent = silent.filter(addresses.contains) }
-        if let agent = silent.min() {
-            let others = silent.count > 1 ? " and \(silent.count - 1) more" : ""
-            found.append(
-                """
-                \(inventory.location(agent: agent, ifIndex: nil))\(others) stopped sending sFlow in the \(name), \
-                which may appear as a change
-                """
-            )
+        if let loss = result.coverage.lossText {
+            found.append("The \(loss) in the \(name), so its rates are lower bounds")
+        }
+        if let cause = result.coverage.gaps.text(naming: { inventory.location(agent: $0, ifIndex: nil).description }) {
+            found.append("\(cause) in the \(name), which may hide changes")
         }
         return found
     }
@@ -195,7 +189,7 @@ package struct ComparisonRoute {
         return .members([
             "from": .time(query.interval.lowerBound), "to": .time(query.interval.upperBound),
             "recordedSeconds": .number(result.seconds),
-            "oneIn": .count(result.oneIn), "gaps": .array(gaps),
+            "oneIn": .count(result.oneIn), "gaps": .array(gaps), "lostShare": .number(result.lostShare),
         ])
     }
 

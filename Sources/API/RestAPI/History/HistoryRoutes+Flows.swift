@@ -6,6 +6,7 @@ internal import FlowLanguage
 internal import HTTPRouter
 internal import History
 internal import JSON
+internal import NetworkModel
 internal import NetworkTopology
 internal import Queries
 internal import QueryDistribution
@@ -43,6 +44,7 @@ extension HistoryRoutes {
                 recorded second, `points` the mean rate of each step (null in gaps), and `error` the relative \
                 half-width of the total's 95 % \
                 confidence interval. `other` sums the remaining flows. `oneIn` is the coarsest downsampling used. \
+                `lostShare` estimates the traffic that the samples lack, and `agentGaps` lists agents that stopped. \
                 `truncated` is true if \
                 there were too many keys to rank them all. With `aggMode=dedup`, which counts each packet once, \
                 `unknownShare` is the share \
@@ -77,8 +79,8 @@ extension HistoryRoutes {
     private static func run(_ query: HistoryFlowsQuery, _ request: RouteRequest, _ context: APIContext) async throws
         -> HistoryFlows
     {
-        var result = try await readingHistory { try await context.queries.history.flows(query) }
-        result.markUnknown(context.silence(of: query.agents), query)
+        let result = try await readingHistory { try await context.queries.history.flows(query) }
+        if let warning = result.coverage.warning { request.warnings.add(warning) }
         if result.lacksPayload {
             request.warnings.add(
                 """
@@ -181,6 +183,8 @@ extension JSONWriter {
         member("truncated", result.isTruncated)
         member("recordedSeconds", result.seconds)
         member(gaps: result.gaps)
+        member("lostShare", result.lostShare)
+        member(agentGaps: result.coverage.gaps)
     }
 
     private mutating func members(of flow: HistoryFlow) {

@@ -4,6 +4,7 @@ internal import Bytes
 internal import HTTPRouter
 internal import History
 internal import JSON
+internal import Queries
 internal import QueryDistribution
 internal import ShardEngine
 internal import Timestamps
@@ -21,6 +22,10 @@ extension HistoryRoutes {
                 Route.Parameter(
                     "sort", "Ports with the largest `mean` (default), largest `max` or smallest `min` first.",
                     example: "max"),
+                Route.Parameter(
+                    "iftype", "Only ports of this type, so that a sum has a LAG or its members; may be repeated.",
+                    example: "ethernetCsmacd"),
+                Route.Parameter("ifname", "Only ports with this name; `*` matches any text.", example: "swp*"),
             ] + interval + [step, exact]
         let json = Route(
             .get, "/history/metric/{agents}/{metrics}/json", needs: .read, group: group,
@@ -72,7 +77,14 @@ extension HistoryRoutes {
             }
             query.step = try request.step(
                 for: interval, seriesCount: min(max(0, query.count), HistoryMetricsQuery.countMax) * terms.count)
+            let filters = request.query.filter { HistoryMetricsQuery.Attribute(rawValue: $0.name) != nil }
+            query.filter = try RowFilter(filters.map { (name: $0.name, pattern: $0.value) })
             var result = try await context.queries.history.metrics(query)
+            if terms.contains(where: { $0.aggregation != nil }), let cause = result.agentGaps.text() {
+                request.warnings.add("aggregations may lack some ports: \(cause)")
+            }
+            // The series in Prometheus cannot be filtered in the same way.
+            guard filters.isEmpty else { return (query, result) }
             await context.prometheusHistory?.complete(
                 &result, query, context.queries.history, warnings: request.warnings)
             return (query, result)
@@ -122,5 +134,6 @@ extension JSONWriter {
         member("truncated", result.isTruncated)
         if let until = result.externalUntil { member("prometheusUntil", until / 1_000_000) }
         member(gaps: result.gaps)
+        member(agentGaps: result.agentGaps)
     }
 }

@@ -1,8 +1,9 @@
-// Compares the top flows of two intervals, and selects the changes that sampling alone does not explain.
+// Compares the top flows of two intervals, and selects the changes that neither sampling nor loss explains.
 
 internal import Bytes
 internal import Glibc
 internal import History
+internal import NetworkModel
 
 struct RateComparison {
     /// The flows of one interval.
@@ -14,14 +15,19 @@ struct RateComparison {
         /// False if even a large flow may be missing.
         fileprivate let isRanked: Bool
         fileprivate let seconds: Double, oneIn: Double
+        /// The largest share that loss may have taken of one flow, and of all together.
+        fileprivate let flowLoss: Double, totalLoss: Double
 
         /// - Parameters:
         ///   - count: the number of flows that were requested.
+        ///   - isSubset: whether the query selects only some traffic, all of which may be at the agent that lacks most.
         ///   - identity: flows for which it is the same are views of the same packets, of which the largest counts.
-        init(_ result: HistoryFlows, count: Int, identity: (String) -> String) {
+        init(_ result: HistoryFlows, count: Int, isSubset: Bool, identity: (String) -> String) {
             let seconds = max(result.seconds, 1e-3)
             let estimates = result.flows.map { Estimate($0, seconds: seconds) }
             self.seconds = seconds
+            flowLoss = result.coverage.worstShare
+            totalLoss = isSubset ? flowLoss : result.coverage.lostShareMax
             isRanked = !result.isTruncated
             oneIn = Double(result.oneIn)
             unlistedMax = result.isTruncated || estimates.count >= count ? estimates.last?.rate ?? 0 : nil
@@ -43,7 +49,7 @@ struct RateComparison {
     struct Change {
         var key = ""
         let before: Double, during: Double
-        /// The largest difference that sampling explains.
+        /// The largest difference that sampling and loss explain.
         let margin: Double
         /// Whether the smaller rate is only an upper bound.
         var isLowerBound = false
@@ -87,11 +93,14 @@ struct RateComparison {
         let q = second?.quantum ?? quantum(in: during, from: first, in: before)
         // The variance of the difference as measured, or if both intervals had the same rate.
         let variance = max(0, a * p + b * q, a * q + b * p)
+        // What the side with the lower rate would lack of an unchanged flow.
+        let (lower, higher) = a < b ? (before, during) : (during, before)
+        let lost = min(max(a, b) * lower.flowLoss, higher.total.rate * lower.totalLoss)
         // Among thousands of steady flows, many leave a 95 % interval. This is the Bonferroni correction with a
         // Gaussian tail bound.
         return Change(
             before: a, during: b,
-            margin: (2 * log(Double(count) / RateComparison.falsePositiveRate) * variance).squareRoot())
+            margin: lost + (2 * log(Double(count) / RateComparison.falsePositiveRate) * variance).squareRoot())
     }
 }
 

@@ -63,7 +63,7 @@ package enum SetupRoute {
             let sampling = JSONValue.members([
                 "ports": .count(report.survey.portCount), "agreeing": .count(report.comparedPorts.agreeing),
                 "mismatched": .count(report.comparedPorts.mismatched),
-                "problems": .array(report.problems.filter { $0.kind == .samplingMismatch }.prefix(100).map(\.json)),
+                "problems": .array(report.problems.filter(\.kind.isOfSampling).prefix(100).map(\.json)),
             ])
             let source = !listeners.isEmpty ? "udp" : isSimulated ? "demo" : isReplay ? "replay" : "none"
             let isTranslated = external.address != nil || external.port != nil

@@ -2,6 +2,7 @@
 
 package import Bytes
 package import JSON
+package import NetworkModel
 package import NetworkTopology
 package import ShardEngine
 
@@ -21,6 +22,7 @@ package struct FabricReport: Sendable {
     fileprivate(set) var collector = CollectorHealth()
     fileprivate(set) var workers = LostWorkers()
     fileprivate(set) var sampling = SamplingProblems()
+    fileprivate(set) var coverage = CoverageProblems()
     fileprivate(set) var jobs = JobFindings()
     /// The agents with faults, with only those ports. They are newer than the survey's.
     fileprivate(set) var faulty = Inventory([])
@@ -135,7 +137,8 @@ package struct FabricTracker: Sendable {
             + report.jobs.problems
         let own = [collector.problem, report.workers.problem(at: now)].compactMap(\.self)
         let problems = own + silentSwitches(links) + links.problems + faults.map(links.attributed)
-        report.problems = (problems + report.sampling.problems(in: report)).ranked
+        report.problems =
+            (problems + report.sampling.problems(in: report) + report.coverage.problems(in: report)).ranked
         report.symptoms = links.symptoms
         report.formerProblems = links.former
     }
@@ -145,6 +148,7 @@ package struct FabricTracker: Sendable {
 
     /// They show after the next `update`.
     package mutating func note(_ findings: JobFindings) { report.jobs = findings }
+    package mutating func note(_ statuses: [StreamStatus]) { report.coverage = CoverageProblems(statuses) }
 
     /// Those with at least two links to neighbors that are heard, all of which are down. One alone may be a cut.
     private var isolatedSwitches: Set<IPAddress> {

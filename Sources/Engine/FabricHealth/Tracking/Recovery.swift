@@ -34,6 +34,7 @@ extension FabricReport {
         }
         guard let agent else { return .unknown }
         if let reason = liveness.retirement(of: agent) { return .ok(since: time, reason: reason) }
+        if kind.isOfSubAgent { return coverage.state(of: kind, at: agent, subAgent: value, now: time) }
         if kind == .switchSilent {
             guard !liveness.isSilent(agent), liveness.isReporting(agent, at: time), let heard = liveness.heard(agent)
             else {

@@ -54,11 +54,11 @@ final class FrameEvaluator: HitConsumer {
         select: (Entry) -> ScannedDatagram?
     ) {
         var agent: Int32 = 0
-        var address: IPAddress?
+        var scanned: ScannedAgent?
         for entry in entries {
             guard let datagram = select(entry.entry) else { continue }
             if datagrams.isEmpty { resultOfHeader.append(zeros: 4 * frame.headerCount) }
-            if entry.entry.agent != address { (agent, address) = (agent + 1, entry.entry.agent) }
+            if datagram.agent !== scanned { (agent, scanned) = (agent + 1, datagram.agent) }
             datagrams.append((datagram, entry.items, agent))
             evaluator.begin(datagram)
             period = periods?.number(at: entry.entry.arrival)

@@ -12,14 +12,17 @@ extension HistoryCoordinator {
         return try await admitted {
             let survey = SurveyRequest(
                 agents: query.agents, interval: query.interval, reading: .datagrams, needsNames: run.needsNames)
-            return try await run.result(try await plan(survey, isExact: query.isExact))
+            let plan = try await plan(survey, isExact: query.isExact)
+            var result = try await run.result(plan)
+            result.apply(try await plan.agentCoverage(run.steps))
+            return result
         }
     }
 }
 
 private struct FlowQueryRun {
     private let query: HistoryFlowsQuery
-    private let steps: Steps
+    let steps: Steps
     private let function: ValueFunction
     private let mode: HistoryFlowsQuery.Mode
     private var scan: FlowScan

@@ -1,6 +1,7 @@
 // A query for the largest flows of a past interval, and its result.
 
 package import FlowLanguage
+package import NetworkModel
 package import Queries
 package import ShardEngine
 
@@ -77,4 +78,9 @@ package struct HistoryFlows: Sendable {
     package var seconds = 0.0
     /// Whether some of the gaps were recorded, but without the payload that the definition reads.
     package var lacksPayload = false
+    /// What the selected agents did not deliver while the history was recording.
+    package var coverage = CoverageSummary()
+
+    /// The estimated share of the selected agents' traffic that the samples lack, from 0 to 1.
+    package var lostShare: Double { coverage.lostShare }
 }

@@ -2,7 +2,9 @@
 // series.
 
 internal import Bytes
+internal import NetworkModel
 internal import Queries
+internal import ShardEngine
 
 extension HistoryCoordinator {
     /// - Throws: `QueryError` for an invalid query, and ``HistoryError``.
@@ -21,7 +23,9 @@ extension HistoryCoordinator {
         return try await admitted {
             try await run.result(
                 try await plan(
-                    SurveyRequest(agents: query.agents, interval: arrivals, reading: .ports), isExact: query.isExact))
+                    SurveyRequest(
+                        agents: query.agents, interval: arrivals, reading: .ports, needsNames: query.filter != .none),
+                    isExact: query.isExact))
         }
     }
 }
@@ -52,6 +56,7 @@ private struct MetricQueryRun {
         result.resolution = Int64(report.coarsest)
         result.isTruncated = report.isTruncated || all.totals.isFull
         result.gaps = coverage.gaps
+        result.agentGaps = try await plan.agentCoverage(steps).gaps.filter { $0.cause != .unsampled }
         result.firstUnrecorded = plan.unrecorded(in: steps.interval, unreadable: report.unreadable).first
         for (index, term) in query.terms.enumerated() {
             if term.aggregation != nil {
@@ -118,9 +123,10 @@ private struct MetricQueryRun {
             points: Array(repeating: Mean(), count: (portCount ?? terms.count) * steps.count),
             totals: PortTotals(termCount: terms.count),
             names: Array(repeating: nil, count: portCount ?? 0))
-        let report = try await plan.scan {
-            PortsRequest(selection: $0, steps: steps, terms: terms, ports: ports)
-        } merge: { part in
+        func request(_ selection: Selection) -> PortsRequest {
+            PortsRequest(selection: selection, steps: steps, terms: terms, ports: ports)
+        }
+        func merge(_ part: PortScan) throws {
             guard part.points.count == all.points.count, part.names.count == all.names.count,
                 part.totals.termCount == terms.count
             else { throw HistoryError.invalidResponse }
@@ -128,6 +134,10 @@ private struct MetricQueryRun {
             all.names = zip(all.names, part.names).map { [$0, $1].compactMap(\.self).min() }
             all.totals.merge(part.totals)
         }
+        let report =
+            query.filter == .none
+            ? try await plan.scan(request, merge: merge)
+            : try await plan.scan({ FilteredPortsRequest(request: request($0), filter: query.filter) }, merge: merge)
         return (all, report)
     }
 

@@ -1,6 +1,7 @@
 // Computes each layer of port counters from the one before: the mean and the maximum of every port over a longer step.
 
 internal import Bytes
+internal import NetworkModel
 internal import Synchronization
 
 extension HistoryMaintenance {
@@ -62,20 +63,26 @@ extension HistoryMaintenance {
         let countMax = max(
             HistoryMaintenance.partitionPortsMin, store.workingBytes / 2 / (MemoryLayout<Rollup>.stride + 64))
         var rollups: [Rollup] = []
-        var indices: [PortID: Int] = [:]
+        var indices: [Rollup.Key: Int] = [:]
+        let (numberings, timeline) = store.state.withLock { ($0.profiles.numberings, $0.metadata.timeline) }
+        let offset = timeline.span(at: part.interval.lowerBound).offset
         var hasFailed = false
         rollups.reserveCapacity(countMax)
         let snapshot = HistorySnapshot(store, inStoredTime: true)
         _ = snapshot.read([part], agents: nil, hashRange: hashes, isCancelled: { hasFailed }) { entry, payload, _ in
+            let former = numberings[entry.agent] ?? []
+            func numbering(at time: Int64) -> UInt8 { UInt8(clamping: former.count { $0.until <= time - offset }) }
             PortPoint.forEach(in: payload, arrival: entry.arrival, isRollup: part.layer > Layer.ports.lowerBound) {
                 point in
                 let port = PortID(agent: entry.agent, ifIndex: point.ifIndex)
-                if let index = indices[port] { return rollups[index].add(point) }
+                let key = Rollup.Key(
+                    port: port, first: numbering(at: point.start), last: numbering(at: point.interval.upperBound))
+                if let index = indices[key] { return rollups[index].add(point) }
                 guard rollups.count < countMax else {
                     hasFailed = mayFail
                     return
                 }
-                indices[port] = rollups.count
+                indices[key] = rollups.count
                 rollups.append(Rollup(port: port, interval: point.interval))
                 rollups[rollups.count - 1].add(point)
             }
@@ -98,6 +105,13 @@ extension HistoryMaintenance {
 }
 
 private struct Rollup {
+    /// Within one step, an ifIndex may have belonged to several ports.
+    struct Key: Hashable {
+        let port: PortID
+        /// The numberings at the start and the end of a point.
+        let first: UInt8, last: UInt8
+    }
+
     let port: PortID
     var interval: Range<Int64>
     var sums = PortPoint.Values.zero, weights = PortPoint.Values.zero, maxima = PortPoint.Values(repeating: -.infinity)

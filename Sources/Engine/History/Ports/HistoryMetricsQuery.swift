@@ -1,11 +1,15 @@
 // A query for the port counters of a past interval, and its result.
 
 package import Bytes
+package import NetworkModel
 package import Queries
-internal import ShardEngine
+package import ShardEngine
 
 package struct HistoryMetricsQuery: Sendable {
     package enum Aggregation: String, CaseIterable, Sendable { case max, min, sum, avg }
+
+    /// What the history knows about a port besides its counters.
+    package enum Attribute: String, CaseIterable, Sendable { case iftype, ifname }
 
     package struct Term: Sendable {
         /// As the client wrote it.
@@ -53,6 +57,8 @@ package struct HistoryMetricsQuery: Sendable {
     /// By term: ports that are listed even if they do not rank among the first `count`.
     package var extraPorts: [Int: [(agent: IPAddress, ifIndex: UInt32)]] = [:]
     package var isExact = false
+    /// Conditions on the attributes of ports.
+    package var filter = RowFilter.none
 
     /// Which ports are listed first: those with the largest mean, the largest maximum or the smallest minimum. Ties go
     /// to the larger mean, so that a port that went down ranks before one that was never up.
@@ -111,6 +117,8 @@ package struct HistoryMetrics: Sendable {
     /// Whether there were too many ports to rank them all.
     package var isTruncated = false
     package var gaps: [HistoryGap] = []
+    /// The times at which selected agents sent no counters.
+    package var agentGaps: [CoverageGap] = []
     /// The first gap that is not just an outage, in which some datagrams may have been recorded.
     package var firstUnrecorded: HistoryGap?
     /// The time up to which the series come from another source. Unit: nanoseconds since the Unix epoch.

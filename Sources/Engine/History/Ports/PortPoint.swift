@@ -22,6 +22,9 @@ struct PortPoint {
     static let metricCount = 12
     static let millisecond: Int64 = 1_000_000
 
+    /// Never too early, although each tier rounds the duration.
+    var start: Int64 { min(interval.lowerBound + 4 * PortPoint.millisecond, interval.upperBound) }
+
     @inline(__always)
     func byteCount(isRollup: Bool) -> Int {
         8 + PortPoint.byteCount(means) + (isRollup ? 4 + PortPoint.byteCount(maxima) : 0)

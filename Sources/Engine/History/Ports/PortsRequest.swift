@@ -1,6 +1,7 @@
 // The scan of port counters in one process: the totals of each port, and series of single ports or of all together.
 
 internal import Bytes
+internal import NetworkModel
 internal import Queries
 internal import SFlow
 internal import ShardEngine
@@ -34,7 +35,9 @@ struct PortsRequest: HistoryRequest {
 
     var seriesCount: Int { ports?.joined().count ?? terms.count }
 
-    func respond(_ context: ScanContext) -> Scanned<PortScan> {
+    func respond(_ context: ScanContext) -> Scanned<PortScan> { respond(context, filter: .none) }
+
+    func respond(_ context: ScanContext, filter: RowFilter) -> Scanned<PortScan> {
         var scan = PortScan(points: Array(repeating: Mean(), count: seriesCount * steps.count))
         var report = ScanReport()
         guard let bounds = selection.bounds else { return Scanned(report: report, result: scan) }
@@ -43,12 +46,13 @@ struct PortsRequest: HistoryRequest {
             .enumerated()
         {
             series[port, default: []].append((term, index))
-            scan.names.append(context.profiles[port.agent]?.interfaceNames[port.ifIndex])
+            scan.names.append(context.name(of: port))
         }
         let all = terms.indices.map { (term: $0, series: $0) }
         var totals = PortTotals(termCount: terms.count)
         let listed = ports == nil ? context.addresses(selection.agents) : Set(series.keys.map(\.agent))
-        report.unreadable = context.scanPorts(selection, in: bounds, agents: listed) { port, point, tier in
+        report.unreadable = context.scanPorts(selection, in: bounds, agents: listed, filter: filter) {
+            port, point, tier in
             let interval = point.interval.clamped(to: steps.interval)
             guard !interval.isEmpty, let targets = ports == nil ? all : series[port] else { return }
             report.coarsest = max(report.coarsest, Int(Layer.portSteps[tier]))
@@ -72,10 +76,19 @@ struct PortsRequest: HistoryRequest {
 }
 
 extension ScanContext {
-    /// Calls `body` with each selected poll or rollup.
+    fileprivate func name(of port: PortID) -> String? {
+        guard let current = profiles[port.agent]?.interfaceNames else { return nil }
+        if let name = current[port.ifIndex] { return name }
+        let ifIndex = port.ifIndex & ~PortRenumbering.removedFlag
+        let former = (numberings[port.agent] ?? []).map(\.profile.interfaceNames)
+        return former.last { PortRenumbering(from: $0, to: current)?[ifIndex] == port.ifIndex }?[ifIndex]
+    }
+
+    /// Calls `body` with each selected poll or rollup. The port has its current ifIndex, and the point has the one
+    /// of its time.
     /// - Returns: the times that could not be read.
     func scanPorts(
-        _ selection: Selection, in bounds: Range<Int64>, agents listed: Set<IPAddress>?,
+        _ selection: Selection, in bounds: Range<Int64>, agents listed: Set<IPAddress>?, filter: RowFilter = .none,
         _ body: (PortID, PortPoint, _ tier: Int) -> Void
     ) -> Intervals {
         let snapshot = HistorySnapshot(store)
@@ -94,10 +107,15 @@ extension ScanContext {
                 $0.end == part.interval.lowerBound && $0.arrivals.contains(entry.arrival)
             }
             PortPoint.forEach(in: payload, arrival: entry.arrival, isRollup: part.level > 0) { point in
+                let (atStart, agent) = (agent.at(point.start), agent.at(point.interval.upperBound))
+                let ifIndex = agent.currentIfIndex(point.ifIndex)
+                // A poll across a renumbering mixes two ports.
+                guard atStart.currentIfIndex(point.ifIndex) == ifIndex else { return }
+                guard agent.isSelected(point.ifIndex, by: filter) else { return }
                 if let portClass, agent.portClass(DataSource(classNumber: 0, index: point.ifIndex)) != portClass {
                     return
                 }
-                let port = PortID(agent: entry.agent, ifIndex: point.ifIndex)
+                let port = PortID(agent: entry.agent, ifIndex: ifIndex)
                 guard part.level > 0 else {
                     var poll = point
                     if isInRollup { poll.interval = point.interval.clamped(to: part.interval) }

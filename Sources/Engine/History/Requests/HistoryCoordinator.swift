@@ -36,9 +36,13 @@ package final class HistoryCoordinator: Sendable {
     /// Retains the datagrams of these agents and times at full resolution, as far as they still have it and the budget
     /// allows.
     package func pin(_ pins: [IPAddress: Intervals]) async {
+        await broadcast(PinRequest(pins: pins))
+    }
+
+    /// Skips the hosts that cannot be reached.
+    func broadcast(_ request: some HistoryRequest) async {
         await withDiscardingTaskGroup { group in
-            // A host that cannot be reached only downsamples earlier.
-            for host in hosts() { group.addTask { _ = try? await host.respond(to: PinRequest(pins: pins)) } }
+            for host in hosts() { group.addTask { _ = try? await host.respond(to: request) } }
         }
     }
 
@@ -56,7 +60,7 @@ package final class HistoryCoordinator: Sendable {
         return HistoryStatus(surveys.compactMap(\.survey.status), payloadTiers: payloadTiers, plan)
     }
 
-    private var past: Range<Int64> { 0..<min(max(0, now()), historyTimeMax - 1) + 1 }
+    var past: Range<Int64> { 0..<min(max(0, now()), historyTimeMax - 1) + 1 }
 
     /// Counts a query as running until the result is released.
     func admit() throws -> Admission {

@@ -58,6 +58,7 @@ package struct AnyHistoryRequest: WireCodable, Sendable {
     package let request: any HistoryRequest
 
     private static let types: [any HistoryRequest.Type] = [
+        CoverageRequest.self, StreamStatusRequest.self, RetireStreamRequest.self, FilteredPortsRequest.self,
         SurveyRequest.self, FlowTotalsRequest.self, FlowSeriesRequest.self, PortsRequest.self, DatagramsRequest.self,
         PinRequest.self,
         RoleEvidenceRequest.self, SamplingRequest.self, RestoredDatagramsRequest.self, PayloadTiersRequest.self,

@@ -45,7 +45,8 @@ struct SamplingRequest: HistoryRequest {
             // The samples of a poll's whole interval must be here. They may be on another host, or may never have been
             // recorded.
             let times = selection.times[Selection.shard(of: port.agent, count: selection.times.count)]
-            guard tier == 0, times.ranges.contains(where: { point.interval.clamped(to: $0) == point.interval }),
+            guard tier == 0, port.ifIndex == point.ifIndex,
+                times.ranges.contains(where: { point.interval.clamped(to: $0) == point.interval }),
                 collector.ports.count < SamplingRequest.portsMax || collector.ports[port] != nil
             else { return }
             collector.ports[port, default: PortComparison()].add(point, within: bounds)

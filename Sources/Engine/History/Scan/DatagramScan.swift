@@ -66,7 +66,7 @@ final class DatagramScan {
     /// nil if the entry does not count.
     func select(_ entry: Entry, of part: HistorySnapshot.Part) -> ScannedDatagram? {
         guard let weight = weight(of: entry, in: part), let agent else { return nil }
-        return ScannedDatagram(entry: entry, agent: agent.object, weight: weight)
+        return ScannedDatagram(entry: entry, agent: agent.object.at(entry.arrival), weight: weight)
     }
 
     /// The same without the agent.

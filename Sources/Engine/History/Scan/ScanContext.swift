@@ -3,6 +3,7 @@
 package import BGP
 internal import Bytes
 package import FlowLanguage
+internal import NetworkModel
 package import NetworkTopology
 internal import Queries
 package import ShardEngine
@@ -17,6 +18,7 @@ package struct ScanContext: Sendable {
     let deviceNames: DeviceDirectory
     let workloads: WorkloadTable, hasLoadedWorkloads: Bool
     let profiles: [IPAddress: AgentProfile]
+    let numberings: [IPAddress: [FormerNumbering]]
     let isCancelled: @Sendable () -> Bool
 
     package init(
@@ -32,7 +34,8 @@ package struct ScanContext: Sendable {
         hasLoadedWorkloads = workloads != nil
         self.deviceNames = deviceNames
         self.isCancelled = isCancelled
-        profiles = store.profiles.byAgent
+        let known = store.profiles
+        (profiles, numberings) = (known.byAgent, known.numberings)
     }
 
     /// The agents that a selector lists; nil if it does not list them.

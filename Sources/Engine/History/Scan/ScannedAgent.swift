@@ -2,6 +2,7 @@
 
 internal import Bytes
 internal import FlowLanguage
+internal import NetworkModel
 internal import NetworkTopology
 internal import Queries
 internal import SFlow
@@ -18,17 +19,48 @@ final class ScannedAgent {
     private lazy var linksOfLAGs = naming.links(ofLAGs: profile?.lags ?? []) { profile?.interfaceNames[$0] }
     private var classes: [UInt32: PortClass] = [:]
     private var coarsestLevel: Int?
+    private var filteredPorts: Set<UInt32>?
+    /// nil if its ifIndexes are the current ones.
+    private let renumbering: PortRenumbering?
+    /// The agent with its earlier ifIndexes, oldest first; nil where they equal the current ones.
+    private var former: [(until: Int64, agent: ScannedAgent?)] = []
 
-    fileprivate init(_ address: IPAddress, times: Intervals, pins: HistorySnapshot.AgentPins, _ context: ScanContext) {
+    fileprivate init(
+        _ address: IPAddress, times: Intervals, pins: HistorySnapshot.AgentPins, _ context: ScanContext,
+        as earlier: (profile: AgentProfile, renumbering: PortRenumbering)? = nil
+    ) {
         self.address = address
         self.times = times
         (self.pins, pinLevels) = (pins.times, pins.levels)
-        let profile = context.profiles[address]
+        renumbering = earlier?.renumbering
+        let current = context.profiles[address]
+        let profile = earlier?.profile ?? current
+        let polled = earlier == nil ? context.deviceNames[address] : nil
         self.profile = profile
-        naming = AgentNaming(address, hostName: profile?.hostName, in: context.topology).matching(
+        naming = AgentNaming(address, hostName: current?.hostName, in: context.topology).matching(
             (profile?.interfaceNames.entries ?? []).map {
-                NamedInterface($0.key, name: $0.value, polled: context.deviceNames[address])
+                NamedInterface($0.key, name: $0.value, polled: polled)
             })
+        guard earlier == nil, let current else { return }
+        for numbering in context.numberings[address] ?? [] {
+            let agent = PortRenumbering(from: numbering.profile.interfaceNames, to: current.interfaceNames).map {
+                ScannedAgent(address, times: times, pins: pins, context, as: (numbering.profile, $0))
+            }
+            former.append((numbering.until, agent))
+        }
+    }
+
+    /// The agent with the names that its ifIndexes had at a time.
+    @inline(__always)
+    func at(_ time: Int64) -> ScannedAgent { former.isEmpty ? self : former.first { time < $0.until }?.agent ?? self }
+
+    func currentIfIndex(_ ifIndex: UInt32) -> UInt32 { renumbering?[ifIndex] ?? ifIndex }
+
+    /// - Parameter filter: the same in all calls.
+    func isSelected(_ ifIndex: UInt32, by filter: RowFilter) -> Bool {
+        guard !filter.conditions.isEmpty else { return true }
+        if filteredPorts == nil { filteredPorts = profile?.interfaces(matching: filter) ?? [] }
+        return filteredPorts?.contains(ifIndex) == true
     }
 
     /// The coarsest level at which any of the agent's times is read, from the layers or from its pins.

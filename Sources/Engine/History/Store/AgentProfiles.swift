@@ -1,11 +1,14 @@
-// The last known names of the agents in the history.
+// The last known names of the agents in the history, and those that their ifIndexes had before.
 
 internal import Bytes
+internal import NetworkModel
 internal import ShardEngine
 package import Wire
 
 package struct AgentProfiles: Sendable {
     private(set) var byAgent: [IPAddress: AgentProfile] = [:]
+    /// Oldest first.
+    private(set) var numberings: [IPAddress: [FormerNumbering]] = [:]
     private var updated: [IPAddress: Int64] = [:]
     /// Incremented by each change.
     package private(set) var version = 0
@@ -14,10 +17,11 @@ package struct AgentProfiles: Sendable {
 
     /// Beyond this number, the agents that have been gone longest are forgotten.
     private static let countMax = 32_768
+    private static let numberingsMax = 16
 
     package init() {}
 
-    mutating func update(_ agent: IPAddress, _ profile: AgentProfile, at time: Int64) {
+    mutating func update(_ agent: IPAddress, _ profile: AgentProfile, since: Int64, at time: Int64) {
         let known = byAgent[agent]
         guard known != nil || profile != AgentProfile() else { return }
         updated[agent] = time
@@ -25,6 +29,9 @@ package struct AgentProfiles: Sendable {
         let completed = known.map(profile.completed) ?? profile
         guard completed != known else { return }
         byAgent[agent] = completed
+        if let known, let former = FormerNumbering(known, replacedBy: completed, at: min(since, historyTimeMax)) {
+            add(former, of: agent)
+        }
         version = version + 1
         byteCount = byteCount + completed.byteCount - (known?.byteCount ?? 0)
         guard byAgent.count > AgentProfiles.countMax else { return }
@@ -32,7 +39,38 @@ package struct AgentProfiles: Sendable {
         {
             byteCount -= byAgent.removeValue(forKey: old)?.byteCount ?? 0
             updated[old] = nil
+            setNumberings(nil, of: old)
         }
+    }
+
+    private mutating func add(_ former: FormerNumbering, of agent: IPAddress) {
+        let earlier = numberings[agent] ?? []
+        // One change shows in several profiles, as the ports are polled.
+        guard former.until > earlier.last?.until ?? 0 else { return }
+        setNumberings(earlier.suffix(AgentProfiles.numberingsMax - 1) + [former], of: agent)
+    }
+
+    private mutating func setNumberings(_ new: [FormerNumbering]?, of agent: IPAddress) {
+        for old in numberings[agent] ?? [] { byteCount -= old.profile.byteCount }
+        for added in new ?? [] { byteCount += added.profile.byteCount }
+        numberings[agent] = new
+    }
+
+    /// The types and former numberings of ports. They are stored apart from the names, which earlier releases read.
+    package var storedPorts: [UInt8] {
+        var writer = WireWriter()
+        writer.write(byAgent.mapValues(\.interfacesByType))
+        writer.write(numberings)
+        return writer.bytes
+    }
+
+    package mutating func restore(ports bytes: [UInt8]) throws(WireError) {
+        var reader = WireReader(bytes)
+        let types: [IPAddress: [String: [UInt32]]] = try reader.value()
+        let former: [IPAddress: [FormerNumbering]] = try reader.value()
+        for (agent, interfaces) in types { byAgent[agent]?.interfacesByType = interfaces }
+        byteCount = byAgent.values.reduce(0) { $0 + $1.byteCount }
+        for agent in byAgent.keys { setNumberings(former[agent], of: agent) }
     }
 }
 

@@ -24,6 +24,7 @@ package final class HistoryMaintenance {
     package func run(isLast: Bool = false) {
         store.memory.discardUnused(beyond: store.unusedBytes)
         guard let now = store.seen?.upperBound else { return }
+        store.withCoverage { _, _ in }
         let settled = max(0, now - HistoryMaintenance.lateness)
         for tier in Layer.portSteps.indices.dropFirst() { rollUp(tier, until: settled) }
         pins.run(settled: settled, now: now, isLast: isLast)

@@ -65,8 +65,8 @@ extension HistoryStore {
 
     private func makeRoom(for byteCount: Int, in state: inout State) {
         state.bytes += byteCount
-        // The agents' names count as well, but must not displace everything else.
-        state.bytesMax = bytesMax - workingBytes - min(state.profiles.byteCount, bytesMax / 4)
+        // The agents' names and coverage count as well, but must not displace everything else.
+        state.bytesMax = bytesMax - workingBytes - min(state.profiles.byteCount + state.coverageBytes, bytesMax / 4)
         while state.bytes > state.bytesMax, let layer = state.layerToShrink {
             state.evict(from: layer)
         }

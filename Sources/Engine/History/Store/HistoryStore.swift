@@ -3,6 +3,7 @@
 // stored times; see `Timeline`.
 
 package import Bytes
+internal import NetworkModel
 package import ShardEngine
 internal import Synchronization
 
@@ -11,6 +12,8 @@ package final class HistoryStore: Sendable {
     let memory: BlockMemory
     let encoder = Mutex(ChunkEncoder())
     let state = Mutex(State())
+    let coverage = Mutex(CoverageLog())
+    let queuedReports = Mutex<[(stream: StreamID, report: StreamReport)]>([])
     let requestCompaction: (@Sendable () -> Void)?
     /// The earliest arrival, and for each executor the time up to which it has recorded everything.
     private let oldest = Atomic(Int64.max)
@@ -29,6 +32,7 @@ package final class HistoryStore: Sendable {
         /// Pins whose datagrams have not been copied yet.
         var pendingPins: [IPAddress: Intervals] = [:]
         var profiles = AgentProfiles()
+        var coverageBytes = 0
         var disk: (any DiskSnapshot)?
         /// Why there is no disk although there should be one.
         var directoryError: String?
@@ -128,10 +132,10 @@ package final class HistoryStore: Sendable {
 
     // MARK: Names
 
-    package func update(_ profiles: [(agent: IPAddress, profile: AgentProfile)]) {
-        // One agent at a time, so that an executor never waits long for the lock.
+    /// - Parameter since: the time of the clock from which the profile applies.
+    package func update(_ profile: AgentProfile, of agent: IPAddress, since: Int64) {
         let time = seen?.upperBound ?? 0
-        for (agent, profile) in profiles { state.withLock { $0.profiles.update(agent, profile, at: time) } }
+        state.withLock { $0.profiles.update(agent, profile, since: since, at: time) }
     }
 
     package var profiles: AgentProfiles { state.withLock { $0.profiles } }

@@ -1,7 +1,8 @@
 // Appends entries to the history. Each executor has its own recorder and its own open blocks, so it takes the store's
 // lock only when a block is full.
 
-internal import Bytes
+package import Bytes
+internal import NetworkModel
 internal import SFlow
 package import ShardEngine
 
@@ -32,6 +33,20 @@ package final class Recorder: DatagramRecorder {
             output.put(bytes)
         }
         if !ports.isEmpty { record(ports, of: datagram.header.agent, at: arrival) }
+    }
+
+    package func record(_ report: StreamReport, of agent: IPAddress, subAgent: UInt32) {
+        guard let arrival = clock.storedTime(report.lastArrival) else { return }
+        let offset = arrival - report.lastArrival
+        var stored = report
+        stored.lastArrival = arrival
+        stored.firstArrival = max(0, report.firstArrival + offset)
+        stored.countedSince = min(report.countedSince, report.lastArrival) + offset
+        store.enqueue(stored, of: StreamID(agent: agent, subAgent: subAgent))
+    }
+
+    package func record(_ profile: AgentProfile, of agent: IPAddress, since: Int64) {
+        store.update(profile, of: agent, since: since)
     }
 
     private func record(_ ports: [PortReading], of agent: IPAddress, at arrival: Int64) {

@@ -9,9 +9,6 @@ enum Nanoseconds {
     static let hour = 3_600 * second
 }
 
-/// Two missed polls.
-package func silenceLimit(_ pollingInterval: Int64) -> Int64 { max(10 * Nanoseconds.second, pollingInterval / 2 * 5) }
-
 /// A port or a LAG.
 package struct Endpoint: Hashable, Comparable, Sendable {
     /// Index in the inventory's `devices`.

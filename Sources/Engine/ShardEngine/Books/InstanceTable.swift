@@ -18,6 +18,7 @@ struct InstanceTable: ~Copyable {
     /// A short way to the series of flow and counter samples, in pairs: each has the latest series whose interface number leads there.
     /// Their number is a power of two.
     private var hints = Slab(repeating: SeriesHint.none, count: 16)
+    var drops = DroppedSamples()
 
     /// Random per process: agents choose the keys and must not be able to choose collisions.
     private static let seed = UInt64.random(in: .min ... .max)
@@ -183,19 +184,23 @@ extension InstanceTable {
     mutating func observe(_ sample: FlowSample, at place: Int, subAgentRun: UInt32, datagramIsLate: Bool) {
         let verdict = observe(
             sample.sequenceNumber, at: place, subAgentRun: subAgentRun, datagramIsLate: datagramIsLate)
-        observe(drops: sample.drops, at: place, after: verdict)
+        let increase = observe(drops: sample.drops, at: place, after: verdict)
+        drops.note(sample, increase: increase, after: verdict)
         var new = losses(of: place)
         let missed = new.missed
         series[place].observe(pool: sample.samplePool, rate: sample.samplingRate, after: verdict, missed: &new.missed)
         if new.missed != missed { setLosses(new, of: place) }
     }
 
-    private mutating func observe(drops total: UInt32, at place: Int, after verdict: SequenceVerdict) {
+    /// - Returns: the increase.
+    @discardableResult
+    private mutating func observe(drops total: UInt32, at place: Int, after verdict: SequenceVerdict) -> UInt32 {
         let increase = series[place].observe(drops: total, after: verdict)
-        guard increase > 0 else { return }
+        guard increase > 0 else { return 0 }
         var new = losses(of: place)
         new.drops &+= UInt64(increase)
         setLosses(new, of: place)
+        return increase
     }
 }
 

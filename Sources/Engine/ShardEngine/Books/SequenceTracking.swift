@@ -13,6 +13,13 @@ package enum SequenceVerdict: Hashable, Sendable {
     case duplicate
     /// The sender has restarted its numbering.
     case restart
+
+    var isStart: Bool {
+        switch self {
+        case .first, .restart: true
+        case .inOrder, .gap, .late, .duplicate: false
+        }
+    }
 }
 
 /// The largest gap, and the largest step back, that are not taken for a restart.

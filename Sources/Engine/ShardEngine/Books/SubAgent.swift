@@ -16,6 +16,7 @@ struct SubAgent: Sendable {
     var source: IPAddress?
     /// Arrival of the first and of the last datagram. Unit: nanoseconds since the Unix epoch.
     var firstArrival: Int64 = 0, lastArrival: Int64 = 0
+    var meter = StreamMeter()
 }
 
 /// The result of checking a datagram's sequence number.

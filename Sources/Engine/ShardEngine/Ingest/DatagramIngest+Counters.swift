@@ -103,7 +103,11 @@ extension DatagramIngest {
         time.elementOffset = elementOffset
         let (time, offsets) = (time, memory.offsets)
         let row = shard.openRow(agent, place, source: source, arrival: time.arrival)
-        agent.withTable(place) { $0.update(row: row, structure: structure, body: body, offsets: offsets, at: time) }
+        var hasNewString = false
+        agent.withTable(place) {
+            hasNewString = $0.update(row: row, structure: structure, body: body, offsets: offsets, at: time)
+        }
+        if hasNewString { agent.nameChanges.noteChange(at: arrival) }
         guard shard.watch.watchesCounters, !shard.watch.ofStructure[Int(id.index)].isEmpty,
             memory.updated.last.map({ $0.structure != id || $0.source != source }) ?? true
         else { return }

@@ -38,6 +38,9 @@ struct DatagramIngest: DatagramVisitor, ~Copyable {
     var tapped: (sample: FlowSample, source: Int)?
     /// The shard's tap and the agent's meter, once that has seen this datagram.
     var metering: (tap: Uncounted<SampleTap>, meter: Uncounted<AgentMeter>)?
+    var traffic = SampledTraffic()
+    /// Whether `traffic` still lacks the length of the current sample's packet.
+    var awaitsFrameLength = false
 
     init(
         shard: Shard, agent: Agent, _ header: DatagramHeader, _ place: SequenceCheck, arrival: Int64, weight: UInt8
@@ -101,6 +104,8 @@ struct DatagramIngest: DatagramVisitor, ~Copyable {
             if contents.isEmpty { return false }
         }
         shard.counters.flowSamples &+= 1
+        traffic.add(samplingRate: sample.samplingRate, isIngress: sample.direction == .ingress)
+        traffic.add(frameLength: sample.frameLength)
         guard let place = countPlain(sample, memory.ahead.hints[index]) else { return true }
         source = sample.dataSource.isInterface ? place : agent.openPort(sample.input) ?? place
         guard isWatched else { return true }
@@ -138,6 +143,8 @@ struct DatagramIngest: DatagramVisitor, ~Copyable {
     mutating func beginFlowSample(_ sample: FlowSample) -> Bool {
         var sample = sample
         book(&sample)
+        awaitsFrameLength = !sample.isACLTriggered
+        if awaitsFrameLength { traffic.add(samplingRate: sample.samplingRate, isIngress: sample.direction == .ingress) }
         if isWanted || tapped != nil { beginFacts { $0.beginPacketSample(sample) } }
         return true
     }
@@ -183,6 +190,10 @@ struct DatagramIngest: DatagramVisitor, ~Copyable {
     }
 
     mutating func flowRecord(_ layout: FlowLayoutID, at body: Range<Int>, in datagram: RawSpan) {
+        if awaitsFrameLength, layout == .sampledHeader {
+            traffic.add(frameLength: (try? SampledHeader.read(datagram.extracting(body)))?.frameLength ?? 0)
+            awaitsFrameLength = false
+        }
         if isWanted || tapped != nil { facts.with { $0.record(layout, at: body) } }
     }
 

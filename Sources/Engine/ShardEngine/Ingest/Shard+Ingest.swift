@@ -82,7 +82,7 @@ extension Shard {
         inspectFabric(bytes, header, of: agent, arrival: arrival)
         if weight > 1 { samplesLeftOut &+= (counters.samples &- samplesBefore) &* UInt64(weight &- 1) }
         record(
-            bytes, header, of: agent, udpSource, arrival, weight,
+            bytes, header, of: agent, udpSource, arrival, weight, place, visitor.traffic,
             hasNotifications: counters.notifications != notificationsBefore)
     }
 

@@ -15,12 +15,14 @@ struct RecordArrival: Sendable, BitwiseCopyable {
 extension StructureTable {
     /// Stores a record of at least the structure's minimum length. `offsets` has the offset of each field when the structure
     /// has no fixed size. Fields that are missing from older, shorter forms become absent.
+    /// - Returns: whether a string has changed.
+    @discardableResult
     mutating func update(
         row: Int, structure: CompiledStructure, body: RawSpan, offsets: [Int], at time: RecordArrival
-    ) {
+    ) -> Bool {
         let seconds = rateInterval(row, time)
         // If a sample has the same structure twice, the first one counts.
-        if seconds == 0, rows[row].arrival == time.arrival { return }
+        if seconds == 0, rows[row].arrival == time.arrival { return false }
         let numberBase = row * numberCount
         let speedBefore = structure.speedNumber.map { numbers[numberBase + $0] } ?? .nan
         let source = rows[row].source, hasPassed = seconds.map { $0 > 0 } ?? false
@@ -71,13 +73,14 @@ extension StructureTable {
             }
         }
         if !leaps.isEmpty { self.leaps[source] = leaps }
-        updateTexts(row, structure, body, offsets, time.elementOffset)
+        let hasNewString = updateTexts(row, structure, body, offsets, time.elementOffset)
         for formula in structure.formulas {
             numbers[numberBase + formula.result] = formula.value(numbers, base: numberBase)
         }
         if seconds != 0 {
             stamp(row, arrival: time.arrival, uptimeMilliseconds: time.uptimeMilliseconds)
         }
+        return hasNewString
     }
 
     /// Growth of the frame counters that belong to an octet counter; nil when the agent does not count unicasts, the first of them.
@@ -138,12 +141,13 @@ extension StructureTable {
 
     private mutating func updateTexts(
         _ row: Int, _ structure: CompiledStructure, _ body: RawSpan, _ offsets: [Int], _ base: Int
-    ) {
+    ) -> Bool {
+        var hasNewString = false
         for step in structure.textSteps {
             let index = row * textCount + step.text
             switch step.origin {
             case .string(let field):
-                WireText.update(&texts[index], body, at: base + offsets[field])
+                if WireText.update(&texts[index], body, at: base + offsets[field]) { hasNewString = true }
             case .uuid(let field):
                 // An older form of the structure has a length word before the sixteen bytes.
                 let end = field + 1 < offsets.count ? offsets[field + 1] : offsets[field] + 16
@@ -154,6 +158,7 @@ extension StructureTable {
                 texts[index] = VirtualNames.part(part, of: texts[row * textCount + text]) ?? ""
             }
         }
+        return hasNewString
     }
 }
 

@@ -8,13 +8,17 @@ enum WireText {
     static let bytesMax = 255
 
     /// Reads a counted string; if it is missing or malformed, the text becomes empty.
-    static func update(_ text: inout String, _ body: RawSpan, at offset: Int) {
+    /// - Returns: whether it has read another string than before.
+    @discardableResult
+    static func update(_ text: inout String, _ body: RawSpan, at offset: Int) -> Bool {
         guard let length = try? body.uint32(at: offset), length <= UInt32(Int32.max) else {
             text = ""
-            return
+            return false
         }
-        guard !matches(text, body, at: offset + 4, count: Int(length)) else { return }
+        guard !matches(text, body, at: offset + 4, count: Int(length)) else { return false }
+        let before = text
         text = (try? body.text(at: offset + 4, count: Int(length), limit: bytesMax)) ?? ""
+        return text != before
     }
 
     /// Sixteen bytes as lower-case hexadecimal digits with hyphens (8-4-4-4-12); all zeros are "unknown".

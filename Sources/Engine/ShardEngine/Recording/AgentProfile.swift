@@ -7,6 +7,8 @@ package import Wire
 package struct AgentProfile: Equatable, Sendable {
     package private(set) var hostName: String?
     package private(set) var interfaceNames = InterfaceNames()
+    /// The ifIndexes of each `iftype`, in ascending order. Not part of the encoding, which earlier releases read.
+    package var interfacesByType: [String: [UInt32]] = [:]
     /// The interfaces of each LAG: the aggregate, then its members.
     package private(set) var lags: [[UInt32]] = []
     /// Attributes of the machine, and of the owner of each MAC address, by metric name.
@@ -20,12 +22,14 @@ package struct AgentProfile: Equatable, Sendable {
         var names: [String?] = []
         var entries: [(key: UInt32, value: String)] = []
         view.readInterfaceNames(into: &names)
+        view.removeSuperseded(from: &names)
         for source in names.isEmpty ? [] : view.agent.sortedSources {
             if let name = names[source], let ifIndex = view.ifIndex(ofSource: source) {
                 entries.append((ifIndex, name))
             }
         }
         interfaceNames = InterfaceNames(ordered: entries)
+        interfacesByType = view.interfacesByType
         lags = view.lags.ordered { $0.lexicographicallyPrecedes($1) }
         var attributes: [Int: [String: String]] = [:]
         for (name, metric) in SampleNames.hostAttributes {
@@ -43,7 +47,9 @@ package struct AgentProfile: Equatable, Sendable {
 
     /// An estimate of the memory.
     package var byteCount: Int {
-        300 + interfaceNames.byteCount + 64 * lags.count + 500 * ((machine.isEmpty ? 0 : 1) + hosts.count)
+        let types = interfacesByType.values.reduce(0) { $0 + 64 + 4 * $1.count }
+        return 300 + types + interfaceNames.byteCount + 64 * lags.count + 500
+            * ((machine.isEmpty ? 0 : 1) + hosts.count)
     }
 
     package func host(with mac: MACAddress) -> [String: String]? { hosts[mac.bits] }
@@ -58,7 +64,41 @@ package struct AgentProfile: Equatable, Sendable {
             profile.interfaceNames.complete(from: earlier.interfaceNames)
         }
         if earlier.hosts.count < Limits.adaptersPerAgent { profile.hosts.merge(earlier.hosts) { own, _ in own } }
+        profile.completeTypes(from: earlier)
         return profile
+    }
+
+    private mutating func completeTypes(from earlier: AgentProfile) {
+        guard interfacesByType != earlier.interfacesByType else { return }
+        guard earlier.interfacesByType.values.joined().count < Limits.sourcesPerAgent else { return }
+        let known = Set(interfacesByType.values.joined())
+        for (type, ifIndexes) in earlier.interfacesByType {
+            let missing = ifIndexes.filter { !known.contains($0) }
+            if !missing.isEmpty { interfacesByType[type] = (interfacesByType[type, default: []] + missing).ordered() }
+        }
+    }
+}
+
+extension AgentView {
+    fileprivate var interfacesByType: [String: [UInt32]] {
+        var found: [String: [UInt32]] = [:]
+        forEachReading(of: .interfaceType) { source, reading in
+            guard case .text(let type) = reading.value, let ifIndex = ifIndex(ofSource: source) else { return }
+            found[type, default: []].append(ifIndex)
+        }
+        return found.mapValues { $0.ordered() }
+    }
+
+    /// A name that has moved to another ifIndex also remains at the former one, until that expires.
+    fileprivate func removeSuperseded(from names: inout [String?]) {
+        var older: [Int] = []
+        var newer: [Int] = []
+        forEachReading(of: .interfaceName) { source, reading in
+            if reading.arrival < agent.namesSince { older.append(source) } else { newer.append(source) }
+        }
+        guard !older.isEmpty, !names.isEmpty else { return }
+        let current = Set(newer.map { names[$0] })
+        for source in older where current.contains(names[source]) { names[source] = nil }
     }
 }
 

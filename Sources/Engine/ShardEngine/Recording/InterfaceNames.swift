@@ -31,10 +31,18 @@ package struct InterfaceNames: Equatable, Sendable {
         return low < count && ifIndexes[low] == ifIndex ? names[low] : nil
     }
 
-    /// Adds the interfaces that only `earlier` has.
+    /// Adds the interfaces that only `earlier` has, unless their names have moved to other ifIndexes.
     mutating func complete(from earlier: InterfaceNames) {
-        let missing = earlier.entries.filter { self[$0.key] == nil }
-        if !missing.isEmpty { self = InterfaceNames(ordered: (entries + missing).ordered { $0.key < $1.key }) }
+        var missing = earlier.entries.filter { self[$0.key] == nil }
+        guard !missing.isEmpty else { return }
+        let (before, now) = (earlier.ifIndexByName, ifIndexByName)
+        missing.removeAll { before[$0.value] != nil && now[$0.value] != nil }
+        self = InterfaceNames(ordered: (entries + missing).ordered { $0.key < $1.key })
+    }
+
+    /// Without the names that several interfaces share, which identify none of them.
+    package var ifIndexByName: [String: UInt32] {
+        [String: UInt32?](zip(names, ifIndexes.map(Optional.some))) { _, _ in nil }.compactMapValues { $0 }
     }
 
     package var entries: [(key: UInt32, value: String)] { names.indices.map { (ifIndexes[$0], names[$0]) } }

@@ -15,6 +15,12 @@ package struct PortReading: Sendable, BitwiseCopyable {
     package let interval: Int64
     /// In the order of ``metrics``; NaN if absent. A status is 1 for up and 0 for down.
     package let values: SIMD16<Float>
+
+    /// Per second; 0 if absent.
+    var input: StreamReport.Traffic { StreamReport.Traffic(rate(2), rate(0)) }
+    var output: StreamReport.Traffic { StreamReport.Traffic(rate(3), rate(1)) }
+
+    private func rate(_ metric: Int) -> Double { values[metric].isFinite ? Double(values[metric]) : 0 }
 }
 
 /// The positions of these metrics in a row of the if_counters table.

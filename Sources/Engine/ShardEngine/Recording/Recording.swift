@@ -7,6 +7,9 @@ package import SFlow
 /// Called on the executor's thread only.
 package protocol DatagramRecorder: AnyObject {
     func record(_ bytes: RawSpan, _ datagram: AcceptedDatagram, inferred: [InferredSample], ports: [PortReading])
+    func record(_ report: StreamReport, of agent: IPAddress, subAgent: UInt32)
+    /// - Parameter since: see ``Agent/namesSince``.
+    func record(_ profile: AgentProfile, of agent: IPAddress, since: Int64)
 }
 
 package struct AcceptedDatagram: Sendable, BitwiseCopyable {
@@ -40,7 +43,7 @@ final class Recording {
     let recorder: any DatagramRecorder
     private let columns = PortColumns()
     private var inferred: [InferredSample] = []
-    private var ports: [PortReading] = []
+    private(set) var ports: [PortReading] = []
 
     init(_ recorder: any DatagramRecorder) { self.recorder = recorder }
 
@@ -57,6 +60,8 @@ final class Recording {
         guard let reading = columns.reading(of: source, of: agent, at: arrival), ports.last?.ifIndex != reading.ifIndex
         else { return }
         ports.append(reading)
+        // The type of a new port is part of the profile.
+        if reading.interval == 0 { agent.nameChanges.isPending = true }
     }
 
     fileprivate func finish(_ bytes: RawSpan, _ datagram: AcceptedDatagram) {
@@ -70,13 +75,22 @@ extension Shard {
     /// Called after all samples of a datagram have been processed.
     func record(
         _ bytes: RawSpan, _ header: DatagramHeader, of agent: Agent, _ udpSource: IPAddress, _ arrival: Int64,
-        _ weight: UInt8,
+        _ weight: UInt8, _ check: SequenceCheck, _ traffic: SampledTraffic,
         hasNotifications: Bool
     ) {
         guard let recording = memory.recording else { return }
         let rarity = agent.activity.rarity(at: arrival, hasNotifications: hasNotifications)
-        recording.finish(
-            bytes,
-            AcceptedDatagram(header: header, udpSource: udpSource, arrival: arrival, weight: weight, rarity: rarity))
+        let datagram = AcceptedDatagram(
+            header: header, udpSource: udpSource, arrival: arrival, weight: weight, rarity: rarity)
+        if check.verdict.isStart { agent.nameChanges.noteRestart(at: arrival) }
+        agent.meter(datagram, check, traffic, recording)
+        if agent.isEstablished, agent.nameChanges.takePending(at: arrival) { recordProfile(of: agent, recording) }
+        recording.finish(bytes, datagram)
+    }
+
+    @inline(never)
+    private func recordProfile(of agent: Agent, _ recording: Recording) {
+        let view = AgentView(agent, at: Instant(nanoseconds: agent.lastArrival), of: self)
+        recording.recorder.record(AgentProfile(view), of: agent.address, since: agent.namesSince)
     }
 }

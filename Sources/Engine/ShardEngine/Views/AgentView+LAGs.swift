@@ -45,5 +45,5 @@ extension AgentView {
 extension MetricName {
     static let aggregate = MetricName("agg_attachedaggid")
     fileprivate static let datapath = MetricName("of_dpid")
-    fileprivate static let interfaceType = MetricName("iftype")
+    static let interfaceType = MetricName("iftype")
 }

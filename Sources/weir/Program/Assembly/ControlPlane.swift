@@ -136,7 +136,8 @@ struct ControlPlane: Sendable {
             pods.job,
             TenantPortResolver(queries: queries, publish: node.publishTenantPorts).job, poller.job, fabricMonitor.job,
             adoption?.job,
-            fabricMonitor.samplingJob, gpuJobs.job, fabricThresholds.job, protector.job, alerts.job,
+            fabricMonitor.samplingJob, fabricMonitor.coverageJob, gpuJobs.job, fabricThresholds.job, protector.job,
+            alerts.job,
             EventPins(events: node.events, queries: queries).job,
         ].compactMap(\.self)
     }

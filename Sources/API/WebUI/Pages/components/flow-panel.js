@@ -5,7 +5,7 @@ import { name } from '../dom.js';
 import { counted, scaled } from '../format.js';
 import { addressText, isIP, isIPv6 } from '../data/addresses.js';
 import { shortKey } from '../data/flow-language.js';
-import { byHost, symbolOf } from '../data/flows.js';
+import { byHost, symbolOf, unknownShareMin } from '../data/flows.js';
 import { hostOf, hostText, loadHosts, namesOf } from '../data/hosts.js';
 import { loadNames } from '../data/names.js';
 import { range } from '../data/time-range.js';
@@ -119,7 +119,7 @@ export class FlowPanel {
   #aggregationNote({ flows, otherMean, fallback, isLowerBound, unknownShare = 0, truncated }) {
     if (flows.length === 0) return '';
     if (fallback) return `Each flow is measured at its busiest port, because ${fallbackReasons[fallback]}.`;
-    if (!isLowerBound) return '';
+    if (!isLowerBound || unknownShare < unknownShareMin) return '';
     const total = flows.reduce((sum, flow) => sum + (flow.mean ?? 0), otherMean);
     const bounds = truncated || unknownShare > boundedShareMax
       ? `at least ${this.format(total)}`

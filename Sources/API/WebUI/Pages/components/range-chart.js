@@ -20,6 +20,9 @@ import { explain } from './explanation.js';
  */
 /** @typedef {import('../data/view-alerts.js').Subject} Subject */
 
+/** Less loss is within the sampling error. */
+const lostShareMin = 0.01;
+
 export class RangeChart {
   #chart;
   #place;
@@ -61,7 +64,7 @@ export class RangeChart {
 }
 
 /** What limits the accuracy of a result; empty if nothing does. @param {Timeline} timeline */
-export function caveats({ from, to, gaps, oneIn = 1, truncated }) {
+export function caveats({ from, to, gaps, oneIn = 1, truncated, lostShare = 0, agentGaps = [] }) {
   const past = gaps.map((gap) => ({ ...gap, length: Math.min(gap.to, Date.now()) - gap.from })).filter((gap) =>
     gap.length >= 1_000
   );
@@ -69,12 +72,16 @@ export function caveats({ from, to, gaps, oneIn = 1, truncated }) {
   const total = (isPartial) =>
     past.filter((gap) => gap.missingShards < gap.shards === isPartial).reduce((sum, gap) => sum + gap.length, 0);
   const missing = total(false), partial = total(true);
+  const stopped = [...new Set(agentGaps.map((gap) => gap.agent))];
   return [
     missing > 0 &&
     (missing >= to - from
       ? 'Nothing was recorded in this range.'
       : `Nothing was recorded for ${duration(missing)} of this range.`),
     partial > 0 && `Partial data: some shards are missing for ${duration(partial)}.`,
+    lostShare >= lostShareMin &&
+    `Rates are lower bounds: the samples lack about ${Math.round(100 * lostShare)} % of the traffic.`,
+    stopped.length > 0 && `The data of ${stopped[0]}${stopped.length > 1 ? ' and other agents' : ''} has gaps.`,
     oneIn > 1 && `Estimated from 1 in ${count(oneIn)} datagrams.`,
     truncated && 'There were too many flows or ports to rank them all. Their sum may be too low.',
   ].filter(Boolean).join(' ');

@@ -54,7 +54,7 @@ const separator = '\t';
 /** `latest` is the mean of the steps in this many milliseconds. */
 const latestLength = 30_000;
 /** A smaller share of traffic at ports of unknown role is less than the usual sampling error. */
-const unknownShareMin = 0.05;
+export const unknownShareMin = 0.05;
 /**
  * The keys that an edge port sees as every later port does. Others change along the path, or only some agents report
  * them.
@@ -166,7 +166,8 @@ async function aggregated(query, mode, signal, fallback) {
     };
   };
   const other = isRate(query) && response.other ? scaled(response.other.points) : null;
-  const isLowerBound = isRate(query) && (fallback ? fallback !== 'keys' : response.unknownShare >= unknownShareMin);
+  const isUncounted = fallback ? fallback !== 'keys' : response.unknownShare >= unknownShareMin;
+  const isLowerBound = isRate(query) && (isUncounted || response.lostShare >= unknownShareMin);
   return {
     ...response,
     query,

@@ -14,6 +14,8 @@ import { range, setServerTime } from './time-range.js';
  * @property {number} step
  * @property {number[]} times the middle of each step
  * @property {{from: number, to: number, missingShards: number, shards: number}[]} gaps
+ * @property {number} [lostShare] the estimated share of the traffic that the samples lack
+ * @property {{agent: string}[]} [agentGaps]
  * @property {number} [oneIn]
  * @property {boolean} [truncated]
  */

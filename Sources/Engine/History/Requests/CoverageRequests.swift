@@ -1,0 +1,160 @@
+// Reads the coverage that hosts have recorded: what a result lacks, and which sub-agents fail now.
+
+package import Bytes
+package import NetworkModel
+internal import NetworkTopology
+internal import Queries
+internal import ShardEngine
+internal import Synchronization
+internal import Wire
+
+extension ScanPlan {
+    /// What the selected agents did not deliver at the times that the plan reads.
+    func agentCoverage(_ steps: Steps) async throws -> CoverageSummary {
+        try await collect { CoverageRequest(selection: $0, steps: steps) }.reduce(into: CoverageSummary()) {
+            $0.merge($1)
+        }
+    }
+
+    /// Leaves out workers of earlier releases, which record no coverage.
+    fileprivate func collect<Request: HistoryRequest>(_ request: (Selection) -> Request) async throws -> [Request
+        .Response]
+    {
+        try await withThrowingTaskGroup(of: [Request.Response].self) { group in
+            for (host, selection) in parts {
+                let request = request(selection)
+                group.addTask {
+                    do { return [try await host.respond(to: request)] } catch HistoryError.unsupported { return [] }
+                }
+            }
+            return try await group.reduce(into: []) { $0 += $1 }
+        }
+    }
+}
+
+extension HistoryFlows {
+    /// Adds the coverage, and removes the points of 0 for which it lacks the evidence.
+    mutating func apply(_ summary: CoverageSummary) {
+        coverage = summary
+        guard let rest = other?.points else { return }
+        for step in summary.unknownSteps where step < rest.count {
+            guard rest[step] ?? 0 == 0, flows.allSatisfy({ $0.points[step] ?? 0 == 0 }) else { continue }
+            other?.points[step] = nil
+            for flow in flows.indices { flows[flow].points[step] = nil }
+        }
+    }
+}
+
+extension HistoryCoordinator {
+    /// The sub-agents that fail or have changed lately.
+    /// - Throws: ``HistoryError``, or `HostUnavailable`.
+    package func streamStatuses() async throws -> [StreamStatus] {
+        // Only a shard's current host knows its present.
+        let present = SurveyRequest(
+            agents: .all, interval: max(0, past.upperBound - second)..<past.upperBound, reading: .ports)
+        return Array(try await plan(present, isExact: true).collect { StreamStatusRequest(selection: $0) }.joined())
+    }
+
+    /// Accepts the current gap of a sub-agent, or of all those of an agent, as intended.
+    package func retire(_ agent: IPAddress, subAgent: UInt32?) async {
+        await broadcast(RetireStreamRequest(agent: agent, subAgent: subAgent))
+    }
+}
+
+struct CoverageRequest: HistoryRequest {
+    let selection: Selection
+    let steps: Steps
+
+    static let number: UInt8 = 20
+    static let protocolVersion = 6
+    static let needsMemory = false
+
+    func respond(_ context: ScanContext) -> CoverageSummary {
+        let (timeline, floor) = context.store.state.withLock { ($0.metadata.timeline, $0.floor) }
+        let windows: [[CoverageReader.Window]] = selection.times.map { times in
+            timeline.visible.flatMap { span in times.clamped(to: span.interval).ranges.map { ($0, span.offset) } }
+        }
+        let listed = context.addresses(selection.agents)
+        let needsNode = [.topology, .edge, .core].contains(selection.agents)
+        let now = context.store.seen?.upperBound ?? floor
+        return context.store.withCoverage { log, listening in
+            var reader = CoverageReader(interval: steps.interval, step: steps.length, now: now)
+            for agent in listed.map(Array.init) ?? log.agents {
+                let own = windows[Selection.shard(of: agent, count: windows.count)]
+                guard !own.isEmpty else { continue }
+                if needsNode, context.topology.node(of: agent, hostName: context.profiles[agent]?.hostName) == nil {
+                    continue
+                }
+                reader.add(agent, of: log, in: own, isListed: listed != nil) { listening[agent] }
+            }
+            return reader.summary
+        }
+    }
+}
+
+struct StreamStatusRequest: HistoryRequest {
+    let selection: Selection
+
+    static let number: UInt8 = 21
+    static let protocolVersion = 6
+    static let needsMemory = false
+
+    func respond(_ context: ScanContext) -> [StreamStatus] {
+        guard let now = context.store.seen?.upperBound else { return [] }
+        let timeline = context.store.state.withLock { $0.metadata.timeline }
+        var statuses = context.store.withCoverage { log, _ in
+            log.agents.filter { !selection.times[Selection.shard(of: $0, count: selection.times.count)].isEmpty }
+                .flatMap { log.statuses(of: $0, at: now) }
+        }
+        for index in statuses.indices {
+            let stored = statuses[index].since
+            statuses[index].since = max(0, stored - timeline.span(at: stored).offset)
+        }
+        return statuses
+    }
+}
+
+struct RetireStreamRequest: HistoryRequest {
+    let agent: IPAddress
+    let subAgent: UInt32?
+
+    static let number: UInt8 = 22
+    static let protocolVersion = 6
+    static let needsMemory = false
+
+    func respond(_ context: ScanContext) -> Bool {
+        let now = context.store.seen?.upperBound ?? context.store.state.withLock { $0.floor }
+        context.store.withCoverage { log, _ in log.retire(agent, subAgent: subAgent, at: now) }
+        return true
+    }
+}
+
+// MARK: Messages
+
+extension CoverageRequest {
+    func encode(into writer: inout WireWriter) {
+        writer.write(selection)
+        writer.write(steps)
+    }
+
+    init(from reader: inout WireReader) throws(WireError) {
+        self.init(selection: try reader.value(), steps: try reader.value())
+    }
+}
+
+extension StreamStatusRequest {
+    func encode(into writer: inout WireWriter) { writer.write(selection) }
+
+    init(from reader: inout WireReader) throws(WireError) { self.init(selection: try reader.value()) }
+}
+
+extension RetireStreamRequest {
+    func encode(into writer: inout WireWriter) {
+        writer.write(agent)
+        writer.write(subAgent)
+    }
+
+    init(from reader: inout WireReader) throws(WireError) {
+        self.init(agent: try reader.value(), subAgent: try reader.value())
+    }
+}

@@ -1,0 +1,86 @@
+// The coverage of the recorded agents, in stored time. Executors only queue their reports, so that they never wait for
+// a query that reads it.
+
+internal import Bytes
+internal import NetworkModel
+internal import ShardEngine
+internal import Synchronization
+internal import Wire
+
+/// When this process has recorded each agent's shard. It is computed on demand, because only silences need it.
+final class ListeningTimes {
+    private let store: HistoryStore
+    private lazy var byShard = read()
+
+    init(_ store: HistoryStore) { self.store = store }
+
+    subscript(agent: IPAddress) -> [Range<Int64>] { byShard[Selection.shard(of: agent, count: byShard.count)].ranges }
+
+    private func read() -> [Intervals] {
+        let metadata = store.state.withLock { $0.metadata }
+        let seen = (store.seen?.lowerBound ?? historyTimeMax - 1)..<historyTimeMax
+        let (count, holdings) = metadata.holdings.survey(seen: seen) { _ in true }
+        var times = Array(repeating: Intervals(), count: count)
+        for holding in holdings {
+            for span in metadata.timeline.spans {
+                times[holding.shard].insert(holding.interval.clamped(to: span.stored))
+            }
+        }
+        return times
+    }
+}
+
+extension HistoryStore {
+    /// Beyond this, an executor adds the reports itself.
+    private static let queuedReportsMax = 16_384
+
+    private var coverageBytesMax: Int { bytesMax / 8 }
+
+    func enqueue(_ report: StreamReport, of stream: StreamID) {
+        let count = queuedReports.withLock { reports in
+            reports.append((stream, report))
+            return reports.count
+        }
+        if count >= HistoryStore.queuedReportsMax { withCoverage { _, _ in } }
+    }
+
+    /// Calls `body` with the log, after adding the queued reports.
+    func withCoverage<Result: Sendable>(_ body: (inout CoverageLog, ListeningTimes) -> Result) -> Result {
+        coverage.withLock { log in
+            let listening = ListeningTimes(self)
+            for (stream, report) in queuedReports.withLock({ exchange(&$0, with: []) }) {
+                log.add(report, of: stream, bytesMax: coverageBytesMax) { listening[stream.agent] }
+            }
+            state.withLock { [byteCount = log.byteCount] in $0.coverageBytes = byteCount }
+            return body(&log, listening)
+        }
+    }
+
+    /// Removes the coverage of the times that the retention period has deleted.
+    package func expireCoverage() {
+        let time = state.withLock { $0.metadata.expiredUntil }
+        withCoverage { log, _ in log.remove(before: time) }
+    }
+
+    package var storedCoverage: [UInt8] {
+        let until = max(seen?.upperBound ?? 0, state.withLock { $0.floor })
+        return withCoverage { log, _ in
+            var writer = WireWriter()
+            writer.write(until)
+            writer.write(log)
+            return writer.bytes
+        }
+    }
+
+    /// Called after the segments have been restored.
+    package func restore(coverage bytes: [UInt8]) throws {
+        var reader = WireReader(bytes)
+        let saved = Int64(try reader.integer(in: 0...Int(historyTimeMax)))
+        var log: CoverageLog = try reader.value()
+        let recorded = state.withLock { $0.floor }
+        // Without the index, stored times start over.
+        guard recorded > 0 else { return }
+        if saved < recorded { log.skip(saved..<recorded) }
+        coverage.withLock { [log] in $0 = log }
+    }
+}

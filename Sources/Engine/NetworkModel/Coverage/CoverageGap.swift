@@ -1,0 +1,53 @@
+// A time in which a sub-agent delivered no packet samples, whatever its traffic was.
+
+package import Bytes
+package import Wire
+
+/// A sub-agent: a member of a stack, a line card, or usually the whole device.
+package struct StreamID: Hashable, Comparable, Sendable {
+    package let agent: IPAddress
+    package let subAgent: UInt32
+
+    package init(agent: IPAddress, subAgent: UInt32) { (self.agent, self.subAgent) = (agent, subAgent) }
+
+    package static func < (a: StreamID, b: StreamID) -> Bool { (a.agent, a.subAgent) < (b.agent, b.subAgent) }
+}
+
+package struct CoverageGap: Hashable, Sendable {
+    package enum Cause: String, Sendable, WireCodable {
+        /// Nothing arrived.
+        case silent
+        /// Nothing arrived until the sub-agent had restarted.
+        case restart
+        /// Counters arrived and showed traffic.
+        case unsampled
+    }
+
+    package let stream: StreamID
+    package internal(set) var interval: Range<Int64>
+    package let cause: Cause
+}
+
+extension StreamID: WireCodable {
+    package func encode(into writer: inout WireWriter) {
+        writer.write(agent)
+        writer.write(subAgent)
+    }
+
+    package init(from reader: inout WireReader) throws(WireError) {
+        self.init(agent: try reader.value(), subAgent: try reader.value())
+    }
+}
+
+extension CoverageGap: WireCodable {
+    package func encode(into writer: inout WireWriter) {
+        writer.write(stream)
+        writer.write(interval.lowerBound)
+        writer.write(interval.upperBound)
+        writer.write(cause)
+    }
+
+    package init(from reader: inout WireReader) throws(WireError) {
+        self.init(stream: try reader.value(), interval: try reader.coveredInterval(), cause: try reader.value())
+    }
+}

@@ -1,0 +1,145 @@
+// The coverage of all agents that one process has recorded, within a budget.
+
+package import Bytes
+package import ShardEngine
+package import Wire
+
+package struct CoverageLog: Sendable {
+    struct Stream: Sendable {
+        let subAgent: UInt32
+        var coverage: StreamCoverage
+    }
+
+    private(set) var byAgent: [IPAddress: [Stream]] = [:]
+    private var streamCount = 0, spanCount = 0
+    /// The first arrival in any report. An earlier release may have recorded datagrams before it.
+    private(set) var start: Int64?
+
+    /// The limit for the spans of one sub-agent, depending on the budget.
+    static let spanCounts = 8...512
+    /// As many as a shard accepts.
+    private static let streamsPerAgentMax = 256
+    /// With the overhead of their collections.
+    private static let streamBytes = MemoryLayout<Stream>.stride + 128
+    private static let spanBytes = MemoryLayout<CoverageSpan>.stride * 3 / 2
+
+    package init() {}
+
+    /// An estimate of the memory.
+    package var byteCount: Int { streamCount * CoverageLog.streamBytes + spanCount * CoverageLog.spanBytes }
+
+    package var agents: [IPAddress] { Array(byAgent.keys) }
+
+    /// - Parameter listening: the times at which the agent's datagrams would have been recorded, in order.
+    package mutating func add(
+        _ report: StreamReport, of stream: StreamID, bytesMax: Int, listening: () -> [Range<Int64>]
+    ) {
+        start = min(start ?? .max, report.firstArrival)
+        guard let index = open(stream, at: report.firstArrival, bytesMax: bytesMax) else { return }
+        let affordable = (bytesMax / streamCount - CoverageLog.streamBytes) / CoverageLog.spanBytes
+        let spansMax = min(max(affordable, CoverageLog.spanCounts.lowerBound), CoverageLog.spanCounts.upperBound)
+        func update(_ streams: inout [Stream]) -> Int {
+            let spansBefore = streams[index].coverage.spans.all.count
+            streams[index].coverage.add(report, listening: listening)
+            streams[index].coverage.spans.shrink(to: spansMax)
+            if streams.count > 1 { streams.retireReplaced(by: report) }
+            return streams[index].coverage.spans.all.count - spansBefore
+        }
+        let added = update(&byAgent[stream.agent, default: []])
+        spanCount += added
+    }
+
+    /// Accepts the current gap of a sub-agent, or of all, as intended. It lacks no traffic from now on.
+    package mutating func retire(_ agent: IPAddress, subAgent: UInt32?, at time: Int64) {
+        for (index, stream) in byAgent[agent, default: []].enumerated()
+        where stream.subAgent == subAgent ?? stream.subAgent {
+            byAgent[agent]?[index].coverage.retired = stream.coverage.retired ?? time
+        }
+    }
+
+    /// Continues a stored log that is older than the stored datagrams.
+    package mutating func skip(_ unsaved: Range<Int64>) {
+        changeStreams {
+            $0.skip(unsaved)
+            return true
+        }
+    }
+
+    package mutating func remove(before time: Int64) {
+        changeStreams {
+            $0.spans.remove(before: time)
+            return $0.expectedUntil >= time
+        }
+    }
+
+    private mutating func open(_ stream: StreamID, at time: Int64, bytesMax: Int) -> Int? {
+        if let index = byAgent[stream.agent]?.firstIndex(where: { $0.subAgent == stream.subAgent }) { return index }
+        guard byAgent[stream.agent]?.count ?? 0 < CoverageLog.streamsPerAgentMax else { return nil }
+        let smallest = CoverageLog.streamBytes + CoverageLog.spanCounts.lowerBound * CoverageLog.spanBytes
+        if streamCount >= max(4, bytesMax / smallest) { evictQuarter() }
+        streamCount += 1
+        byAgent[stream.agent, default: []].append(
+            Stream(subAgent: stream.subAgent, coverage: StreamCoverage(firstArrival: time)))
+        return byAgent[stream.agent]?.indices.last
+    }
+
+    /// Those go first that were heard most briefly and longest ago, so that forged agents displace each other.
+    private mutating func evictQuarter() {
+        func rank(_ stream: StreamCoverage) -> Int64 { stream.lastArrival - stream.firstArrival / 2 }
+        let limit = byAgent.values.joined().map { rank($0.coverage) }.ordered()[streamCount / 4]
+        changeStreams { rank($0) > limit }
+    }
+
+    /// - Parameter change: returns whether the stream remains.
+    private mutating func changeStreams(_ change: (inout StreamCoverage) -> Bool) {
+        for agent in agents {
+            let remaining = byAgent[agent, default: []].compactMap { stream -> Stream? in
+                var stream = stream
+                return change(&stream.coverage) ? stream : nil
+            }
+            byAgent[agent] = remaining.isEmpty ? nil : remaining
+        }
+        recount()
+    }
+
+    private mutating func recount() {
+        streamCount = byAgent.values.reduce(0) { $0 + $1.count }
+        spanCount = byAgent.values.joined().reduce(0) { $0 + $1.coverage.spans.all.count }
+    }
+}
+
+extension [CoverageLog.Stream] {
+    /// A sub-agent whose ports another one has taken over is not missing. A failover or a restart can do that.
+    fileprivate mutating func retireReplaced(by report: StreamReport) {
+        guard report.pollingInterval > 0 else { return }
+        for index in indices where self[index].coverage.firstPort == report.firstPort {
+            let lastArrival = self[index].coverage.lastArrival
+            let hasMissedPoll = report.lastArrival - lastArrival > self[index].coverage.pollingInterval / 2 * 3
+            if hasMissedPoll { self[index].coverage.retired = lastArrival }
+        }
+    }
+}
+
+extension CoverageLog.Stream: WireCodable {
+    func encode(into writer: inout WireWriter) {
+        writer.write(subAgent)
+        writer.write(coverage)
+    }
+
+    init(from reader: inout WireReader) throws(WireError) {
+        self.init(subAgent: try reader.value(), coverage: try reader.value())
+    }
+}
+
+extension CoverageLog: WireCodable {
+    package func encode(into writer: inout WireWriter) {
+        writer.write(start ?? 0)
+        writer.write(byAgent)
+    }
+
+    package init(from reader: inout WireReader) throws(WireError) {
+        if case let time = try reader.coveredTime(), time > 0 { start = time }
+        byAgent = try reader.value()
+        recount()
+    }
+}

@@ -1,0 +1,56 @@
+// Which port had which ifIndex. The history stores ifIndexes, and a restart may give them to other ports.
+
+package import ShardEngine
+package import Wire
+
+/// An agent's ports before some of its ifIndexes got other names.
+package struct FormerNumbering: Equatable, Sendable {
+    /// Unit: nanoseconds since the Unix epoch.
+    package let until: Int64
+    package let profile: AgentProfile
+
+    /// nil if `later` has only added ports.
+    package init?(_ profile: AgentProfile, replacedBy later: AgentProfile, at time: Int64) {
+        guard profile.interfaceNames.entries.contains(where: { later.interfaceNames[$0.key] != $0.value }) else {
+            return nil
+        }
+        (until, self.profile) = (time, profile)
+    }
+}
+
+/// Translates former ifIndexes to current ones. A port is the same if it has the same name, or if it has the same
+/// ifIndex and no name has moved: then it was renamed.
+package struct PortRenumbering: Sendable {
+    private var changes: [UInt32: UInt32] = [:]
+
+    /// Marks a port that no longer exists, and whose ifIndex another one has. An ifIndex has 31 bits (RFC 2863).
+    package static let removedFlag: UInt32 = 1 << 31
+
+    /// nil if all ports still have their ifIndexes.
+    package init?(from former: InterfaceNames, to current: InterfaceNames) {
+        let currentIndexes = current.ifIndexByName
+        var removed: [UInt32] = []
+        for (name, ifIndex) in former.ifIndexByName where current[ifIndex] != name {
+            if let moved = currentIndexes[name] { changes[ifIndex] = moved } else { removed.append(ifIndex) }
+        }
+        guard !changes.isEmpty else { return nil }
+        for ifIndex in removed { changes[ifIndex] = ifIndex | PortRenumbering.removedFlag }
+    }
+
+    package subscript(former: UInt32) -> UInt32 { changes[former] ?? former }
+}
+
+extension FormerNumbering: WireCodable {
+    package func encode(into writer: inout WireWriter) {
+        writer.write(until)
+        writer.write(profile)
+        writer.write(profile.interfacesByType)
+    }
+
+    package init(from reader: inout WireReader) throws(WireError) {
+        until = try reader.coveredTime()
+        var profile: AgentProfile = try reader.value()
+        profile.interfacesByType = try reader.value()
+        self.profile = profile
+    }
+}

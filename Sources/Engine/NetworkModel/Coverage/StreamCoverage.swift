@@ -1,0 +1,238 @@
+// What has arrived from one sub-agent over time, and an estimate of what has not.
+
+internal import ShardEngine
+internal import Wire
+
+struct StreamCoverage: Sendable {
+    /// Sums in which older reports count less.
+    private struct Recent: Sendable {
+        var seconds = 0.0, datagrams = 0.0
+        /// Unit: packets.
+        var sampled = 0.0, missing = 0.0, counted = 0.0
+
+        /// Several polling intervals.
+        private static let memorySeconds = 120.0
+
+        var packetRate: Double { (sampled + missing) / max(1, seconds) }
+        var countedRate: Double { counted / max(1, seconds) }
+
+        mutating func add(_ report: StreamReport, seconds length: Double) {
+            let retained = Recent.memorySeconds / (Recent.memorySeconds + length)
+            seconds = seconds * retained + length
+            datagrams = datagrams * retained + Double(report.datagrams)
+            sampled = sampled * retained + report.sampled.x
+            counted = counted * retained + report.counted.x
+            missing *= retained
+        }
+    }
+
+    var spans = CoverageSpans()
+    let firstArrival: Int64
+    private(set) var lastArrival: Int64
+    /// The first datagram after the last interruption, whether the sub-agent's or Weir's.
+    private(set) var heardSince: Int64
+    /// The first sample after the last interruption of sampling; nil before it.
+    private(set) var sampledSince: Int64?
+    /// The last sample, if the counters have since shown that sampling has stopped.
+    private(set) var unsampledSince: Int64?
+    /// When the current gap was accepted as intended.
+    var retired: Int64?
+    /// 0 if it polls no ports.
+    private(set) var pollingInterval: Int64 = 0
+    /// The lowest ifIndex that it has polled since its start.
+    private(set) var firstPort = UInt32.max
+    private var samplingRate = 1.0
+    private var recent = Recent()
+    /// The packet rate at the last sample; 0 if it has never sampled.
+    private(set) var usualRate = 0.0
+    /// Checks for too few samples, and for none at all.
+    private var check: CounterCheck, checkSinceSample: CounterCheck
+    /// The result of the last check, which applies until the next one.
+    private var shortfall = 0.0
+
+    /// Only forged datagrams give larger numbers of packets.
+    static let amountMax = 1e24
+    /// So many samples are never absent by chance.
+    private static let absentSamplesMin = 30.0
+    /// They must be due within this time, or the control frames of an idle port would add up to them.
+    private static let absenceMax = 1_800 * Nanoseconds.second
+    /// A sub-agent that is silent for longer has probably been removed, and is no longer assumed to carry traffic.
+    private static let estimatedSilenceMax = 3_600 * Nanoseconds.second
+    private static let pollingIntervalMax = 3_600 * Nanoseconds.second
+
+    init(firstArrival: Int64) {
+        self.firstArrival = firstArrival
+        lastArrival = firstArrival
+        heardSince = firstArrival
+        check = CounterCheck(start: firstArrival)
+        checkSinceSample = check
+    }
+
+    /// Without polls, only the absence of its usual samples shows a silence.
+    var pauseMax: Int64 {
+        if pollingInterval > 0 { return silenceLimit(pollingInterval) }
+        let absence = StreamCoverage.absentSamplesMin * samplingRate / usualRate * 1e9
+        guard absence < Double(StreamCoverage.estimatedSilenceMax) else { return .max }
+        return max(SilenceRule.defaultLimit, Int64(absence))
+    }
+
+    /// The time until which a current silence lacks traffic.
+    var expectedUntil: Int64 {
+        max(lastArrival, min(retired ?? .max, lastArrival + StreamCoverage.estimatedSilenceMax))
+    }
+
+    /// The packet rate that a gap lacks.
+    var expectedRate: Float { Float(unsampledSince == nil ? recent.packetRate : max(usualRate, recent.countedRate)) }
+
+    func silences(until time: Int64, listening: () -> [Range<Int64>]) -> [Range<Int64>] {
+        SilenceRule.silences(in: lastArrival..<max(lastArrival, time), limit: pauseMax, listening: listening)
+    }
+
+    /// - Parameter listening: the times at which the sub-agent's datagrams would have been recorded, in order.
+    mutating func add(_ report: StreamReport, listening: () -> [Range<Int64>]) {
+        var report = report
+        report.sampled.clamp(lowerBound: .zero, upperBound: .init(repeating: StreamCoverage.amountMax))
+        report.counted.clamp(lowerBound: .zero, upperBound: .init(repeating: StreamCoverage.amountMax))
+        if report.samplingRate > 0 { samplingRate = Double(report.samplingRate) }
+        var explained = 0.0
+        if report.datagrams > 0 {
+            // The gap has the estimate for the datagrams that were lost in it.
+            if closePause(before: report, listening: listening) { report.lostDatagrams = 0 }
+            if unsampledSince == nil { retired = nil }
+            notePolls(report)
+            explained = appendSpan(report)
+        }
+        check.add(report, explained: explained)
+        if report.sampled.x > 0 { noteSamples() } else { noteAbsenceOfSamples(report) }
+    }
+
+    /// Nothing is known about the time that a crash has lost, unless the sub-agent was silent before it.
+    mutating func skip(_ unsaved: Range<Int64>) {
+        if unsaved.lowerBound - lastArrival <= pauseMax { lastArrival = max(lastArrival, unsaved.upperBound) }
+    }
+
+    /// - Returns: whether the time before the report was an interruption.
+    private mutating func closePause(before report: StreamReport, listening: () -> [Range<Int64>]) -> Bool {
+        let end = max(lastArrival, report.firstArrival)
+        let silences = silences(until: end, listening: listening)
+        var hasRestarted = false
+        switch report.continuity {
+        case .continued:
+            let wasIdle = pollingInterval == 0 && report.lostDatagrams <= 0
+            if silences.isEmpty || wasIdle { return false }
+        case .unknown(let uptime):
+            hasRestarted = uptime > 0 && Int64(uptime) * 1_000_000 <= end - lastArrival
+            firstPort = .max
+        }
+        let cause: CoverageGap.Cause = hasRestarted ? .restart : .silent
+        // A sub-agent that has been running all along was not removed.
+        let estimateEnd = hasRestarted || retired != nil ? min(end, expectedUntil) : end
+        let isQuickRestart = hasRestarted && end - lastArrival <= min(pauseMax, StreamCoverage.estimatedSilenceMax)
+        for gap in isQuickRestart ? [lastArrival..<end] : silences {
+            spans.append(CoverageSpan(interval: gap.clamped(to: 0..<estimateEnd), missing: expectedRate, gap: cause))
+            spans.append(CoverageSpan(interval: gap.clamped(to: estimateEnd..<end), gap: cause))
+        }
+        lastArrival = end
+        heardSince = end
+        sampledSince = nil
+        check = CounterCheck(start: end)
+        checkSinceSample = check
+        return true
+    }
+
+    /// Lost polls lengthen an interval, and changes of status shorten it, so the estimate follows both gradually.
+    private mutating func notePolls(_ report: StreamReport) {
+        guard report.pollingInterval > 0 else { return }
+        let longest = min(pollingInterval > 0 ? pollingInterval / 2 * 3 : .max, StreamCoverage.pollingIntervalMax)
+        pollingInterval = max(min(report.pollingInterval, longest), pollingInterval / 8 * 7, Nanoseconds.second)
+        firstPort = min(firstPort, report.firstPort)
+    }
+
+    /// - Returns: the packets that lost datagrams and dropped samples stand for.
+    private mutating func appendSpan(_ report: StreamReport) -> Double {
+        var span = CoverageSpan(interval: lastArrival..<max(lastArrival, report.lastArrival))
+        let seconds = max(1e-3, Double(span.interval.count) / 1e9)
+        lastArrival = span.interval.upperBound
+        recent.add(report, seconds: seconds)
+        let lost = Double(max(0, report.lostDatagrams)) * recent.sampled / recent.datagrams
+        let explained = lost + report.droppedPackets
+        let missing = min(max(explained, report.sampled.x * shortfall), StreamCoverage.amountMax)
+        recent.missing += missing
+        if unsampledSince != nil, retired == nil {
+            span.gap = .unsampled
+            span.missing = expectedRate
+        } else {
+            span.sampled = Float(report.sampled.x / seconds)
+            span.missing = Float(missing / seconds)
+        }
+        spans.append(span)
+        return explained
+    }
+
+    private mutating func noteSamples() {
+        usualRate = recent.packetRate
+        sampledSince = sampledSince ?? lastArrival
+        retired = nil
+        checkSinceSample = CounterCheck(start: lastArrival)
+        if unsampledSince.take() != nil { check = checkSinceSample }
+        guard check.isComplete(at: lastArrival, pollingInterval: pollingInterval, samplingRate: samplingRate) else {
+            return
+        }
+        let found = check.shortfall(samplingRate: samplingRate)
+        if found > 0 {
+            spans.revise(from: check.start) {
+                $0.missing = max($0.missing, Float(min(Double($0.sampled) * found, StreamCoverage.amountMax)))
+            }
+        }
+        shortfall = found
+        check = checkSinceSample
+    }
+
+    /// Sampling has stopped if both the counters and the sub-agent's own past make many samples due.
+    private mutating func noteAbsenceOfSamples(_ report: StreamReport) {
+        guard unsampledSince == nil else { return }
+        checkSinceSample.add(report)
+        let start = checkSinceSample.start
+        let absence = report.lastArrival - start
+        let duePackets = min(checkSinceSample.countedWithin.x, usualRate * Double(absence) / 1e9)
+        if absence > SilenceRule.defaultLimit, duePackets >= StreamCoverage.absentSamplesMin * samplingRate {
+            unsampledSince = start
+            sampledSince = nil
+            let rate = expectedRate
+            spans.revise(from: start) { $0 = CoverageSpan(interval: $0.interval, missing: rate, gap: .unsampled) }
+        } else if absence > StreamCoverage.absenceMax {
+            checkSinceSample = CounterCheck(start: report.lastArrival)
+        }
+    }
+}
+
+/// The checks in progress are not stored.
+extension StreamCoverage: WireCodable {
+    func encode(into writer: inout WireWriter) {
+        for time in [firstArrival, lastArrival, heardSince, pollingInterval] { writer.write(time) }
+        for time in [unsampledSince, retired] { writer.write(time ?? 0) }
+        writer.write(firstPort)
+        for amount in [samplingRate, usualRate, recent.seconds, recent.datagrams, recent.sampled, recent.missing] {
+            writer.write(amount)
+        }
+        writer.write(spans)
+    }
+
+    init(from reader: inout WireReader) throws(WireError) {
+        self.init(firstArrival: try reader.coveredTime())
+        lastArrival = try reader.coveredTime()
+        heardSince = try reader.coveredTime()
+        pollingInterval = min(try reader.coveredTime(), StreamCoverage.pollingIntervalMax)
+        if case let time = try reader.coveredTime(), time > 0 { unsampledSince = time }
+        if case let time = try reader.coveredTime(), time > 0 { retired = time }
+        firstPort = try reader.value()
+        samplingRate = max(1, try reader.coveredAmount())
+        usualRate = abs(try reader.coveredAmount())
+        recent.seconds = try reader.coveredAmount()
+        recent.datagrams = try reader.coveredAmount()
+        recent.sampled = try reader.coveredAmount()
+        recent.missing = try reader.coveredAmount()
+        spans = try reader.value()
+        guard spans.all.last?.interval.upperBound ?? 0 <= lastArrival else { throw reader.fault(.badValue) }
+    }
+}
