@@ -18,7 +18,7 @@ package struct FormerAddress: Equatable, Sendable {
 }
 
 extension StoredInventory {
-    private static let newAddressReason = "the switch reports under a new address"
+    static let newAddressReason = "the switch reports under a new address"
     private static let attributesMin = 2, formerAddressesMax = 8
     /// How long a new agent has to show its attributes.
     private static let recognitionTime = Nanoseconds.hour
