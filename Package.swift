@@ -139,20 +139,20 @@ let package = Package(
             "Engine/ShardEngine",
             ["BGP", "Bytes", "CPrefetch", "FloodSampling", "FlowLanguage", "NetworkTopology", "Packets", "SFlow", "Wire", "Workloads"],
             pure + busy),
-        module("Engine/NetworkModel", ["Bytes", "JSON", "NetworkTopology", "ShardEngine", "Wire"], pure, exclude: ["README.md"]),
+        module("Engine/NetworkModel", ["Bytes", "JSON", "NetworkTopology", "Packets", "ShardEngine", "Wire"], pure, exclude: ["README.md"]),
         module(
             "Engine/Queries", ["Bytes", "ExactStatistics", "FloodSampling", "JSON", "NetworkTopology", "SFlow", "ShardEngine", "Wire"], pure
         ),
         module(
             "Engine/History",
             [
-                "BGP", "Bytes", "CPrefetch", "CZstd", "FlowLanguage", "NetworkModel", "NetworkTopology", "Packets", "Queries", "SFlow", "ShardEngine",
-                "Wire", "Workloads",
+                "BGP", "Bytes", "CPrefetch", "CZstd", "FlowLanguage", "NetworkModel", "NetworkTopology", "Packets", "Queries", "SFlow",
+                "ShardEngine", "Wire", "Workloads",
             ],
             pure),
 
-        module("Engine/FabricHealth", ["Bytes", "JSON", "NetworkModel", "NetworkTopology", "ShardEngine"], pure),
-        module("Engine/GPUJobs", ["Bytes", "FabricHealth", "History", "JSON", "Packets", "Workloads"], pure),
+        module("Engine/FabricHealth", ["Bytes", "JSON", "NetworkModel", "NetworkTopology", "Packets", "ShardEngine"], pure),
+        module("Engine/GPUJobs", ["Bytes", "FabricHealth", "History", "JSON", "NetworkModel", "Packets", "Workloads"], pure),
 
         module("Cluster/Membership", ["Bytes", "Wire"], pure + requests, exclude: ["README.md"]),
         module(
@@ -205,8 +205,8 @@ let package = Package(
         module(
             "Services/Monitors",
             [
-                "ActiveDefinitions", "Bytes", "Clocks", "Definitions", "EventLogs", "FabricHealth", "FlowLanguage", "GPUJobs", "SFlow",
-                "History", "JSON",
+                "ActiveDefinitions", "Bytes", "Clocks", "Definitions", "EventLogs", "FabricHealth", "FlowLanguage", "GPUJobs",
+                "History", "JSON", "NetworkModel", "SFlow",
                 "NetworkTopology", "Queries", "QueryDistribution", "RecordStorage", "ShardEngine", "Supervision", "Workloads", logging,
             ], common + requests),
         module(
@@ -237,7 +237,7 @@ let package = Package(
         module(
             "Services/WorkloadService",
             [
-                "Bytes", "Clocks", "ClusterRPC", "ClusterStore", "FlowLanguage", "History", "JSON", "OutboundHTTP", "Queries",
+                "Bytes", "Clocks", "ClusterRPC", "ClusterStore", "History", "JSON", "Monitors", "NetworkModel", "OutboundHTTP",
                 "QueryDistribution", "RecordStorage", "ShardEngine", "Supervision", "Timestamps", "Transport", "Wire", "Workloads", logging,
             ], common + requests),
         module(
@@ -263,7 +263,8 @@ let package = Package(
             [
                 "ActiveDefinitions", "Alerts", "AlertService", "BGP", "BGPSpeaker", "Bytes", "Capture", "Clocks", "ClusterLeadership",
                 "Daemon", "DataFiles", "Definitions", "EventLogs", "ExactStatistics", "FabricHealth", "FlowExport", "FlowLanguage",
-                "GPUJobs", "History", "HTTPRouter", "Ingest", "JSON", "Membership", "Monitors", "NetworkModel", "NetworkTopology", "Notifications",
+                "GPUJobs", "History", "HTTPRouter", "Ingest", "JSON", "Membership", "Monitors", "NetworkModel", "NetworkTopology",
+                "Notifications",
                 "OutboundHTTP", "Packets", "Protection", "ProtectionService", "Queries", "QueryDistribution", "RecordStorage", "SFlow",
                 "ShardEngine", "SNMP", "SNMPPolling", "Supervision", "Timestamps", "TopologyImport", "Transport", "Workloads",
                 "WorkloadService", nioCore, logging,

@@ -58,6 +58,7 @@ private let results: [(function: String, text: String?)] = [
     ("group:ipsource:other:sites", "rack_SEP_7"), ("group:ipsource:nosuch:sites", "rack_SEP_7"),
     ("group:ipsource:other", nil), ("group:ipprotocol:sites", nil), ("group:ip6source:sites", nil),
     ("usid:serveraddress6:0", "2001-DB8"), ("usid:ipsource", nil),
+    ("hostaddress:[usid:serveraddress6:0]", "2001-DB8"), ("hostaddress:arpipsender", nil),
     ("map:tcpdestinationport:ports", "web"), ("map:macsource:ports", "me"), ("map:ipsource:ports", "here"),
     ("map:ipprotocol:ports", nil), ("map:tcpsourceport:nosuch", nil), ("map:tcpsourceport:ports", "8080"),
     ("workload:ipsource", "train"), ("workload:ipsource:team", "red"), ("workload:ipsource:nosuch", nil),

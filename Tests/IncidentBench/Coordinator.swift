@@ -66,7 +66,8 @@ final class Coordinator: @unchecked Sendable {
         queries.history.outages = { [weak alerts] in alerts?.outages ?? [] }
         self.monitor = monitor
         if collector.scenario.hasHistory {
-            gpuJobs = GPUJobMonitor(queries: queries, fabric: monitor, workloads: CurrentWorkloads())
+            let hosts = HostMonitor(queries: queries, fabric: monitor, workloads: CurrentWorkloads())
+            gpuJobs = GPUJobMonitor(queries: queries, fabric: monitor, directory: hosts, workloads: CurrentWorkloads())
         }
         supervisor = Supervisor(clock: clock, leader: leader, isStepping: isStepped, logger: logger)
         supervisor?.start([monitor.job, gpuJobs?.job, alerts.job].compactMap(\.self))

@@ -2,6 +2,7 @@
 
 internal import Bytes
 package import FabricHealth
+internal import NetworkModel
 package import Workloads
 
 /// What the analysis needs beside the samples.
@@ -20,8 +21,8 @@ package struct JobEnvironment: Sendable {
     /// assigned.
     func owner(of address: IPAddress, host agent: IPAddress?, at time: Int64) -> String? {
         if let owner = workloads.owner(of: address, at: time) { return owner.name }
-        guard let host = agent.flatMap({ hosts.byAgent[$0] }) else { return nil }
-        return workloads.owner(ofHost: host.name, at: time)?.name
+        guard let name = agent.flatMap({ hosts.agents.byAddress[$0]?.hostName }) else { return nil }
+        return workloads.owner(ofHost: name, at: time)?.name
     }
 }
 

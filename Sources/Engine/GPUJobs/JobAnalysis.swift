@@ -20,7 +20,7 @@ struct JobAnalysis {
     /// - Parameter interval: for rates. Earlier samples of the window contribute to membership and baselines.
     init(_ window: SampleWindow, interval: Range<Int64>, _ environment: JobEnvironment, isForRequest: Bool) {
         let set = FlowSet(window, interval: interval, environment, isForRequest: isForRequest)
-        let roles = HopRoles(set, environment.report.survey)
+        let roles = HopRoles(set, environment.report.survey, environment.hosts)
         let grouping = JobGrouping(set, isStorage: StorageNodes(set, roles, environment.hosts).isStorage)
         (self.set, self.roles, self.grouping) = (set, roles, grouping)
         let flows = partition(set.flows.indices, inGroups: grouping.count) {

@@ -37,8 +37,8 @@ package struct RDMAPacket: Sendable {
             let offset = Int(layer.offset)
             let isIPv4 = layer.kind == .ipv4
             guard isIPv4 || layer.kind == .ipv6 else { continue }
-            let ttl = Int(try header.uint8(at: offset + (isIPv4 ? 8 : 7)))
-            let routers = UInt16((ttl > 128 ? 255 : ttl > 64 ? 128 : 64) - ttl)
+            let ttl = try header.uint8(at: offset + (isIPv4 ? 8 : 7))
+            let routers = UInt16(InitialTTL.routersPassed(ttl))
             distance = routers << 8 | (length == nil ? 0 : distance >> 8 + 1)
             if try header.uint8(at: offset + 1) >> (isIPv4 ? 0 : 4) & 3 == 3 { isMarked = true }
             source = try isIPv4 ? header.ipv4(at: offset + 12) : header.ipv6(at: offset + 8)

@@ -61,8 +61,8 @@ package actor ClusterDefinitions: DefinitionKeeper {
     private var withoutEncryption = OldFollowers(supportedSince: 5)
     /// Releases before 0.4 lack the destination formats `email` and `teams`, and a kind of incident that mutes can name.
     private var withoutMail = OldFollowers(supportedSince: 6)
-    /// Workers and ingest nodes of releases before 0.3.
-    private var oldMembers = OldFollowers(supportedSince: 5)
+    /// The number of connected nodes of any role, by their version of the node protocol.
+    private var nodeCounts: [Int: Int] = [:]
     /// The last set that passed `checkFlowsAreSupported`, or was loaded.
     private var checked = DefinitionSet.empty
     /// Of the last document that was read or written.
@@ -248,7 +248,8 @@ package actor ClusterDefinitions: DefinitionKeeper {
 
     /// A node that cannot compile one flow would reject all definitions.
     private func checkFlowsAreSupported(_ set: DefinitionSet) throws(StoreError) {
-        if oldMembers.count + withoutEncryption.count > 0, set.protocolVersion(ofFlowsChangedSince: checked) >= oldMembers.supportedSince {
+        let required = set.protocolVersion(ofFlowsChangedSince: checked)
+        if nodeCounts.contains(where: { version, count in version < required && count > 0 }) {
             throw StoreError(.needsUpgrade, "a node runs an earlier release, which lacks a key or function of this flow; upgrade it first")
         }
         checked = set
@@ -256,8 +257,8 @@ package actor ClusterDefinitions: DefinitionKeeper {
 
     /// Rejects flows that a member does not support, while `serve` serves it.
     func withMember(protocolVersion: Int, _ serve: @Sendable () async throws -> Void) async rethrows {
-        oldMembers.add(1, protocolVersion: protocolVersion)
-        defer { oldMembers.add(-1, protocolVersion: protocolVersion) }
+        nodeCounts[protocolVersion, default: 0] += 1
+        defer { nodeCounts[protocolVersion, default: 0] -= 1 }
         try await serve()
     }
 
@@ -282,6 +283,8 @@ package actor ClusterDefinitions: DefinitionKeeper {
 
     /// Stores the definitions in a format that a follower can read, while `serve` serves it.
     func withFollower(protocolVersion: Int, _ serve: @Sendable () async -> Void) async {
+        nodeCounts[protocolVersion, default: 0] += 1
+        defer { nodeCounts[protocolVersion, default: 0] -= 1 }
         withoutChunks.add(1, protocolVersion: protocolVersion)
         withoutEncryption.add(1, protocolVersion: protocolVersion)
         withoutMail.add(1, protocolVersion: protocolVersion)

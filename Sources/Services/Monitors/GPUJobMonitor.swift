@@ -16,6 +16,7 @@ package import Workloads
 package actor GPUJobMonitor {
     private let queries: QueryCoordinator
     private let fabric: FabricMonitor
+    private let directory: HostMonitor
     private let workloads: CurrentWorkloads
     private let refreshes = SharedComputation<Int64?>()
     private let requests = RequestAnalyzer()
@@ -37,8 +38,10 @@ package actor GPUJobMonitor {
     /// The analysis is repeated at most at this rate, which bounds its share of the CPU.
     private static let samplesPerSecond = 200_000
 
-    package init(queries: QueryCoordinator, fabric: FabricMonitor, workloads: CurrentWorkloads) {
+    package init(queries: QueryCoordinator, fabric: FabricMonitor, directory: HostMonitor, workloads: CurrentWorkloads)
+    {
         (self.queries, self.fabric, self.workloads) = (queries, fabric, workloads)
+        self.directory = directory
     }
 
     package nonisolated var job: Job {
@@ -143,15 +146,19 @@ package actor GPUJobMonitor {
         let samples = try await Completeness.$current.withValue(completeness) {
             try await queries.history.rdmaSamples(in: unread, bytesMax: bytesMax)
         }
+        try await directory.refresh()
         let outages = await queries.history.outages()
         var window = window.take() ?? SampleWindow(from: unread.lowerBound)
         window.append(samples, until: end)
         window.note(outages: outages)
         window.removeSamples(before: start)
-        hosts.update(fabricReport.survey, readings: readings, at: now)
+        self.window = window
+        hosts = await directory.read { [hosts, window] in
+            hosts.updated(from: $0, fabricReport.survey, for: window, readings: readings)
+        }
         let interval = max(window.interval.lowerBound, end - JobTracker.reportLength)..<end
         let report = tracker.update(window, interval: interval, environment(fabricReport))
-        (self.window, self.report, share) = (window, report, completeness.share)
+        (self.report, share) = (report, completeness.share)
         await fabric.note(report.findings)
     }
 

@@ -1,12 +1,11 @@
-// Learns the IP addresses of hosts. A host's agent reports only the MAC addresses of its adapters, and only the samples
-// of the first and the last hop have those. The leader finds such samples in the history, and adds the result to the
-// table, where it serves all agents.
+// Copies the addresses of workloads' hosts from the directory of hosts to the table of workloads, which is stored
+// for as long as the history and serves all agents.
 
 internal import Bytes
 internal import Clocks
-internal import FlowLanguage
 internal import History
-internal import Queries
+package import Monitors
+internal import NetworkModel
 package import QueryDistribution
 internal import ShardEngine
 package import Supervision
@@ -20,6 +19,7 @@ package actor HostResolver {
     }
 
     private let service: WorkloadService
+    private let directory: HostMonitor
     private let queries: QueryCoordinator
     /// The times that have been searched, and the agents of the hosts that had workloads then.
     private var searched: Range<Int64>?, searchedHosts: Set<IPAddress> = []
@@ -38,12 +38,12 @@ package actor HostResolver {
     /// An address that moves more often during a lifetime is shared, such as an anycast address, and would fill the
     /// table.
     fileprivate static let movesMax = 8
-    /// The first keeps a filter below its size limit. An adapter with more addresses than the second is that of a
-    /// router.
-    private static let macsPerQuery = 4000, addressesPerMAC = 64
+    /// An adapter with more addresses is that of a router.
+    private static let addressesPerMAC = 64
 
-    package init(_ service: WorkloadService, queries: QueryCoordinator) {
+    package init(_ service: WorkloadService, directory: HostMonitor, queries: QueryCoordinator) {
         self.service = service
+        self.directory = directory
         self.queries = queries
     }
 
@@ -83,50 +83,52 @@ package actor HostResolver {
 
     private func search() async throws {
         let table = service.current.table
-        let now = queries.now.nanoseconds
-        guard let interval = table.hostInterval?.clamped(to: 0..<now + 1), !interval.isEmpty,
-            let (agents, isComplete) = await queries.gatherReportingCompleteness(AdapterQuery())
-        else { return }
+        guard let assignments = table.hostInterval else { return }
+        await directory.catchUp()
+        let end = await directory.covered?.upperBound ?? queries.now.nanoseconds + 1
+        let interval = assignments.clamped(to: 0..<end)
+        guard !interval.isEmpty else { return }
+        let agents = await directory.read { $0.agents }
         // Hosts without a workload are included, because addresses can move to them.
-        let hosts = agents.filter {
-            WorkloadRequest.isValid(text: $0.name) && (!$0.isSwitch || table.isAssigned(host: $0.name))
+        let hosts = agents.byAddress.values.filter { agent in
+            guard let name = agent.hostName, WorkloadRequest.isValid(text: name) else { return false }
+            return agent.isServer || table.isAssigned(host: name)
         }
-        let assigned = hosts.filter { table.isAssigned(host: $0.name) }
+        let assigned = hosts.filter { !$0.macs.isEmpty && table.isAssigned(host: $0.hostName ?? "") }
         // A worker that has returned has samples that were not searched.
+        let isComplete = await directory.isComplete
         if isComplete, !wasComplete { searchedHosts = [] }
         wasComplete = isComplete
         let isEarlier = interval.lowerBound < searched?.lowerBound ?? .max
-        let new = isEarlier ? hosts : assigned.filter { !$0.macs.isEmpty && !searchedHosts.contains($0.agent) }
-        if !new.isEmpty { try await learn(new, among: hosts, in: interval) }
-        // A long interval is read with downsampling, which may miss quiet adapters.
-        let from = max(interval.lowerBound, (searched?.upperBound ?? now - 60 * Self.second) - Self.overlap)
+        let new = isEarlier ? hosts : assigned.filter { !searchedHosts.contains($0.address) }
+        if !new.isEmpty { try await learn(new, among: agents, in: interval, searchesHistory: true) }
+        let from = max(interval.lowerBound, (searched?.upperBound ?? end - 60 * Self.second) - Self.overlap)
         if from < interval.upperBound, searched != interval {
-            try await learn(hosts, among: hosts, in: from..<interval.upperBound)
+            try await learn(hosts, among: agents, in: from..<interval.upperBound, searchesHistory: false)
         }
-        (searched, isFollowing) = (interval, interval.upperBound > now)
-        searchedHosts = Set(assigned.filter { !$0.macs.isEmpty }.map(\.agent))
+        (searched, isFollowing) = (interval, interval.upperBound == end)
+        searchedHosts = Set(assigned.map(\.address))
         try await endUnseen(at: interval.upperBound)
     }
 
-    private func learn(_ hosts: [HostInterfaces], among all: [HostInterfaces], in interval: Range<Int64>) async throws {
-        // Bridges and virtual adapters may have the same MAC address on every host.
-        var names: [MACAddress: Set<String>] = [:]
-        var owners: [MACAddress: HostInterfaces] = [:]
-        for host in all { for mac in host.macs { names[mac, default: []].insert(host.name) } }
+    /// - Parameter searchesHistory: whether the interval may begin before the directory knew these hosts.
+    private func learn(
+        _ hosts: [HostAgent], among agents: HostAgents, in interval: Range<Int64>, searchesHistory: Bool
+    ) async throws {
+        let macs = hosts.flatMap { host in host.macs.filter { agents.owner(of: $0)?.address == host.address } }
+        let filter = ObservationFilter.adapters(Set(macs))
+        var observations = await directory.read { $0.observations.matching(filter, in: interval) }
+        do {
+            if searchesHistory { observations += try await queries.history.hostObservations(filter, in: interval).all }
+        } catch HistoryError.disabled {
+            throw JobError(
+                "cannot learn the addresses of workloads' hosts without the history: remove --history-memory 0")
+        }
+        var found = addresses(in: observations, of: agents)
         for host in hosts {
-            for mac in host.macs where mac.bits != 0 && !mac.isMulticast && names[mac]?.count == 1 {
-                owners[mac] = host
-            }
-        }
-        var found = hosts.map {
-            AddressObservation(address: $0.agent, host: $0.name, time: interval.upperBound - 1, isCertain: true)
-        }
-        let macs = owners.keys.ordered()
-        for first in stride(from: 0, to: macs.count, by: Self.macsPerQuery) {
-            for isSource in [true, false] {
-                found += try await sightings(
-                    of: macs[first...].prefix(Self.macsPerQuery), isSource: isSource, owners, interval)
-            }
+            let time = min(interval.upperBound - 1, host.seen + HostAgents.silence)
+            guard let name = host.hostName, interval.contains(time) else { continue }
+            found.append(AddressObservation(address: host.address, host: name, time: time, isCertain: true))
         }
         let previouslySeen = lastSeen
         for sighting in found { lastSeen[sighting.address] = max(sighting.time, lastSeen[sighting.address] ?? 0) }
@@ -154,36 +156,19 @@ package actor HostResolver {
         }
     }
 
-    private func sightings(
-        of macs: ArraySlice<MACAddress>, isSource: Bool, _ owners: [MACAddress: HostInterfaces],
-        _ interval: Range<Int64>
-    ) async throws -> [AddressObservation] {
-        let side = isSource ? "source" : "destination"
-        let keys =
-            ["mac\(side)", "if:[first:stack:.:ip:ip6]:ip:ip\(side):ip6\(side)", "agent"]
-            + (isSource ? ["or:ipttl:ip6ttl"] : [])
-        let definition = FlowDefinition(
-            keys: keys, value: "frames", filter: "mac\(side)=" + macs.map(\.description).joined(separator: ","))
-        var query = HistoryFlowsQuery(definition, agents: .all, interval: interval)
-        (query.mode, query.count, query.countMax) = (.sum, 16 * Self.macsPerQuery, 16 * Self.macsPerQuery)
-        let flows: [HistoryFlow]
-        do { flows = try await queries.history.flows(query).flows } catch HistoryError.disabled {
-            throw JobError(
-                "cannot learn the addresses of workloads' hosts without the history: remove --history-memory 0")
-        }
+    private func addresses(in observations: [HostObservation], of agents: HostAgents) -> [AddressObservation] {
         var byMAC: [MACAddress: [AddressObservation]] = [:]
-        for flow in flows {
-            let fields = flow.key.split(separator: ",").map(String.init)
-            guard fields.count == keys.count, let mac = UInt64(fields[0], radix: 16).map({ MACAddress($0) }),
-                let host = owners[mac],
-                let address = IPAddress(fields[1]), address.high | address.low != 0
-            else { continue }
+        for observation in observations {
+            let key = observation.key
+            guard let host = agents.owner(of: key.mac), let name = host.hostName, let address = key.address else {
+                continue
+            }
             // A host also samples what it forwards to its containers, where its own MAC address goes with a remote IP
             // address.
-            let hasInitialTTL = isSource && ["32", "64", "128", "255"].contains(fields[3])
-            guard hasInitialTTL || IPAddress(fields[2]) != host.agent else { continue }
-            byMAC[mac, default: []].append(
-                AddressObservation(address: address, host: host.name, time: flow.lastArrival, isCertain: hasInitialTTL))
+            let isCertain = key.evidence == .initialTTL
+            guard isCertain || key.evidence != .onLink && key.agent != host.address else { continue }
+            byMAC[key.mac, default: []].append(
+                AddressObservation(address: address, host: name, time: observation.last, isCertain: isCertain))
         }
         return byMAC.values.flatMap { Set($0.map(\.address)).count <= Self.addressesPerMAC ? $0 : [] }
     }

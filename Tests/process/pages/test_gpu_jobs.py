@@ -83,3 +83,15 @@ def test_without_jobs(browser):
         console.open("job.html?id=<b>gone")
         console.wait_text("main", "Job <b>gone", "not found")
         console.page.close()
+
+
+def test_host_with_several_nics(browser, directory):
+    with fabric(directory, "--duration", 30) as (server, _, _):
+        [flow] = server.json("/history/flows/ALL/json?keys=hostaddress:ipsource&value=bps&aggMode=dedup&n=1")["flows"]
+        console = console_of(browser, server)
+        console.open(f"host.html?address={flow['key']}")
+        console.wait_text("#locations", "rail1", "rail2")
+        console.settle()
+        console.wait_text("#sent-flows", "Gbit/s")
+        sent = sum(float(row["Mean (bit/s)"]) for row in console.download("#sent-flows", directory))
+        check("the page has the traffic of both rails", abs(sent / flow["rate"] - 1) < 0.1, (sent, flow["rate"]))

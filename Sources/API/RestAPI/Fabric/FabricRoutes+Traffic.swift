@@ -125,46 +125,6 @@ extension FabricRoutes {
         }
     }
 
-    var host: Route {
-        Route(
-            .get, "/fabric/host/json", needs: .read, group: FabricRoutes.group,
-            summary: "Find the switch port of a host",
-            details:
-                "Weir extension. `attached` is false if the host's packets were only sampled behind a router or "
-                + "another switch. Without the history, only hosts at the edge ports of a configured topology are "
-                + "found.",
-            queryParameters: [
-                Route.Parameter("address", "A MAC, IPv4 or IPv6 address.", example: "10.1.1.1", isRequired: true)
-            ]
-                + FabricRoutes.interval(seconds: 300),
-            answer: FabricRoutes.object, problems: [400: "the address is missing or invalid"]
-        ) { request in
-            guard let text = request.text("address") else {
-                throw HTTPProblem.badRequest("missing parameter address: add ?address=…")
-            }
-            let address = try understanding { try HostAddress(text) }
-            var traffic = RecordedTraffic(context, try request.interval(now: context.queries.now, default: 300))
-            let byMAC = if case .mac = address { true } else { false }
-            let search = HostSearch(await monitor.current().survey, byMAC: byMAC)
-            var found = try await traffic.locations(of: address, search)
-            if found.isEmpty, request.text("to") == nil { found = search.nearest(try await edgeSightings(of: address)) }
-            return response(.members(["history": traffic.status, "locations": search.json(found)]))
-        }
-    }
-
-    private func edgeSightings(of address: HostAddress) async throws -> [HostObservation] {
-        let query = HostQuery(agents: .topology, address: address, hostsMax: 100)
-        return try await context.queries.gather(query, at: context.queries.now).latestPerPort.map { found in
-            let host = found.host
-            let ip = if case .ip(let ip) = address { ip } else { host.ipv4 ?? host.ipv6 }
-            var observation = HostObservation(
-                agent: found.agent, source: host.ifIndex, input: 0, mac: host.mac, seen: host.arrival)
-            observation.vlan = host.vlan
-            observation.address = ip
-            return observation
-        }
-    }
-
     /// The ports with the most input discards, and those with the most output discards.
     private func latestDiscardRates(of agents: AgentSelector, count: Int) async throws -> [DiscardRates] {
         var found: [DiscardRates] = []

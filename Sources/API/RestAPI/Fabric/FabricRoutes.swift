@@ -23,7 +23,6 @@ package struct FabricRoutes: Sendable {
         let routes = FabricRoutes(context: context, monitor: monitor, definitions: definitions)
         return [
             routes.discovered, routes.adopt, routes.problems, routes.links, routes.ecmp, routes.drops, routes.path,
-            routes.host,
         ]
             + routes.inventory + [routes.roles, routes.link, routes.ports]
     }

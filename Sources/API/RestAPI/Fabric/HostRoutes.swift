@@ -1,4 +1,4 @@
-// Routes that take host names: the names of addresses, and the verdict on the network between two hosts.
+// Routes for hosts: their switch ports, their names, and the verdict on the network between two hosts.
 
 internal import AlertService
 internal import Alerts
@@ -8,6 +8,7 @@ internal import FabricHealth
 package import HTTPRouter
 internal import JSON
 package import Monitors
+internal import NetworkModel
 internal import Queries
 internal import QueryDistribution
 internal import ShardEngine
@@ -19,7 +20,7 @@ package struct HostRoutes: Sendable {
         var name: String?
         /// Addresses or prefixes; none for any.
         var addresses: [String] = []
-        var locations: [HostObservation] = []
+        var locations: [HostAttachment] = []
 
         var json: JSONValue {
             .members(["name": name.map(JSONValue.string), "addresses": .array(addresses.map(JSONValue.string))])
@@ -38,13 +39,80 @@ package struct HostRoutes: Sendable {
     private let monitor: FabricMonitor
     private let hosts: HostNames
 
-    private static let addressesMax = 500, matchesMax = 20
+    private static let addressesMax = 500, matchesMax = 20, locationsMax = 100
+    /// Number of a host's addresses that a verdict locates: the NICs of a GPU server.
+    private static let locatedMax = 8
     /// Number of congested ports in each direction whose flows are listed. Each takes a scan.
     private static let explainedPortsMax = 3
 
     package static func routes(_ context: APIContext, _ monitor: FabricMonitor, _ hosts: HostNames) -> [Route] {
         let routes = HostRoutes(context: context, monitor: monitor, hosts: hosts)
-        return [routes.names, routes.verdict]
+        return [routes.location, routes.names, routes.verdict]
+    }
+
+    private var location: Route {
+        Route(
+            .get, "/fabric/host/json", needs: .read, group: FabricRoutes.group,
+            summary: "Find the switch port of a host",
+            details:
+                "Weir extension. `attached` is false if the host's packets were only sampled behind a router or "
+                + "another switch. Without the history, only hosts at the edge ports of a configured topology are "
+                + "found.",
+            queryParameters: [
+                Route.Parameter("address", "A MAC, IPv4 or IPv6 address.", example: "10.1.1.1", isRequired: true)
+            ]
+                + FabricRoutes.interval(seconds: 300),
+            answer: FabricRoutes.object, problems: [400: "the address is missing or invalid"]
+        ) { request in
+            guard let text = request.text("address") else {
+                throw HTTPProblem.badRequest("missing parameter address: add ?address=…")
+            }
+            let address = try understanding { try HostAddress(text) }
+            let host: ObservationFilter =
+                switch address {
+                case .ip(let ip): .address(ip)
+                case .mac(let mac): .macs([mac])
+                }
+            await hosts.directory.catchUp()
+            let survey = await monitor.current().survey
+            var traffic = RecordedTraffic(context, try request.interval(now: context.queries.now, default: 300))
+            var found = try await traffic.locations(of: host, in: hosts.directory, survey)
+            if found.isEmpty, request.text("to") == nil {
+                found = survey.locator(of: host).nearest(try await edgeSightings(of: address))
+            }
+            let body = JSONValue.members(["history": traffic.status, "locations": await json(found, survey)])
+            return .json(indent: context.indent) { $0.value(body) }
+        }
+    }
+
+    /// One for each port, MAC address and VLAN.
+    private func json(_ attachments: [HostAttachment], _ survey: FabricSurvey) async -> JSONValue {
+        var listed: Set<HostObservation.Key> = []
+        let distinct = attachments.filter {
+            var key = HostObservation.Key(mac: $0.observation.key.mac, agent: $0.port.agent, source: $0.port.ifIndex)
+            key.vlan = $0.observation.key.vlan
+            return listed.insert(key).inserted
+        }
+        return await hosts.directory.read { table in
+            let locations = distinct.prefix(HostRoutes.locationsMax).map { attachment in
+                let key = attachment.observation.key
+                let host = attachment.isBehindRouter ? key.address.flatMap { table[$0] } : table[key.mac]
+                return survey.json(attachment, name: host?.name)
+            }
+            return JSONValue.array(locations)
+        }
+    }
+
+    /// The shards have these without the history, for sFlow-RT's topology functions.
+    private func edgeSightings(of address: HostAddress) async throws -> [HostObservation] {
+        let query = HostQuery(agents: .topology, address: address, hostsMax: HostRoutes.locationsMax)
+        return try await context.queries.gather(query, at: context.queries.now).latestPerPort.map { found in
+            var key = HostObservation.Key(mac: found.host.mac, agent: found.agent, source: found.host.ifIndex)
+            key.vlan = found.host.vlan
+            key.address = found.host.ipv4 ?? found.host.ipv6
+            if case .ip(let ip) = address { key.address = ip }
+            return HostObservation(key, at: found.host.arrival)
+        }
     }
 
     private var names: Route {
@@ -69,6 +137,7 @@ package struct HostRoutes: Sendable {
                 throw HTTPProblem.badRequest("address: at most \(HostRoutes.addressesMax) are allowed")
             }
             let addresses = try understanding { try texts.map { try HostAddress($0) } }
+            await hosts.directory.catchUp()
             var found = JSONObject()
             for case (let text, let host?) in zip(texts, await hosts.hosts(with: addresses)) {
                 found.set(text, host.json)
@@ -82,7 +151,8 @@ package struct HostRoutes: Sendable {
                 }
             }
             let body = JSONValue.members([
-                "reverseDNS": .bool(hosts.usesDNS), "complete": .bool(await hosts.isComplete), "hosts": .object(found),
+                "reverseDNS": .bool(hosts.usesDNS), "complete": .bool(await hosts.directory.isComplete),
+                "hosts": .object(found),
             ])
             return .json(indent: context.indent) { $0.value(body) }
         }
@@ -97,14 +167,16 @@ package struct HostRoutes: Sendable {
                 + "have their `hops`, their `findings` with the `flows` that fill a congested port, and what is "
                 + "`unchecked`. Requires the history.",
             queryParameters: [
-                Route.Parameter("source", "Host name, IP address or prefix.", example: "10.1.1.1"),
-                Route.Parameter("destination", "Host name, IP address or prefix.", example: "10.1.2.1"),
+                Route.Parameter("source", "Host name, prefix, or IP addresses separated by `,`.", example: "10.1.1.1"),
+                Route.Parameter(
+                    "destination", "Host name, prefix, or IP addresses separated by `,`.", example: "10.1.2.1"),
                 Route.Parameter(
                     "filter", "A filter as in flow definitions. Its addresses and ports are swapped for `reverse`.",
                     example: "ipprotocol=tcp"),
             ] + FabricRoutes.interval(seconds: 60),
             answer: FabricRoutes.object, problems: [400: "invalid parameter", 404: "unknown host name"]
         ) { request in
+            await hosts.directory.catchUp()
             var source = try await party("source", request)
             var destination = try await party("destination", request)
             let filter = request.text("filter")
@@ -148,8 +220,12 @@ package struct HostRoutes: Sendable {
 
     private func party(_ parameter: String, _ request: RouteRequest) async throws -> Party {
         guard let text = request.text(parameter) else { return Party() }
-        if let address = IPAddress(text) {
-            return Party(name: await hosts.hosts(with: [.ip(address)])[0]?.name?.text, addresses: [address.description])
+        let items = text.split(separator: ",", maxSplits: HostRoutes.addressesMax - 1, omittingEmptySubsequences: false)
+        let addresses = items.compactMap { IPAddress(String($0)) }
+        if addresses.count == items.count {
+            let names = Set(await hosts.hosts(with: addresses.map(HostAddress.ip)).map { $0?.name })
+            return Party(
+                name: names.count == 1 ? names[names.startIndex] : nil, addresses: addresses.map(\.description))
         }
         let parts = text.split(separator: "/", omittingEmptySubsequences: false)
         if parts.count == 2, let address = IPAddress(String(parts[0])), let length = UInt8(parts[1]) {
@@ -164,21 +240,25 @@ package struct HostRoutes: Sendable {
             request.warnings.add("\(found.count) hosts have the name of the \(parameter), and all of them are included")
         }
         return Party(
-            name: found[0].name?.text,
+            name: found[0].name,
             addresses: found.flatMap(\.addresses).prefix(HostRoutes.addressesMax).map(\.description))
     }
 
     /// Includes the five minutes before the interval, in case the host has been cut off since.
     private func locate(_ party: Party, _ survey: FabricSurvey, around interval: Range<Int64>) async throws
-        -> [HostObservation]
+        -> [HostAttachment]
     {
         var traffic = RecordedTraffic(context, max(0, interval.lowerBound - 300_000_000_000)..<interval.upperBound)
-        // The first address may be that of a management interface.
-        for address in party.addresses.prefix(2).compactMap({ IPAddress($0) }) {
-            let found = try await traffic.locations(of: .ip(address), HostSearch(survey, byMAC: false))
-            if !found.isEmpty { return found }
+        let addresses = party.addresses.compactMap { IPAddress($0) }
+        let sampled = await hosts.directory.read { table in
+            addresses.filter { table[$0]?.sampledAddresses.contains($0) == true }
         }
-        return []
+        var found: [HostAttachment] = []
+        // Other addresses take a scan each. The first may be that of a management interface.
+        for address in sampled.isEmpty ? addresses.prefix(2) : sampled.prefix(HostRoutes.locatedMax) {
+            found += try await traffic.locations(of: .address(address), in: hosts.directory, survey)
+        }
+        return found
     }
 
     private func check(

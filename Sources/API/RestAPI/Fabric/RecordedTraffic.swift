@@ -5,6 +5,8 @@ internal import FabricHealth
 internal import FlowLanguage
 internal import History
 internal import JSON
+internal import Monitors
+internal import NetworkModel
 internal import Queries
 internal import QueryDistribution
 internal import SFlow
@@ -12,15 +14,13 @@ internal import ShardEngine
 
 struct RecordedTraffic {
     private let history: HistoryCoordinator
-    private var interval: Range<Int64>
+    private let interval: Range<Int64>
     private(set) var isDisabled = false
     private var isTruncated = false
     /// nil before the first query.
     private var recorded: (seconds: Double, hasGaps: Bool, oneIn: Int)?
 
     private static let ports = ["null:inputifindex:0", "null:outputifindex:0"], ttl = "null:[or:ipttl:ip6ttl]:-"
-    /// Bounds the queries for one host.
-    private static let movesMax = 3
     /// The number of ports whose counters locate and weigh drops, even if fewer are listed.
     static let discardingPorts = 1_000
 
@@ -218,75 +218,23 @@ struct RecordedTraffic {
         return isDisabled ? nil : .array(flows)
     }
 
-    /// The host's ports in the interval, and those to which it has moved since it was last seen there.
-    mutating func locations(of address: HostAddress, _ search: HostSearch) async throws -> [HostObservation] {
-        var all = try await observations(of: address)
-        var found = try await withoutTrunks(search.nearest(all), search)
-        for _ in 0..<RecordedTraffic.movesMax {
-            guard let last = found.map(\.seen).max(), last + 1 < interval.upperBound,
-                search.attachments(among: all).contains(where: { $0.seen > last })
-            else { break }
-            var later = self
-            later.interval = last + 1..<interval.upperBound
-            all = try await later.observations(of: address)
-            let moves = search.moves(try await later.withoutTrunks(search.attachments(among: all), search), from: found)
-            guard !moves.isEmpty else { break }
-            found += moves
+    /// The host's ports in the interval, the latest first.
+    mutating func locations(
+        of host: ObservationFilter, in directory: HostMonitor, _ survey: FabricSurvey
+    ) async throws -> [HostAttachment] {
+        let result: (attachments: [HostAttachment], recording: RecordedObservations)? = try await readingHistory {
+            [interval] in
+            do { return try await directory.locate(host, in: interval, survey) } catch HistoryError.disabled {
+                return nil
+            }
         }
-        return found
-    }
-
-    private mutating func withoutTrunks(_ observations: [HostObservation], _ search: HostSearch) async throws
-        -> [HostObservation]
-    {
-        guard search.portCount(search.attachments(among: observations)) > 1 else { return observations }
-        let agents = AgentSelector.listed(addresses: Set(observations.map(\.agent)), names: [])
-        let inputs = Set(observations.map(\.input)).ordered().map(String.init).joined(separator: ",")
-        let filter = "direction=ingress" + (observations.contains { $0.input == 0 } ? "" : "&inputifindex=\(inputs)")
-        let crowded = search.crowdedPorts(observations, sourceMACs: try await sourceMACs(filter, agents: agents))
-        let macs = Set(crowded.map(\.mac.description)).ordered().prefix(256).joined(separator: ",")
-        guard !macs.isEmpty else { return observations }
-        return search.withoutTrunks(
-            observations, crowded: crowded, receivers: try await sourceMACs("direction=ingress&macsource=\(macs)"))
-    }
-
-    private mutating func sourceMACs(_ filter: String, agents: AgentSelector = .all) async throws -> [HostObservation] {
-        try await rows(["macsource", RecordedTraffic.ports[0]], value: "frames", filter: filter, agents: agents)
-            .compactMap { HostObservation($0.fields, $0.place, $0.flow) }
-    }
-
-    private mutating func observations(of address: HostAddress) async throws -> [HostObservation] {
-        let filter: String
-        var wanted: IPAddress?
-        switch address {
-        case .mac(let mac): filter = "macsource=\(mac)"
-        case .ip(let ip): (filter, wanted) = (ip.isIPv6 ? "ip6source=\(ip)" : "(ipsource=\(ip)|arpipsender=\(ip))", ip)
+        guard let (attachments, recording) = result else {
+            isDisabled = true
+            return []
         }
-        let source = "null:[or:ipsource:[or:ip6source:arpipsender]]:-"
-        let keys = [
-            "macsource", RecordedTraffic.ports[0], "null:vlan:0", "null:vlansource:0", source, RecordedTraffic.ttl,
-        ]
-        return try await rows(keys, value: "frames", filter: filter + "&direction=ingress").compactMap {
-            fields, place, flow in
-            var observation = HostObservation(fields, place, flow)
-            observation?.isTagged = fields[2] != "0"
-            observation?.vlan = fields[2...3].compactMap { UInt16($0) }.first { (1...4094).contains($0) }
-            observation?.address = wanted ?? IPAddress(fields[4])
-            observation?.ttl = Int(fields[5])
-            return observation
-        }
-    }
-}
-
-extension HostObservation {
-    /// - Parameter fields: begin with the source MAC address and the input interface.
-    fileprivate init?(_ fields: [String], _ place: Place, _ flow: HistoryFlow) {
-        guard let source = place.ifIndex, let mac = UInt64(fields[0], radix: 16) else { return nil }
-        self.init(
-            agent: place.agent, source: source, input: UInt32(fields[1]) ?? 0, mac: MACAddress(mac),
-            seen: flow.lastArrival)
-        samples = flow.samples
-        packets = flow.total
+        isTruncated = recording.isTruncated
+        recorded = (recording.seconds, !recording.gaps.isEmpty, recording.oneIn)
+        return attachments
     }
 }
 

@@ -18,12 +18,14 @@ package struct ComparisonRoute {
         let name: String
         let keys: [String]
         var isPort = false
+        var hasAddresses = false
     }
 
     private let context: APIContext
     private let inventory: Inventory
     private let during: HistoryFlowsQuery, before: HistoryFlowsQuery
     private let rowCount: Int
+    private let groupsByHost: Bool
 
     /// Number of flows that are read for each dimension and interval.
     private static let depth = 2_000
@@ -36,8 +38,10 @@ package struct ComparisonRoute {
         // The source port is the service if the destination port is ephemeral.
         let service = ["null:[or:ipprotocol:ip6nexthdr]:-", "null:[if:[range:\(to):0:32767]:true:\(to):\(from)]:-"]
         return [
-            Dimension(name: "conversations", keys: [source, destination]), Dimension(name: "sources", keys: [source]),
-            Dimension(name: "destinations", keys: [destination]), Dimension(name: "services", keys: service),
+            Dimension(name: "conversations", keys: [source, destination], hasAddresses: true),
+            Dimension(name: "sources", keys: [source], hasAddresses: true),
+            Dimension(name: "destinations", keys: [destination], hasAddresses: true),
+            Dimension(name: "services", keys: service),
             Dimension(name: "inputPorts", keys: ["agent", "inputifindex", "null:direction:-"], isPort: true),
             Dimension(name: "outputPorts", keys: ["agent", "outputifindex", "null:direction:-"], isPort: true),
         ]
@@ -63,6 +67,7 @@ package struct ComparisonRoute {
                 Route.Parameter(
                     "baselineFrom", "Start of the baseline (default: it is as long as the interval).", example: "-30m"),
                 Route.Parameter("baselineTo", "End of the baseline (default: `from`).", example: "-15m"),
+                Route.Parameter("byHost", "Whether to add up the addresses of each host.", example: "true"),
             ],
             answer: FabricRoutes.object, problems: HistoryRoutes.problems
         ) { request in
@@ -75,6 +80,8 @@ package struct ComparisonRoute {
         self.context = context
         self.inventory = inventory
         rowCount = try request.count("n", default: 10, max: 1_000)
+        groupsByHost = try request.isSet("byHost")
+        if groupsByHost { await context.hostDirectory?.catchUp() }
         var query = try await HistoryRoutes.flowsQuery(request, context, hasPoints: false, mode: .dedup)
         query.count = ComparisonRoute.depth
         query.definition.fs = String(ComparisonRoute.separator)
@@ -141,6 +148,9 @@ package struct ComparisonRoute {
         var results: [HistoryFlows] = []
         for var query in [before, during] {
             query.definition.keys = dimension.keys
+            if groupsByHost, dimension.hasAddresses {
+                query.definition.keys = dimension.keys.map { "hostaddress:[\($0)]" }
+            }
             // The traffic to a port is sampled at many others.
             if dimension.isPort { query.mode = .sum }
             results.append(try await readingHistory { try await context.queries.history.flows(query) })

@@ -6,6 +6,7 @@ internal import FlowLanguage
 internal import HTTPRouter
 internal import History
 internal import JSON
+internal import Monitors
 internal import NetworkModel
 internal import NetworkTopology
 internal import Queries
@@ -143,6 +144,7 @@ extension HistoryRoutes {
         for warning in warnings where !(warning.missing.map(seen.contains) ?? false) {
             request.warnings.add("\(warning.error)")
         }
+        if definition.usesHostAddresses { await context.hostDirectory?.catchUp() }
         return definition
     }
 

@@ -43,6 +43,7 @@ package struct APIContext: Sendable {
     package var changes: @Sendable (Range<Int64>) -> [JSONValue] = { _ in [] }
     package var fabricThresholds: FabricThresholds?
     package var fabricMonitor: FabricMonitor?
+    package var hostDirectory: HostMonitor?
     package var alerts: AlertService?
     package var history: HistoryCoordinator {
         get { queries.history }

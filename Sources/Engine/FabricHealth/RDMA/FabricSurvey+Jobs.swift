@@ -4,10 +4,6 @@ package import Bytes
 internal import ShardEngine
 
 extension FabricSurvey {
-    package var servers: [(agent: IPAddress, name: String, macs: [MACAddress])] {
-        zip(inventory.devices, inventory.names).filter(\.0.hasNICs).map { ($0.agent, $1, $0.adapters.map(\.mac)) }
-    }
-
     /// Whether its status and errors are known.
     package func hasCounters(_ port: SwitchPort) -> Bool { polls(port).contains { $0.status != .unknown } }
 

@@ -2,6 +2,7 @@
 // of a received packet and only the output port of a sent one; these halves are joined here.
 
 package import Bytes
+internal import Packets
 
 /// The samples with the same agent, ports, direction and TTL.
 package struct PathSamples: Sendable {
@@ -26,7 +27,7 @@ package struct PathSamples: Sendable {
     }
 
     /// Number of routers that the packets have passed, assuming one of the usual initial TTLs.
-    var routers: Int? { ttl.flatMap { ttl in [32, 64, 128, 255].first { $0 >= ttl }.map { $0 - ttl } } }
+    var routers: Int? { ttl.flatMap { UInt8(exactly: $0) }.map(InitialTTL.routersPassed) }
 
     /// Gives sent packets the TTL with which they arrived, and joins the halves if there is only one input or one
     /// output port.

@@ -3,6 +3,7 @@
 
 package import Bytes
 package import JSON
+package import NetworkModel
 internal import ShardEngine
 
 package struct PathVerdict: Sendable {
@@ -76,7 +77,7 @@ package struct PathVerdict: Sendable {
 
     /// - Parameters source, destination: where other packets of the hosts were received. Their ports are checked even
     ///   if no packet of this traffic was sampled there, as with a small flow or an unplugged cable.
-    package init(_ path: FlowPath, source: [HostObservation], destination: [HostObservation]) {
+    package init(_ path: FlowPath, source: [HostAttachment], destination: [HostAttachment]) {
         survey = path.survey
         let steps = path.steps
         let hops = Set(steps.map(\.hop))
@@ -115,8 +116,8 @@ package struct PathVerdict: Sendable {
                 }
             }
         }
-        for (observations, isOutput) in [(source, false), (destination, true)] {
-            let ends = HostSearch(survey, byMAC: false).accessPorts(observations)
+        for (attachments, isOutput) in [(source, false), (destination, true)] {
+            let ends = attachments.accessPorts.compactMap { inventory.endpoint($0.agent, $0.ifIndex) }.ordered()
             if isOutput, ends.isEmpty, !steps.isEmpty {
                 unchecked.append("The destination's port is unknown, so the traffic may not arrive there")
             }

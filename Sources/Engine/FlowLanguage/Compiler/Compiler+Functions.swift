@@ -7,7 +7,7 @@ internal import SFlow
 /// The functions of the flow language.
 package enum KeyFunction: String, Sendable, CaseIterable {
     case group, map, country, asn, oui, host, dns, prefix, suffix, first, mask, bits, null, or, eq, range
-    case `if`, concat, uri, link, ifname, node, workload, usid
+    case `if`, concat, uri, link, ifname, node, workload, usid, hostaddress
 
     /// The syntax of the function, for messages.
     package var usage: String {
@@ -18,6 +18,7 @@ package enum KeyFunction: String, Sendable, CaseIterable {
         case .asn: "asn:key[:number|descr|both]"
         case .oui: "oui:key[:number|name]"
         case .host: "host:key:attribute"
+        case .hostaddress: "hostaddress:key"
         case .dns: "dns:key"
         case .prefix: "prefix:key:delimiter:count"
         case .suffix: "suffix:key:delimiter:count"
@@ -44,7 +45,7 @@ package enum KeyFunction: String, Sendable, CaseIterable {
         case .group, .or: 2...FlowLimits.arguments
         case .map, .host, .mask, .bits, .eq, .uri: 2...2
         case .country, .asn, .oui, .null, .workload: 1...2
-        case .dns, .link, .ifname, .node: 1...1
+        case .dns, .link, .ifname, .node, .hostaddress: 1...1
         case .prefix, .suffix: 3...3
         case .range: 2...3
         case .usid: 1...3
@@ -219,6 +220,9 @@ extension Compiler {
         case .or, .eq, .concat, .if, .null: return try compileCombination(function, arguments, reader)
         case .prefix, .suffix, .first, .uri: return try compileTextFunction(function, arguments, reader)
         case .mask, .bits, .range, .usid: return try compileNumberFunction(function, arguments, reader)
+        case .hostaddress:
+            let address = try key(arguments[0], reader)
+            return append(Op(code: .hostAddress), [address.place], form: address.form, readings: address.readings)
         default: break
         }
         let operand = [try key(arguments[0], reader).place]

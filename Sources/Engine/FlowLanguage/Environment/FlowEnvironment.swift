@@ -61,6 +61,8 @@ package struct FlowEnvironment: Sendable {
     package var addresses: any AddressDatabase = NothingKnown()
     package var vendors: any VendorNames = NothingKnown()
     package var reverseNames: any ReverseNames = NothingKnown()
+    /// Shared by all copies of the environment.
+    package let primaryAddresses = PrimaryAddresses()
     /// Seed for the hashes of keys: random for each process, the same for all definitions.
     package let seed: UInt64
 

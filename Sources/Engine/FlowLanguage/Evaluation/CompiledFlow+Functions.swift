@@ -60,6 +60,7 @@ extension CompiledFlow {
             }
             return .null
         case .country, .autonomousSystem, .dns, .node: return applyToAddress(op, value, &scratch.text)
+        case .hostAddress: return value.address.map { .address(environment.primaryAddresses.primary(of: $0)) } ?? value
         case .oui, .host: return applyToMAC(op, value, &scratch.text)
         case .map:
             guard let map = maps[Int(op.table)] else { return .null }

@@ -60,8 +60,7 @@ struct FlowSet {
         self.window = window
         end = interval.upperBound
         origin = window.interval.lowerBound / binLength * binLength
-        let agentOfMAC = environment.hosts.agentOfMAC
-        hostOfNIC = window.macs.map { agentOfMAC[$0.mac] }
+        hostOfNIC = window.macs.map { environment.hosts.server(with: $0.mac) }
         isReported = Array(repeating: false, count: binCount)
         for times in Intervals(interval).subtracting(window.gaps).ranges {
             for bin in bin(at: times.lowerBound)...bin(at: times.upperBound - 1) { isReported[bin] = true }

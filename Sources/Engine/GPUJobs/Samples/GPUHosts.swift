@@ -1,8 +1,9 @@
-// The servers that run an agent, with their NICs and the last hour of their GPU counters, which the history does not
+// The part of the directory of hosts that GPU jobs need, and the last hour of GPU counters, which the history does not
 // store.
 
 package import Bytes
 package import FabricHealth
+package import NetworkModel
 
 package struct GPUReading: Sendable {
     package let time: Int64
@@ -18,8 +19,6 @@ package struct GPUReading: Sendable {
 package struct GPUHosts: Sendable {
     struct Host: Sendable {
         var name = ""
-        var macs: [MACAddress] = []
-        var seen: Int64 = 0
         /// The oldest first; empty for a host without GPUs.
         var readings: [GPUReading] = []
     }
@@ -28,30 +27,45 @@ package struct GPUHosts: Sendable {
     enum Activity { case busy, idle, released, pending }
 
     private(set) var byAgent: [IPAddress: Host] = [:]
+    private(set) var agents = HostAgents()
+    /// The switch port of each NIC that has had only one since `cabledSince`.
+    private var ports: [IPAddress: SwitchPort] = [:]
+    private var cabledSince = Int64.max
 
-    private static let retention = 3_600 * second, readingsMax = 360, hostsMax = 50_000
+    private static let retention = 3_600 * second, readingsMax = 360
 
     package init() {}
 
-    /// A host that has crashed is retained, or its job would fall apart.
-    package mutating func update(_ survey: FabricSurvey, readings: [IPAddress: GPUReading], at now: Int64) {
-        byAgent = byAgent.filter { abs(now - $0.value.seen) < GPUHosts.retention }
-        for (agent, name, macs) in survey.servers where byAgent.count < GPUHosts.hostsMax || byAgent[agent] != nil {
-            var host = byAgent.removeValue(forKey: agent) ?? Host()
-            if !macs.isEmpty { (host.name, host.macs, host.seen) = (name, macs, now) }
-            if let reading = readings[agent], reading.time != host.readings.last?.time {
+    package func updated(
+        from table: HostTable, _ survey: FabricSurvey, for window: SampleWindow, readings: [IPAddress: GPUReading]
+    ) -> GPUHosts {
+        let now = window.interval.upperBound
+        var new = GPUHosts()
+        new.agents = table.agents
+        for (address, agent) in table.agents.byAddress where agent.isServer && !agent.macs.isEmpty {
+            var host = byAgent[address] ?? Host()
+            host.name = agent.name ?? address.description
+            if let reading = readings[address], reading.time != host.readings.last?.time {
                 host.readings.removeAll { $0.time >= reading.time || now - $0.time > GPUHosts.retention }
                 host.readings = host.readings.suffix(GPUHosts.readingsMax - 1) + [reading]
             }
-            if !host.macs.isEmpty { byAgent[agent] = host }
+            new.byAgent[address] = host
         }
+        new.cabledSince = window.interval.lowerBound
+        for nic in window.addresses.values {
+            let observations = table.observations.matching(.address(nic), in: window.interval)
+            let attachments = survey.locator(of: .address(nic)).nearest(observations).filter(\.isDirect)
+            let ports = Set(attachments.map { SwitchPort($0.port.agent, $0.observation.key.input) })
+            if ports.count == 1 { new.ports[nic] = ports.first }
+        }
+        return new
     }
 
-    /// A NIC that was moved belongs to the host that has reported it last.
-    var agentOfMAC: [MACAddress: IPAddress] {
-        byAgent.ordered { ($0.value.seen, $0.key) < ($1.value.seen, $1.key) }.reduce(into: [:]) { result, host in
-            for mac in host.value.macs { result[mac] = host.key }
-        }
+    func server(with mac: MACAddress) -> IPAddress? { agents.owner(of: mac).flatMap { $0.isServer ? $0.address : nil } }
+
+    /// nil unless the directory has exactly one port for the NIC in this window.
+    func port(ofNIC nic: Int, in window: SampleWindow) -> SwitchPort? {
+        window.interval.lowerBound >= cabledSince ? ports[window.addresses.values[nic]] : nil
     }
 
     func haveProcesses(_ agents: [IPAddress], at time: Int64) -> Bool {

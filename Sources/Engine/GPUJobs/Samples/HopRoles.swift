@@ -2,7 +2,8 @@
 // visible.
 //
 // Both are chosen for a NIC and not for a connection. A connection with a single sample would otherwise count wherever
-// it was seen.
+// it was seen. The first hop is the NIC's port in the directory of hosts. Where that has none or several, as with
+// tunnels, egress sampling and dual-homed NICs, the samples decide.
 
 internal import Bytes
 internal import FabricHealth
@@ -16,7 +17,7 @@ struct HopRoles {
     /// A NIC with so many samples, none of them from a first hop, is behind a switch that does not sample.
     private static let conclusiveSamples = 20
 
-    init(_ set: FlowSet, _ survey: FabricSurvey) {
+    init(_ set: FlowSet, _ survey: FabricSurvey, _ hosts: GPUHosts) {
         isFirst = Array(repeating: false, count: set.flows.count)
         isLast = isFirst
         attachments = Array(repeating: [], count: set.nicCount)
@@ -34,6 +35,15 @@ struct HopRoles {
         let firstRank = ranks.min() ?? 0
         for (nic, flows) in bySource.enumerated() {
             func point(_ flow: Int) -> Int { Int(set.flows[flow].key.point) }
+            if let port = hosts.port(ofNIC: nic, in: set.window) {
+                let entering = flows.filter { ranks[point($0)] == 0 && set.input(of: set.flows[$0]) == port }
+                // RDMA may take another port than the NIC's other packets.
+                if !entering.isEmpty || flows.isEmpty {
+                    attachments[nic] = [port]
+                    for flow in entering { isFirst[flow] = true }
+                    continue
+                }
+            }
             guard let rank = flows.lazy.map({ ranks[point($0)] }).min(),
                 rank == firstRank || flows.reduce(0, { $0 + set.flows[$1].samples }) >= HopRoles.conclusiveSamples
             else { continue }

@@ -6,7 +6,7 @@ internal import Queries
 internal import Synchronization
 
 package final class HistoryCoordinator: Sendable {
-    private let hosts: @Sendable () -> [any HistoryHost]
+    let hosts: @Sendable () -> [any HistoryHost]
     private let now: @Sendable () -> Int64
     private let running = Mutex(0)
     private let outageSource = Mutex(OutageSource())

@@ -59,6 +59,7 @@ package struct AnyHistoryRequest: WireCodable, Sendable {
 
     private static let types: [any HistoryRequest.Type] = [
         CoverageRequest.self, StreamStatusRequest.self, RetireStreamRequest.self, FilteredPortsRequest.self,
+        HostObservationsRequest.self, PrimaryAddressesRequest.self,
         SurveyRequest.self, FlowTotalsRequest.self, FlowSeriesRequest.self, PortsRequest.self, DatagramsRequest.self,
         PinRequest.self,
         RoleEvidenceRequest.self, SamplingRequest.self, RestoredDatagramsRequest.self, PayloadTiersRequest.self,

@@ -84,7 +84,7 @@ extension FabricInspection {
             guard !source.isMulticast, source.bits != 0, destination.bits != 0 else { return }
             var traits = traits
             if type == 0x0800 || type == 0x86DD, let ttl = try? frame.uint8(at: offset + (type == 0x0800 ? 8 : 7)),
-                ttl != 255, ttl.nonzeroBitCount > 1
+                InitialTTL.isDecremented(ttl)
             {
                 traits.insert(isIngress ? .decrementedTTL : .sentDecrementedTTL)
             }

@@ -61,6 +61,7 @@ struct ControlPlane: Sendable {
     let scrapedFlows: TemporaryFlows, consoleFlows: TemporaryFlows
     let poller: SNMPPoller
     let fabricMonitor: FabricMonitor
+    let hosts: HostMonitor
     let gpuJobs: GPUJobMonitor
     let fabricThresholds: FabricThresholds
     let protector: Protector
@@ -90,7 +91,6 @@ struct ControlPlane: Sendable {
         workloads = WorkloadService(
             node.workloads, records: node.records, forShrinking: priorityRecords, bytesMax: settings.workloadsMemory,
             leader: leader, clock: clock, logger: logger)
-        workloadHosts = HostResolver(workloads, queries: queries)
         pods = PodWatcher(
             try podClient(settings), service: workloads, records: node.records,
             copiedLabels: settings.workloadsKubernetesLabels)
@@ -102,7 +102,9 @@ struct ControlPlane: Sendable {
             queries: queries, records: priorityRecords, leader: leader, collector: { node.collectorStatus },
             logger: logger, pfcReversed: settings.pfcReversed,
             reportedNeighbors: { [poller] in await poller.devices })
-        gpuJobs = GPUJobMonitor(queries: queries, fabric: fabricMonitor, workloads: node.workloads)
+        hosts = HostMonitor(queries: queries, fabric: fabricMonitor, workloads: node.workloads)
+        workloadHosts = HostResolver(workloads, directory: hosts, queries: queries)
+        gpuJobs = GPUJobMonitor(queries: queries, fabric: fabricMonitor, directory: hosts, workloads: node.workloads)
         fabricThresholds = FabricThresholds(
             queries: queries, events: node.events, leader: leader, logEvents: node.logEvents)
 
@@ -135,7 +137,7 @@ struct ControlPlane: Sendable {
             workloads.job, workloadRetentionJob(settings, workloads, history: queries.history), workloadHosts.job,
             pods.job,
             TenantPortResolver(queries: queries, publish: node.publishTenantPorts).job, poller.job, fabricMonitor.job,
-            adoption?.job,
+            adoption?.job, hosts.job,
             fabricMonitor.samplingJob, fabricMonitor.coverageJob, gpuJobs.job, fabricThresholds.job, protector.job,
             alerts.job,
             EventPins(events: node.events, queries: queries).job,

@@ -61,6 +61,7 @@ final class PublicServer: Sendable {
         context.forwardingReports = node.forwarding
         context.fabricThresholds = control.fabricThresholds
         context.fabricMonitor = control.fabricMonitor
+        context.hostDirectory = control.hosts
         context.alerts = control.alerts
         context.changes = { access.audit.changes(in: $0) }
         context.jobs = { control.supervisor.statuses }
@@ -71,7 +72,7 @@ final class PublicServer: Sendable {
         let accessRoutes = AccessRoutes(access, auditStorage: auditStorage, indent: context.indent)
         let views = SavedViews(in: node.records, leader: control.supervisor.leader, logger: logger)
         let hosts = HostNames(
-            queries: control.queries, monitor: control.fabricMonitor, dns: settings.dnsServers.isEmpty ? nil : reverseNames(settings))
+            directory: control.hosts, dns: settings.dnsServers.isEmpty ? nil : reverseNames(settings))
         func routes(_ context: APIContext, withAPI: Bool) -> [Route] {
             let own = ApplicationRoutes.routes(applications, indent: context.indent)
             guard withAPI else { return own }

@@ -8,8 +8,8 @@ import { segment } from '../server.js';
 import { isIP } from '../data/addresses.js';
 import { get, unlessMissing } from '../data/api.js';
 import { allOf, unitOf } from '../data/flow-language.js';
-import { definitionOf, hostIdentity, modeOf, symbolOf } from '../data/flows.js';
-import { hostText, loadHosts } from '../data/hosts.js';
+import { definitionOf, modeOf, preferringHosts, symbolOf } from '../data/flows.js';
+import { groupedAddresses, hostText, loadHosts, pathEnd } from '../data/hosts.js';
 import { range } from '../data/time-range.js';
 import { pageURL, parameter, pathURL } from '../data/urls.js';
 import {
@@ -49,42 +49,28 @@ const serviceURL = (/** @type {Row} */ { values: [protocol, port] }) =>
 /** @param {string} title @param {number} index @returns {Column[]} */
 const hosts = (title, index) => hostColumns(title, (row) => row.values[index]);
 
-/** By their names in the response. @type {Record<string, {keys: string[], columns: Column[]}>} */
+/** By their names in the response. @type {Record<string, {columns: Column[]}>} */
 const dimensions = {
-  sources: { keys: ['source'], columns: hosts('Source', 0) },
-  destinations: { keys: ['destination'], columns: hosts('Destination', 0) },
+  sources: { columns: hosts('Source', 0) },
+  destinations: { columns: hosts('Destination', 0) },
   conversations: {
-    keys: ['source', 'destination'],
     columns: [viewColumn('Conversation', (row) => row.values.map(hostText).join(' → '), ({ values }) =>
       element(
         'a',
-        { href: values.every(isIP) && pathURL(values[0], values[1]) },
+        {
+          href: values.every(isIP) &&
+            pathURL(pathEnd(groupedAddresses(values[0])), pathEnd(groupedAddresses(values[1]))),
+        },
         sentence(values.map(hostText).join(' → ')),
       ))],
   },
-  services: { keys: ['transport', 'service'], columns: [nameColumn('Service', serviceText, serviceURL)] },
-  inputPorts: { keys: ['agent', 'inputifindex'], columns: [locationColumn('Input port', (row) => row.location)] },
-  outputPorts: { keys: ['agent', 'outputifindex'], columns: [locationColumn('Output port', (row) => row.location)] },
+  services: { columns: [nameColumn('Service', serviceText, serviceURL)] },
+  inputPorts: { columns: [locationColumn('Input port', (row) => row.location)] },
+  outputPorts: { columns: [locationColumn('Output port', (row) => row.location)] },
 };
 
-/**
- * One row for each host and direction of change, the largest first.
- * @param {string[]} keys
- * @param {Row[]} rows
- * @returns {Row[]}
- */
-const ranked = (keys, rows) =>
-  [...Map.groupBy(rows, (row) => `${row.change > 0} ${hostIdentity(keys, row.values)}`).values()].map((members) =>
-    members.reduce((a, b) => ({
-      ...a,
-      before: a.before + b.before,
-      during: a.during + b.during,
-      change: a.change + b.change,
-      margin: Math.hypot(a.margin, b.margin),
-      atLeast: a.atLeast || b.atLeast,
-    }))
-  )
-    .sort((a, b) => Math.abs(b.change) - Math.abs(a.change));
+/** The largest change first. @param {Row[]} rows */
+const ranked = (rows) => rows.toSorted((a, b) => Math.abs(b.change) - Math.abs(a.change));
 
 /** @param {FlowQuery} query @param {any} response of `/history/compare` @returns {Promise<HTMLElement[]>} */
 async function comparison(query, { baseline, total, warnings, dimensions: found }) {
@@ -102,7 +88,7 @@ async function comparison(query, { baseline, total, warnings, dimensions: found 
   const change = (/** @type {Row} */ row) =>
     `${row.change > 0 ? '+' : '−'}${rate(Math.abs(row.change))}${row.atLeast ? ' or more' : ''}`;
   const tables = changed.map((name) => {
-    const { keys, columns } = dimensions[name], place = element('div', { id: `changed-${name}` });
+    const { columns } = dimensions[name], place = element('div', { id: `changed-${name}` });
     table(place, {
       label: `Changes by ${columns[0].title.toLowerCase()}`,
       limit: 5,
@@ -114,7 +100,7 @@ async function comparison(query, { baseline, total, warnings, dimensions: found 
         exported(column('During', 'during')),
         exported(column('Sampling error', 'margin')),
       ],
-    }).show(ranked(keys, rowsOf(name)));
+    }).show(ranked(rowsOf(name)));
     return place;
   });
   /** @type {[string, string, (row: Row) => string][]} */
@@ -127,7 +113,7 @@ async function comparison(query, { baseline, total, warnings, dimensions: found 
   const causes = ['max', 'avg', 'agent'].includes(modeOf(query))
     ? []
     : phrases.flatMap(([name, word, text]) =>
-      ranked(dimensions[name].keys, rowsOf(name)).filter((row) => row.change / total.change > 0.5).slice(0, 1).map(
+      ranked(rowsOf(name)).filter((row) => row.change / total.change > 0.5).slice(0, 1).map(
         (row) => `${word} ${text(row)}`,
       )
     );
@@ -172,7 +158,10 @@ async function load(signal) {
   const { query } = current,
     parameters = { ...definitionOf({ ...query, keys: [] }), aggMode: modeOf(query), ...range.parameters };
   const response = await unlessMissing(
-    get(`history/compare/${segment(query.agents ?? 'ALL')}/json`, parameters, signal),
+    preferringHosts(
+      { ...query, keys: ['source'] },
+      (byHost) => get(`history/compare/${segment(query.agents ?? 'ALL')}/json`, { ...parameters, byHost }, signal),
+    ),
   );
   const parts = !response
     ? [notice('No comparison is available.', 'The history is disabled, or the leader runs an earlier release.')]

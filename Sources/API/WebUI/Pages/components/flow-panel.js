@@ -3,10 +3,10 @@
 
 import { name } from '../dom.js';
 import { counted, scaled } from '../format.js';
-import { addressText, isIP, isIPv6 } from '../data/addresses.js';
+import { addressText, isIP } from '../data/addresses.js';
 import { shortKey } from '../data/flow-language.js';
-import { byHost, symbolOf, unknownShareMin } from '../data/flows.js';
-import { hostOf, hostText, loadHosts, namesOf } from '../data/hosts.js';
+import { isGroupable, symbolOf, unknownShareMin } from '../data/flows.js';
+import { groupedAddresses, hostOf, hostText, loadHosts, namesOf, pathEnd } from '../data/hosts.js';
 import { loadNames } from '../data/names.js';
 import { range } from '../data/time-range.js';
 import { hostURL, pathURL, portURL, switchURL } from '../data/urls.js';
@@ -47,12 +47,6 @@ const fallbackReasons = {
   transit: 'no edge port sampled this traffic',
 };
 
-/** The distinct values of one key in a row. @param {Flow} flow @param {number} index */
-const valuesAt = (
-  flow,
-  index,
-) => [...new Set([flow.values, ...flow.merged ?? []].map((values) => addressText(values[index])))];
-
 /** In a live range, a flow matters if it is large now or has been large. @param {Flow} flow */
 const sizeOf = (flow) => Math.max(flow.mean ?? 0, range.isLive && flow.latest || 0);
 
@@ -87,9 +81,9 @@ export class FlowPanel {
     this.#result = result;
     const keys = result.query.keys.map(shortKey);
     const draw = () => {
-      const merged = byHost(result), flows = merged.flows.toSorted((a, b) => sizeOf(b) - sizeOf(a));
+      const flows = result.flows.toSorted((a, b) => sizeOf(b) - sizeOf(a));
       this.#assignColours(flows);
-      this.#chart?.show(result, [...this.#series(merged, keys), ...overlays], {
+      this.#chart?.show(result, [...this.#series(result, keys), ...overlays], {
         flows: { ...result.query, mode: result.mode },
         ...this.#options.subject,
       });
@@ -212,7 +206,7 @@ export class FlowPanel {
     /** @param {Flow} flow */
     const view = (flow) => {
       const { values } = flow,
-        others = valuesAt(flow, index).slice(1),
+        others = this.#valuesAt(flow, index).slice(1),
         value = values[index],
         text = valueText(key, value),
         agent = values[keys.indexOf('agent')];
@@ -243,7 +237,7 @@ export class FlowPanel {
     };
     const column = viewColumn(
       key,
-      (/** @type {Flow} */ flow) => valuesAt(flow, index).join(' '),
+      (/** @type {Flow} */ flow) => this.#valuesAt(flow, index).join(' '),
       (flow) => [
         index === 0 && this.#chart !== undefined && element('span', { class: `swatch ${this.colourOf(flow)}` }),
         ...view(flow),
@@ -275,6 +269,13 @@ export class FlowPanel {
       : [mean, wide(rate('Peak', 'peak'))];
   }
 
+  /** The values of one key that a row has added up. @param {Flow} flow @param {number} index */
+  #valuesAt({ values }, index) {
+    const query = this.#result?.query;
+    const isGrouped = query?.byHost && isGroupable(query.keys[index], query.filter);
+    return (isGrouped ? groupedAddresses(values[index]) : [values[index]]).map(addressText);
+  }
+
   /** @param {string[]} keys @returns {Column[]} */
   #pathColumn(keys) {
     const ends = /** @type {const} */ (['source', 'destination']).map((end) => ({
@@ -283,12 +284,11 @@ export class FlowPanel {
     }));
     if (ends.some(({ index, fixed }) => index < 0 && !fixed)) return [];
     return [viewColumn('', undefined, (/** @type {Flow} */ flow) => {
-      const [source, destination] = ends.map(({ index, fixed }) => flow.values[index] ?? fixed);
-      // A name stands for all addresses of its host.
-      const isMixed = flow.merged || isIPv6(source) !== isIPv6(destination),
-        end = (/** @type {string} */ address) => isMixed && hostOf(address).name || address;
-      return isIP(source) && isIP(destination) &&
-        element('a', { class: 'path', href: pathURL(end(source), end(destination)) }, 'Path');
+      const [source, destination] = ends.map(({ index, fixed = '' }) =>
+        index < 0 ? hostOf(fixed).addresses : this.#valuesAt(flow, index)
+      );
+      return isIP(source[0]) && isIP(destination[0]) &&
+        element('a', { class: 'path', href: pathURL(pathEnd(source), pathEnd(destination)) }, 'Path');
     })];
   }
 }

@@ -2,8 +2,7 @@
 // A Sankey diagram of flows: a column for each key, and a band for each flow.
 
 import { shortKey } from '../data/flow-language.js';
-import { isWholeHostKey } from '../data/flows.js';
-import { hostOf, hostText } from '../data/hosts.js';
+import { hostText } from '../data/hosts.js';
 import { notice, render, svg } from './elements.js';
 import { isHostKey, valueText } from './mentions.js';
 
@@ -37,11 +36,7 @@ function nodesOf(flows, index) {
  *   => void} onFilter
  */
 export function drawSankey(place, { flows: all, query: { keys } }, panel, onFilter) {
-  const flows = all.filter((flow) => Number(flow.mean) > 0).slice(0, flowsMax)
-    .map((flow) => ({
-      ...flow,
-      values: flow.values.map((value, index) => isWholeHostKey(keys[index]) ? hostOf(value).id : value),
-    }));
+  const flows = all.filter((flow) => Number(flow.mean) > 0).slice(0, flowsMax);
   if (keys.length < 2) {
     return render(place, notice('A Sankey diagram needs at least two keys.', 'Try the preset Conversations.'));
   }

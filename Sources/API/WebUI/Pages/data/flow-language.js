@@ -42,10 +42,13 @@ export const shortKeys = new Map(Object.entries({
 /** @param {string} key */
 export const expandKey = (key) => shortKeys.get(key)?.expression ?? key;
 
+/** One value for all addresses of a host. @param {string} key */
+export const hostKey = (key) => key.startsWith('hostaddress:') ? key : `hostaddress:[${expandKey(key)}]`;
+
 /** The short name of a key expression, if it has one. @param {string} key */
 export function shortKey(key) {
   const known = [...shortKeys].find(([, { expression }]) =>
-    expression === key || expression.startsWith(`${key}:mac`) && key.startsWith('or:')
+    [expression, hostKey(expression)].includes(key) || expression.startsWith(`${key}:mac`) && key.startsWith('or:')
   );
   return known?.[0] ?? key;
 }

@@ -2,11 +2,12 @@
 // Top flows over the current time range: from the history, or measured from now on if that is disabled.
 
 import { segment, ServerError } from '../server.js';
-import { isIPv6 } from './addresses.js';
+import { isIP } from './addresses.js';
 import {
   allOf,
   expandFilter,
   expandKey,
+  hostKey,
   resolveNames,
   rethrowForUser,
   shortKey,
@@ -14,13 +15,12 @@ import {
   unitOf,
 } from './flow-language.js';
 import { historyPath, queryHistory } from './history.js';
-import { hostOf, namesOf } from './hosts.js';
 import { liveFlows } from './live-flows.js';
 
 /** @typedef {import('./history.js').Points} Points */
 /**
  * @typedef {{keys: string[], agents?: string, filter?: string, unit?: string, mode?: string, dropped?: boolean, count?:
- *   number}} FlowQuery
+ *   number, byHost?: boolean}} FlowQuery
  */
 /**
  * @typedef {object} Flow
@@ -33,7 +33,6 @@ import { liveFlows } from './live-flows.js';
  * @property {number | null} [error] relative, with 95 % confidence
  * @property {number} [total] of the query's value, over the range
  * @property {number} [samples]
- * @property {string[][]} [merged] the values of each flow that `byHost` has added up in this one
  * @property {string} [agent]
  * @property {string} [dataSource]
  */
@@ -63,9 +62,11 @@ const endToEndKey =
   /\b(ip6?(source|destination|protocol|nexthdr|tos|dscp|dscpname)|(tcp|udp|sctp)(source|destination)port|tcpflags|icmp6?(type|code)|ibbt\w+|dns\w+)(?![\w.])/;
 
 /** The flow definition of a query. @param {FlowQuery} query */
-export function definitionOf({ keys, filter, unit, dropped }) {
+export function definitionOf({ keys, filter, unit, dropped, byHost }) {
+  /** @param {string} key */
+  const expression = (key) => byHost && isGroupable(key, filter) ? hostKey(key) : expandKey(key);
   return {
-    keys: keys.map(expandKey).join(',') || undefined,
+    keys: keys.map(expression).join(',') || undefined,
     value: unitOf(unit).value,
     filter: expandFilter(filter ?? '') || undefined,
     dropped: dropped || undefined,
@@ -103,12 +104,13 @@ const request = (query) => [`flows/${segment(query.agents ?? 'ALL')}`, {
 }];
 
 /** @param {FlowQuery} query */
-export const flowsPath = (query) => historyPath(...request(query));
+export const flowsPath = (query) => historyPath(...request({ ...query, byHost: true }));
 
 /** @param {FlowQuery} query @param {AbortSignal} signal @returns {Promise<FlowResult>} */
 export async function topFlows(query, signal) {
   await resolveNames(query.filter ?? '', signal);
-  return withFallback(query, signal).catch((error) => rethrowForUser(error, query.filter ?? ''));
+  return preferringHosts(query, (byHost) => withFallback({ ...query, byHost }, signal))
+    .catch((error) => rethrowForUser(error, query.filter ?? ''));
 }
 
 /** @param {FlowQuery} query @param {AbortSignal} signal @returns {Promise<FlowResult>} */
@@ -144,7 +146,12 @@ async function aggregated(query, mode, signal, fallback) {
   // Port roles are inferred from the history.
   if (!recorded && mode === 'dedup') return await aggregated(query, 'max', signal, 'history');
   const response = recorded ??
-    await liveFlows({ ...definitionOf(query), fs: separator }, query.agents ?? 'ALL', mode, signal);
+    await liveFlows(
+      { ...definitionOf({ ...query, byHost: false }), fs: separator },
+      query.agents ?? 'ALL',
+      mode,
+      signal,
+    );
   const { scale } = unitOf(query.unit);
   /** @param {Points} points */
   const scaled = (points) =>
@@ -217,48 +224,34 @@ export const flowsThrough = (agents, query, signal) =>
 export const isWholeHostKey = (key) => ['source', 'destination'].includes(shortKey(key));
 
 /**
- * Equal for flows that differ only in which addresses of their hosts they use.
- * @param {string[]} keys
- * @param {string[]} values
+ * Whether a key can stand for hosts. Their primary addresses would contradict a filter for IPv6 or for one address.
+ * @param {string} key
+ * @param {string} [filter]
  */
-export const hostIdentity = (keys, values) =>
-  values.map((value, index) => isWholeHostKey(keys[index]) ? `${hostOf(value).id} ${namesOf(value)}` : value).join(
-    separator,
-  );
+export function isGroupable(key, filter = '') {
+  if (!isWholeHostKey(key)) return false;
+  const expanded = expandFilter(filter);
+  const isForIPv6 = /\bip6(source|destination)\b/.test(expanded) && !/\bip(source|destination)\b/.test(expanded);
+  const selected = [...expanded.matchAll(new RegExp(`\\bip6?${shortKey(key)}=([^&|()]+)`, 'g'))];
+  const isForOneAddress = selected.length === 1 && isIP(selected[0][1]) && !expanded.includes('!(');
+  return !isForIPv6 && !isForOneAddress;
+}
+
+/** @param {FlowQuery} query */
+const groupsByHost = (query) => query.keys.some((key) => isGroupable(key, query.filter));
 
 /**
- * Adds up the flows of each host's addresses, as far as `loadHosts` has them.
- * @param {FlowResult} result
- * @returns {FlowResult}
+ * Lets the server add up the addresses of each host, unless a node runs a release that cannot.
+ * @template Result
+ * @param {FlowQuery} query
+ * @param {(byHost: boolean) => Promise<Result>} load
  */
-export function byHost(result) {
-  if (!isRate(result.query)) return result;
-  /** @param {(number | null | undefined)[]} values */
-  const sum = (values) =>
-    values.some((value) => typeof value === 'number')
-      ? values.map((value) => value ?? 0).reduce((a, b) => a + b)
-      : null;
-  const flows = [...Map.groupBy(result.flows, (flow) => hostIdentity(result.query.keys, flow.values))].map(
-    ([key, members]) => {
-      if (members.length === 1) return { ...members[0], key };
-      const total = (/** @type {'mean' | 'latest' | 'samples' | 'total'} */ member) =>
-        sum(members.map((flow) => flow[member]));
-      const points = members[0].points.map((_, index) => sum(members.map((flow) => flow.points[index]))),
-        mean = total('mean');
-      return {
-        ...members[0],
-        key,
-        points,
-        mean,
-        latest: total('latest'),
-        samples: total('samples') ?? undefined,
-        total: total('total') ?? undefined,
-        values: (members.find((flow) => !flow.values.some(isIPv6)) ?? members[0]).values,
-        merged: members.map((flow) => flow.values),
-        peak: Math.max(...points.map((point) => point ?? 0)),
-        error: mean && Math.hypot(...members.map((flow) => (flow.error ?? 0) * (flow.mean ?? 0))) / mean,
-      };
-    },
-  );
-  return { ...result, flows };
+export async function preferringHosts(query, load) {
+  if (!groupsByHost(query)) return await load(false);
+  try {
+    return await load(true);
+  } catch (error) {
+    if (!(error instanceof ServerError && /earlier release|hostaddress/.test(error.message))) throw error;
+    return await load(false);
+  }
 }

@@ -6,7 +6,10 @@ import { addressText } from './addresses.js';
 import { AddressCache, hostName, lookUp } from './names.js';
 import { loadOwners, ownerText } from './workloads.js';
 
-/** @typedef {{id: string, name?: string, source?: string, addresses: string[], agent?: string}} Host */
+/**
+ * @typedef {{id: string, name?: string, source?: string, addresses: string[], sampledAddresses?: string[], agent?:
+ *   string}} Host
+ */
 
 /** Reverse DNS names arrive with a later request. Unit: milliseconds. */
 const lifetime = 15_000;
@@ -26,6 +29,16 @@ export async function loadHosts(addresses) {
 /** @param {string} address @returns {Host} */
 export const hostOf = (address) =>
   hosts.get(address.toUpperCase()) ?? { id: address, name: hostName(address), addresses: [address] };
+
+/** The addresses that a value of `hostaddress:` stands for, beginning with itself. @param {string} value */
+export function groupedAddresses(value) {
+  const sampled = hostOf(value).sampledAddresses ?? [];
+  return sampled[0] === value.toUpperCase() ? sampled : [value];
+}
+
+/** The source or destination of a path. A name stands for all addresses of its host. @param {string[]} addresses */
+export const pathEnd = (addresses) =>
+  addresses.length > 1 && hostOf(addresses[0]).name || addresses.map(addressText).join(',');
 
 /** Of its host and its workload; empty if it has none. @param {string} address */
 export const namesOf = (address) =>

@@ -137,7 +137,7 @@ async function flowPresets(agents, place) {
     unit: prefix + symbolOf(query) || query.unit,
     // Smoothed like a chart's step, so that a few samples in a row do not fire it.
     flow: {
-      ...definitionOf({ ...query, keys }),
+      ...definitionOf({ ...query, keys, byHost: true }),
       value: query.unit === 'bits' ? 'bps' : unitOf(query.unit).value,
       aggMode,
       t: 10,

@@ -9,7 +9,7 @@ import { segment } from '../server.js';
 import { addressText, isIP } from '../data/addresses.js';
 import { get, namedRows, send } from '../data/api.js';
 import { explorerState, narrowed, shortKeys, splitKeys } from '../data/flow-language.js';
-import { byHost, definitionOf, flowsPath, isWholeHostKey, topFlows } from '../data/flows.js';
+import { definitionOf, flowsPath, isWholeHostKey, topFlows } from '../data/flows.js';
 import { hostOf } from '../data/hosts.js';
 import { loadNames } from '../data/names.js';
 import { pageURL } from '../data/urls.js';
@@ -171,7 +171,7 @@ const panel = new FlowPanel({
 });
 
 function showSankey() {
-  if (result && state.view === 'sankey') drawSankey(byId('sankey'), byHost(result), panel, addFilter);
+  if (result && state.view === 'sankey') drawSankey(byId('sankey'), result, panel, addFilter);
 }
 
 const reload = refresh(byId('results'), async (signal) => {

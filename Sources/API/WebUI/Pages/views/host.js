@@ -31,12 +31,17 @@ const address = parameter('address');
 byId('main').ariaBusy = 'true';
 await loadHosts([address]);
 byId('main').ariaBusy = 'false';
-const { addresses } = hostOf(address);
+const { addresses, sampledAddresses = [] } = hostOf(address);
+/** Each takes a request. */
+const locatedMax = 16;
+const located = [...new Set([address, ...sampledAddresses].map(addressText))].slice(0, locatedMax);
 const sent = addressCondition('source', ...addresses),
   received = addressCondition('destination', ...addresses),
   either = `${sent}|${received}`;
 /** @type {Observation[]} */
 let observations = [];
+/** @param {Observation} row */
+const rowKey = (row) => `${keyOf(row.location)} ${row.mac} ${row.vlan}`;
 
 /**
  * @param {string} id
@@ -54,7 +59,10 @@ function showFlows(id, label, query, ends) {
   });
   return refresh(byId(id), async (signal) => {
     const switches = observations.flatMap((row) => row.attached || !row.lastSeen ? row.location.agent ?? [] : []);
-    const result = await (switches.length > 0 ? flowsThrough(switches, query, signal) : topFlows(query, signal));
+    // A packet of one NIC may also pass the switch of another.
+    const hasOneNIC = new Set(observations.flatMap((row) => row.mac ?? [])).size <= 1;
+    const result =
+      await (switches.length > 0 && hasOneNIC ? flowsThrough(switches, query, signal) : topFlows(query, signal));
     const { keys, filter, mode, agents } = result.query;
     render(
       byId(`${id}-note`),
@@ -62,6 +70,18 @@ function showFlows(id, label, query, ends) {
     );
     await panel.show(result);
   }, { interval: 5_000 });
+}
+
+/** The ports of all its NICs. @param {AbortSignal} signal */
+async function locate(signal) {
+  /** @type {Observation[]} */
+  const found = [];
+  // In turn, because the server limits concurrent history queries.
+  for (const address of located) {
+    found.push(...(await get('fabric/host/json', { address, ...range.parameters }, signal)).locations);
+  }
+  const nearest = found.some((row) => row.attached) ? found.filter((row) => row.attached) : found;
+  return [...Map.groupBy(nearest, rowKey).values()].map(([first]) => first);
 }
 
 /** @param {(() => void)[]} dependents are run again when the host is found at another port */
@@ -75,7 +95,7 @@ function showLocation(dependents) {
   /** @type {import('../components/columns.js').Table<Observation>} */
   const locations = table(byId('locations'), {
     label: 'Location',
-    key: (row) => `${keyOf(row.location)} ${row.mac} ${row.vlan}`,
+    key: rowKey,
     limit: 5,
     columns: [
       locationColumn('Port', (row) => row.location),
@@ -111,10 +131,7 @@ function showLocation(dependents) {
   );
   refresh(byId('location'), async (signal) => {
     const ports = () => observations.map((row) => keyOf(row.location)).sort().join(), before = ports();
-    [{ locations: observations }] = await Promise.all([
-      get('fabric/host/json', { address, ...range.parameters }, signal),
-      loadHosts([address]),
-    ]);
+    [observations] = await Promise.all([locate(signal), loadHosts([address])]);
     const port = observations.length === 0 && isIP(address) ? await lastPortTowards(address, signal) : undefined;
     if (port) observations = [{ location: port, attached: false }];
     locations.show(observations);

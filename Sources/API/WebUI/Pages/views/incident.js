@@ -8,7 +8,7 @@ import { isIP, withAddressText } from '../data/addresses.js';
 import { get, unlessMissing } from '../data/api.js';
 import { currentProblems, keyOf } from '../data/fabric.js';
 import { allOf, explorerState } from '../data/flow-language.js';
-import { byHost, flowsThrough, topFlows } from '../data/flows.js';
+import { flowsThrough, topFlows } from '../data/flows.js';
 import { hostText } from '../data/hosts.js';
 import { setBandScope } from '../data/incidents.js';
 import { isOfJob } from '../data/jobs.js';
@@ -151,7 +151,7 @@ function showTraffic(query) {
   refresh(byId('traffic'), async (signal) => {
     const result = await (isIP(agents) ? flowsThrough([agents], query, signal) : topFlows(query, signal));
     await panel.show(result);
-    affected = byHost(result).flows.slice(0, ticketFlowsMax).map(({ values: [source, destination, service], peak }) =>
+    affected = result.flows.slice(0, ticketFlowsMax).map(({ values: [source, destination, service], peak }) =>
       `${hostText(source)} -> ${hostText(destination)}, port ${valueText('service', service)}, up to ${
         scaled(peak, 'bit/s')
       }`

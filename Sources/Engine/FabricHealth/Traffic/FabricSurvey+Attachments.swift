@@ -1,0 +1,64 @@
+// What the directory of hosts needs to know about devices and ports.
+
+package import Bytes
+package import JSON
+package import NetworkModel
+internal import ShardEngine
+
+extension FabricSurvey {
+    package var hostAgents: [HostAgent] {
+        inventory.devices.map { device in
+            var agent = HostAgent(address: device.agent, seen: device.lastArrival)
+            agent.name = device.node ?? device.hostName
+            agent.hostName = device.hostName
+            agent.macs = device.adapters.map(\.mac)
+            agent.isServer = device.hasNICs
+            return agent
+        }
+    }
+
+    package var lldpNames: [MACAddress: String] {
+        var names: [MACAddress: String] = [:]
+        for device in inventory.devices {
+            for neighbor in device.ports.lazy.compactMap(\.lldp) {
+                for case let mac? in [neighbor.portMAC, neighbor.chassisMAC] { names[mac] = neighbor.systemName }
+            }
+        }
+        return names
+    }
+
+    package func locator(of host: ObservationFilter) -> HostLocator { HostLocator(host) { hostPort(of: $0) } }
+
+    private func hostPort(of key: HostObservation.Key) -> HostPort? {
+        guard key.source != 0 else { return nil }
+        // In a large fabric, a switch may be newer than the survey.
+        guard let source = inventory.endpoint(key.agent, key.source) else {
+            return HostPort(agent: key.agent, ifIndex: key.source, leadsToSwitch: false)
+        }
+        guard !inventory.devices[source.device].isHost else { return nil }
+        // pmacct has one data source for all interfaces, which has an ifIndex but no counters.
+        let isPolled = inventory.counters(source)?.polled ?? 0 > 0
+        let ifIndex = isPolled || key.input == 0 ? key.source : key.input
+        let leadsToSwitch = link(at: SwitchPort(key.agent, ifIndex))?.peer != nil
+        return HostPort(agent: key.agent, ifIndex: ifIndex, leadsToSwitch: leadsToSwitch)
+    }
+
+    /// - Parameter name: that of the host, if the directory has one.
+    package func json(_ attachment: HostAttachment, name: String?) -> JSONValue {
+        let key = attachment.observation.key
+        let port = inventory.endpoint(attachment.port.agent, attachment.port.ifIndex).flatMap { inventory[$0] }
+        let frames = port?.frames
+        let isShared = frames.map { $0.previous.remote.bits != 0 && $0.previous.remote != $0.pair.remote } ?? false
+        let neighborName = attachment.isDirect && !isShared ? port?.lldp?.systemName : nil
+        let isOwnAddress = attachment.isBehindRouter || key.evidence != .routed
+        return .members([
+            "location": inventory.location(agent: attachment.port.agent, ifIndex: attachment.port.ifIndex).json,
+            "attached": .bool(attachment.isDirect),
+            (attachment.isBehindRouter ? "routerMac" : "mac"): .string(key.mac.description),
+            "vlan": key.vlan.map { .count(Int($0)) },
+            "address": isOwnAddress ? key.address.map { .string($0.description) } : nil,
+            "name": (name ?? neighborName).map(JSONValue.string),
+            "lastSeen": .time(attachment.observation.last),
+        ])
+    }
+}

@@ -1,0 +1,212 @@
+// Owns the directory of hosts on a single server or the leading coordinator. It follows the end of the history, so each
+// sample is read once, whatever the number of requests, and a new leader can catch up.
+
+internal import Bytes
+internal import Clocks
+package import FabricHealth
+package import History
+package import NetworkModel
+internal import Queries
+package import QueryDistribution
+internal import ShardEngine
+package import Supervision
+package import Workloads
+
+package actor HostMonitor {
+    private struct State {
+        var table = HostTable()
+        /// The times whose samples are in the table.
+        var covered: Range<Int64>?
+        /// Since when some shards have been unavailable.
+        var missedFrom: Int64?
+        /// The end of the last read with each downsampling, and of the last one that left observations out.
+        var lastRead: [Int: Int64] = [:]
+        var lastTruncation = Int64.min
+        var lastExpiry: Int64 = 0
+        var hasAllAgents = false
+        /// Whether the last refresh was too expensive to repeat for each request.
+        var isLarge = false
+    }
+
+    private let queries: QueryCoordinator
+    private let fabric: FabricMonitor
+    private let workloads: CurrentWorkloads
+    private let refreshes = SharedComputation<Bool>()
+    private var state = State()
+    private var published = PublishedAddresses()
+    private var lastRequested: ContinuousClock.Instant?
+
+    private static let period = Duration.seconds(10)
+    /// Unit: nanoseconds.
+    private static let second: Int64 = 1_000_000_000
+    /// Datagrams may still be on their way when their time is read.
+    private static let overlap = 3 * second
+    /// How far a new leader reads back: at all, and with the full budget.
+    private static let backlog = 900 * second, exactBacklog = 300 * second
+    /// Bounds the size of a response.
+    private static let slice = 20 * second
+    private static let expiryPeriod = 300 * second
+    /// Datagrams beyond this rate, about 100,000 samples/s, are downsampled.
+    private static let bytesPerSecond = 24 << 20
+    /// Up to this number of observations and of samples per second, each request sees the latest samples.
+    private static let smallNetwork = 5_000
+
+    package init(queries: QueryCoordinator, fabric: FabricMonitor, workloads: CurrentWorkloads) {
+        self.queries = queries
+        self.fabric = fabric
+        self.workloads = workloads
+    }
+
+    package nonisolated var job: Job {
+        var job = Job("hosts", every: Self.period, [.leaderOnly, .followsData]) { _ in try await self.refresh() }
+        job.onStandby = { await self.reset() }
+        return job
+    }
+
+    private func reset() async { try? await refreshes.run(false) { await self.clear() } }
+    private func clear() { state = State() }
+
+    // MARK: Reading the directory
+
+    /// The table is lent, because a copy would be duplicated by the next change.
+    package func read<Result: Sendable>(_ body: @Sendable (HostTable) -> Result) -> Result { body(state.table) }
+
+    /// The times whose samples are in the directory; nil without the history.
+    package var covered: Range<Int64>? { state.covered }
+
+    package var isComplete: Bool {
+        guard let covered = state.covered, state.hasAllAgents, state.missedFrom == nil else { return false }
+        return state.lastTruncation < covered.upperBound - Self.backlog
+    }
+
+    /// Brings the directory and `hostaddress:` up to date for a request, as far as that is cheap.
+    package func catchUp() async {
+        if state.isLarge, let lastRequested, lastRequested.duration(to: .now) < Self.period { return }
+        lastRequested = .now
+        // Detached, so that its gaps are not reported as those of the request. The job reports errors.
+        let task = Task.detached {
+            _ = await self.fabric.current()
+            try? await self.refresh()
+        }
+        await JobClock.machine.wait(for: task, atMost: Self.period)
+    }
+
+    /// The ports of a host, the latest first.
+    ///
+    /// The directory has no routed packets, and only the first and last time of an observation. So the history is
+    /// searched for a host that is attached nowhere, and for the past.
+    /// - Throws: `HistoryError`.
+    package nonisolated func locate(
+        _ host: ObservationFilter, in interval: Range<Int64>, _ survey: FabricSurvey
+    ) async throws -> (attachments: [HostAttachment], recording: RecordedObservations) {
+        let locator = survey.locator(of: host)
+        let known = try await locator.locate(in: interval) { filter, interval in
+            await self.read { $0.observations.matching(filter, in: interval) }
+        }
+        let isAttached = known.contains { $0.isDirect }
+        var recording = try await queries.history.recording(of: interval)
+        if isAttached, let quality = await quality(ofRecent: interval) {
+            (recording.oneIn, recording.isTruncated) = quality
+            return (known, recording)
+        }
+        let searched = try await locator.locate(in: interval) { filter, interval in
+            let found = try await queries.history.hostObservations(filter, in: interval)
+            recording.oneIn = max(recording.oneIn, found.oneIn)
+            recording.isTruncated = recording.isTruncated || found.isTruncated
+            return found.all
+        }
+        let mayHaveMissedHost = recording.oneIn > 1 || !recording.gaps.isEmpty
+        let lacksPort = !searched.contains { $0.isDirect }
+        return (isAttached && lacksPort && mayHaveMissedHost ? known : searched, recording)
+    }
+
+    /// nil unless the interval ends at the present, and the directory covers it.
+    private func quality(ofRecent interval: Range<Int64>) -> (oneIn: Int, isTruncated: Bool)? {
+        guard let covered = state.covered, covered.contains(interval.lowerBound) else { return nil }
+        let lag = min(interval.upperBound, queries.now.nanoseconds) - covered.upperBound
+        guard (-Self.second...3 * Self.period.nanoseconds).contains(lag) else { return nil }
+        let oneIn = state.lastRead.filter { $0.value > interval.lowerBound }.keys.max() ?? 1
+        return (oneIn, state.lastTruncation > interval.lowerBound)
+    }
+
+    // MARK: Following the history
+
+    func refresh() async throws { try await refreshes.run(true) { try await self.update() } }
+
+    private func update() async throws {
+        let end = min(max(0, queries.now.nanoseconds), historyTimeMax - 1) + 1
+        let hasClockSteppedBack = end < (state.covered?.upperBound ?? 0) - Self.overlap
+        if hasClockSteppedBack { clear() }
+        let survey = await fabric.report.survey
+        state.table.update(agents: survey.hostAgents, lldpNames: survey.lldpNames, at: end)
+        state.hasAllAgents = survey.isComplete
+        if end - state.lastExpiry >= Self.expiryPeriod {
+            state.table.removeExpired(at: end)
+            state.lastExpiry = end
+        }
+        do {
+            try await readSamples(until: end)
+        } catch HistoryError.disabled {
+            return
+        } catch HistoryError.busy, is HostUnavailable {
+            // The next run continues. Meanwhile the table of a previous leader is better than an empty one.
+            guard state.covered != nil else { return }
+        } catch {
+            try Task.checkCancellation()
+            throw JobError("failed to read the history: \(error)")
+        }
+        published = await queries.history.publish(primaryAddresses(at: end), after: published)
+    }
+
+    private func readSamples(until end: Int64) async throws {
+        let oldest = max(0, end - Self.backlog)
+        let resumed = state.covered.flatMap { $0.upperBound >= oldest ? $0 : nil } ?? oldest..<oldest
+        let isMissingShards = try await read(max(oldest, resumed.upperBound - Self.overlap)..<end, after: resumed)
+        if isMissingShards {
+            state.missedFrom = state.missedFrom ?? resumed.upperBound
+        } else if let missedFrom = state.missedFrom, let covered = state.covered {
+            // A worker that has returned has samples that were not read.
+            _ = try await read(max(oldest, min(missedFrom, end) - Self.overlap)..<end, after: covered)
+            state.missedFrom = nil
+        }
+    }
+
+    /// - Parameter covered: the times that have been read before.
+    /// - Returns: whether any shard is missing at the end of the interval.
+    private func read(_ interval: Range<Int64>, after covered: Range<Int64>) async throws -> Bool {
+        let serverMACs = state.table.agents.serverMACs
+        // Samples count when they are read for the last time, which includes those that arrived late.
+        let countedFrom = max(0, covered.upperBound - Self.overlap)
+        let counted = countedFrom..<max(countedFrom, interval.upperBound - Self.overlap)
+        var start = interval.lowerBound
+        var isMissingShards = false
+        while start < interval.upperBound {
+            let end = max(min(start + Self.slice, interval.upperBound), interval.upperBound - Self.exactBacklog)
+            let seconds = Int(min(end - start, Self.slice) / Self.second) + 1
+            let found = try await queries.history.hostObservations(
+                in: start..<end, counted: counted, serverMACs: serverMACs,
+                bytesMax: seconds * Self.bytesPerSecond)
+            state.table.add(found.all)
+            state.covered = covered.lowerBound..<max(end, covered.upperBound)
+            state.lastRead[found.oneIn] = end
+            if found.isTruncated || !state.table.crowdedAgents.isEmpty { state.lastTruncation = end }
+            let samples = found.all.reduce(0) { $0 + Int($1.samples) }
+            state.isLarge = max(state.table.observations.count, samples / seconds) > Self.smallNetwork
+            isMissingShards = found.gaps.contains { $0.interval.upperBound >= end }
+            start = end
+        }
+        return isMissingShards
+    }
+
+    /// An address with another workload than the primary one, such as a pod's, is not added to its host.
+    private func primaryAddresses(at time: Int64) -> PersistentDictionary<IPAddress, IPAddress> {
+        let workloads = workloads.table
+        var table = state.table.primaryAddresses
+        guard workloads.count > 0 else { return table }
+        for (address, primary) in state.table.primaryAddresses {
+            let owner = workloads.owner(of: address, at: time)
+            if owner?.name != workloads.owner(of: primary, at: time)?.name { table[address] = nil }
+        }
+        return table
+    }
+}
