@@ -65,7 +65,7 @@ struct CoverageRequest: HistoryRequest {
     let selection: Selection
     let steps: Steps
 
-    static let number: UInt8 = 20
+    static let number: UInt8 = 24
     static let protocolVersion = 6
     static let needsMemory = false
 
