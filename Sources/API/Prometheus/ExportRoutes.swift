@@ -54,10 +54,10 @@ package enum ExportRoutes {
             ]
         ) { request in
             let scrape = try FlowScrape(request, agents: try await context.agents(of: request))
-            let query = try await context.withRoles(scrape.query(try await scraped.nameOrProblem(of: scrape.definition)))
-            guard let answer = try await context.queries.activeFlows(query, at: context.queries.now) else { return .text("") }
+            let query = scrape.query(try await scraped.nameOrProblem(of: scrape.definition))
+            guard let answer = try await context.activeFlows(query, at: context.queries.now) else { return .text("") }
             return request.reporting(
-                unknownShare: query.mode.unknownShare(of: answer.flows), in: .text(scrape.text(answer, showsType: configuration.showsTypes))
+                query.mode.uncertainty(of: answer.flows), in: .text(scrape.text(answer, showsType: configuration.showsTypes))
             )
         }
     }

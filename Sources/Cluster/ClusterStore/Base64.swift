@@ -2,8 +2,8 @@
 
 private import COpenSSL
 
-enum Base64 {
-    static func text(_ bytes: [UInt8]) -> String {
+package enum Base64 {
+    package static func text(_ bytes: [UInt8]) -> String {
         // OpenSSL appends a zero byte.
         var text = [UInt8](repeating: 0, count: (bytes.count + 2) / 3 * 4 + 1)
         unsafe EVP_EncodeBlock(&text, bytes, Int32(bytes.count))
@@ -12,7 +12,7 @@ enum Base64 {
     }
 
     /// nil for a text that is not Base64.
-    static func bytes(_ text: String) -> [UInt8]? {
+    package static func bytes(_ text: String) -> [UInt8]? {
         guard let count = Int32(exactly: text.utf8.count), count % 4 == 0 else { return nil }
         var bytes = [UInt8](repeating: 0, count: Int(count) / 4 * 3)
         guard unsafe EVP_DecodeBlock(&bytes, text, count) == bytes.count else { return nil }

@@ -1,5 +1,5 @@
-// The roles by which the aggregation mode `dedup` counts each packet once. The history infers them (`History/Roles`),
-// and a query carries them to the hosts, which share nothing and could not know them.
+// The roles by which the live tables, and workers of release 0.3, count each packet once. They summarize the counting
+// rules of the network model (`History/Counting/RoleSurvey`), and a query carries them to the hosts.
 
 package import Bytes
 package import ShardEngine
@@ -41,14 +41,6 @@ extension PortRoles.Directions {
         }
         let counted = share(.edge) + share(.unknown)
         return counted > 0 ? (value * counted, share(.edge) / counted) : nil
-    }
-}
-
-extension PortRole {
-    /// The share of the traffic at ports of unknown role, rounded up to three decimal places. Transit traffic is not
-    /// part of the whole.
-    package static func unknownShare(edge: Double, unknown: Double) -> Double {
-        unknown > 0 ? min(1, (1000 * unknown / (edge + unknown)).rounded(.up) / 1000) : 0
     }
 }
 

@@ -24,10 +24,12 @@ package struct LeaderForwarding: Sendable {
         guard !isLocal(route) else { return nil }
         let node = node()
         let isInformed = await node?.isInformed ?? false
-        guard request.method != "GET" || needsLeader(route) || !isInformed, await node?.leader == nil else {
-            return nil
-        }
+        let isLeaderRequired = request.method != "GET" || needsLeader(route) || !isInformed
+        // The leader has the stored counting rules. Without it, they are inferred here.
+        let isLeaderPreferred = request.query?.lowercased().contains("aggmode=dedup") ?? false
+        guard isLeaderRequired || isLeaderPreferred, await node?.leader == nil else { return nil }
         guard let client = await node?.leaderClient else {
+            guard isLeaderRequired else { return nil }
             // Monitoring of the cluster reports its leader, and having none is a valid result.
             return route.hasPrefix("/prometheus/cluster/")
                 ? nil : errorResponse(503, "no coordinator is currently the leader; try again")
@@ -42,7 +44,7 @@ package struct LeaderForwarding: Sendable {
             if request.method != "GET" { await node?.catchUp(with: answer.definitionsVersion) }
             return answer.response
         } catch {
-            return errorResponse(503, "the leader is not responding: \(error)")
+            return isLeaderRequired ? errorResponse(503, "the leader is not responding: \(error)") : nil
         }
     }
 

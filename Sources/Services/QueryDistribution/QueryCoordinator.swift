@@ -18,7 +18,6 @@ package struct QueryCoordinator: Sendable {
     /// Notified when `hosts` has a newer map.
     package var hostChanges = ChangeSignal()
     package var history = HistoryCoordinator(hosts: { [DisabledHistory()] }, now: { 0 })
-    let roleCache = RoleCache()
 
     /// - Parameters:
     ///   - hosts: returns the hosts for a new query.
@@ -134,7 +133,7 @@ package struct QueryCoordinator: Sendable {
 
 /// The largest flows of a definition.
 package struct ActiveFlows: Sendable {
-    package let flows: [ActiveFlowAnswer]
+    package var flows: [ActiveFlowAnswer]
     fileprivate let keySeparator: String
 
     package func keyText(_ flow: ActiveFlowAnswer) -> String { ActiveFlow.keyText(flow.key, separator: keySeparator) }

@@ -13,4 +13,8 @@ package enum WireTag: UInt32, CaseIterable, Sendable {
     case historyHiddenSince = 8
     case deviceRevision = 10
     case deviceFacts = 11
+    case evidenceDetails = 40
+    case evidenceBGPAgents = 41
+    case countingSchedule = 42
+    case countingMargins = 43
 }

@@ -257,7 +257,7 @@ def test_untidy_networks(directory):
         for case, truth in net.truth.items():
             found, unknown = total(server, net.agents_of(case), "value=frames")
             figure(case, f"{found / truth:.2f} of the truth, {unknown} unknown")
-            if case in ("egress-and-local", "sprayed"):
+            if case == "sprayed":
                 check(f"{case}: the share is reported", unknown > 0.3, unknown)
                 check(
                     f"{case}: the truth is within the bounds",
@@ -295,7 +295,11 @@ def test_configured_topology(directory):
         "transit": {"node1": "border", "port1": "1", "node2": "unmonitored", "port2": "1"},
     }
     with replayed(net.write(pathlib.Path(directory, "net.pcap"))) as server:
-        equal("without a topology all is unknown", total(server, query="value=frames")[1], 1)
+        equal(
+            "without a topology the second port is unknown",
+            total(server, query="value=frames"),
+            (net.truth["net"], 0.5),
+        )
         server.ask("/topology/json", "PUT", body=json.dumps({"nodes": nodes, "links": links}))
         equal(
             "the topology decides, also at a link to a router without sFlow",
@@ -432,7 +436,11 @@ def test_ports_with_both_kinds_of_traffic(directory):
             f"/history/flows/{net.agents_of('unsampled')}/json?aggMode=dedup&keys=ipsource&value=frames"
         )
         equal("a small source is listed", [flow["key"] for flow in response["flows"]], ["10.1.0.1", "10.1.0.9"])
-        check("and the result is uncertain", response["unknownShare"] > 0.05, response)
+        equal(
+            "and counts where it is first sampled",
+            sum(flow["total"] for flow in response["flows"]),
+            net.truth["unsampled"],
+        )
         located = [one["location"] for one in server.json("/fabric/host/json?address=10.1.0.50")["locations"]]
         check(
             "the VM is at its hypervisor",

@@ -6,6 +6,7 @@ internal import HTTPRouter
 internal import History
 internal import JSON
 internal import Monitors
+internal import NetworkModel
 internal import Queries
 internal import QueryDistribution
 internal import SFlow
@@ -47,17 +48,16 @@ struct TopologyCoverage {
 }
 
 extension FabricRoutes {
-    /// nil if the history is not available: topologies do not depend on it. Roles change slowly, and take a scan to
-    /// infer.
+    /// nil if the history is not available: topologies do not depend on it.
     var currentRoles: RoleSurvey? {
-        get async { try? await context.queries.roles(of: .all, mayBeStale: true) }
+        get async { try? await context.counting?.roles() }
     }
 
     var roles: Route {
         Route(
             .get, "/fabric/roles/json", needs: .read, group: FabricRoutes.group, summary: "List the port roles",
             details:
-                "Weir extension. The `role` of each port and direction with samples in the last five minutes, as "
+                "Weir extension. The `role` of each port and direction with samples in the last minutes, as "
                 + "`aggMode=dedup` uses it: `edge`, `transit` or `unknown`. `coverage` shows how many ports with "
                 + "transit traffic have a link in the configured and in the discovered topology.",
             queryParameters: [Route.Parameter("role", "Only ports with this role.", example: "unknown")],
@@ -65,9 +65,9 @@ extension FabricRoutes {
         ) { request in
             let wanted: PortRole? = try request.text("role").map { try choice($0, for: "role") }
             let survey = await monitor.current().survey
-            let roles = try await readingHistory { try await context.queries.roles(of: .all) }
-            if roles.shardCount < roles.neededCount {
-                Completeness.current?.note(answered: roles.shardCount, of: roles.neededCount, warming: 0)
+            let roles = try await readingHistory { try await context.countingMonitor().roles() }
+            if let gap = roles.gap {
+                Completeness.current?.note(answered: gap.neededCount - gap.shardCount, of: gap.neededCount, warming: 0)
             }
             let ports = roles.points.filter { $0.role == wanted ?? $0.role }.map { point -> JSONValue in
                 let source = point.id.source

@@ -61,7 +61,7 @@ enum FlowRoutes {
                 `dataSource` and `values` come from the data source with the highest rate (the lowest with `min`). `aggMode` selects how \
                 rates from several data sources are combined: `max` (the default, because several switches see the same packets), `min`, \
                 `sum`, `avg`, `edge` (over the edge ports of the topology), `core` (the maximum over link ports) or `dedup` (each packet \
-                once, with `unknownShare`, the share of the flow at ports of unknown role; needs the history).
+                once, with the `range` that contains the true rate; needs the history).
                 """,
             pathParameters: [RestAPI.agents, name],
             queryParameters: [
@@ -78,23 +78,23 @@ enum FlowRoutes {
             answer: .json(schema: #"{"type":"array","items":{"type":"object"}}"#),
             problems: [400: "invalid parameter"]
         ) { request in
-            let query = try await context.withRoles(try activeQuery(request, agents: try await context.agents(of: request)))
+            let query = try activeQuery(request, agents: try await context.agents(of: request))
             context.warnIfUnknown([query.flow], of: .flow, in: request)
             if context.queries.isFabricWide(query.flow), query.mode != .dedup, context.definitions().topology.isEmpty {
                 request.warnings.add("flow '\(query.flow)' has aggMode edge, which needs a topology; see /topology/json")
             }
-            let instant = context.queries.now, answer = try await context.queries.activeFlows(query, at: instant)
+            let instant = context.queries.now, answer = try await context.activeFlows(query, at: instant)
             let errors = try request.isSet("error") ? try await errors(of: answer?.flows ?? [], query, context, at: instant) : nil
             let response = HTTPResponse.json(indent: context.indent) { json in
                 json.array { json in
                     guard let answer else { return }
                     for (index, flow) in answer.flows.enumerated() {
-                        let share = query.mode.unknownShare(of: [flow])
-                        json.element { write(flow, key: answer.keyText(flow), error: errors.map { $0[index] }, unknownShare: share, &$0) }
+                        let range = query.mode.range(of: flow)
+                        json.element { write(flow, key: answer.keyText(flow), error: errors.map { $0[index] }, range: range, &$0) }
                     }
                 }
             }
-            return request.reporting(unknownShare: query.mode.unknownShare(of: answer?.flows ?? []), in: response)
+            return request.reporting(query.mode.uncertainty(of: answer?.flows ?? []), in: response)
         }
     }
 
@@ -120,12 +120,13 @@ enum FlowRoutes {
     }
 
     /// - Parameter error: nil unless it was requested.
-    private static func write(_ flow: ActiveFlowAnswer, key: String, error: Double??, unknownShare: Double?, _ json: inout JSONWriter) {
+    private static func write(_ flow: ActiveFlowAnswer, key: String, error: Double??, range: ClosedRange<Double>?, _ json: inout JSONWriter) {
         json.object { json in
             json.member("key", key)
             json.member("value", flow.value)
             if let error { json.member("error", orNull: error) }
-            if let unknownShare { json.member("unknownShare", unknownShare) }
+            if let range { json.member("unknownShare", CountingUncertainty(of: flow.value, within: range).unknownShare) }
+            json.member(range: range)
             json.member("flowN", flow.tally.count)
             guard let best = flow.tally.best else { return }
             json.member("agent", best.place.agent.description)

@@ -96,11 +96,7 @@ package struct ComparisonRoute {
         }
         query.interval = start..<end
         query.agents = try await HistoryRoutes.agents(of: request, context, in: query.interval)
-        if query.mode == .dedup {
-            query.roles = try await context.roles(
-                for: query.definition, agents: query.agents, source: query.source, in: query.interval)
-        }
-        before = query
+        before = try await context.withCountingRules(query)
     }
 
     private func result() async throws -> JSONValue {
@@ -180,7 +176,10 @@ package struct ComparisonRoute {
         if result.gaps.reduce(0, { $0 + $1.interval.count }) > query.interval.count / 200 {
             found.append("The history has gaps in the \(name), which may appear as changes")
         }
-        if result.unknownShare ?? 0 >= 0.05 {
+        if result.uncertainty?.mayBeTooHigh == true {
+            found.append("Some packets in the \(name) may count twice, so its rates may be too high")
+        }
+        if result.uncertainty?.mayBeTooLow == true {
             found.append("Some traffic in the \(name) is at ports of unknown role, so its rates are lower bounds")
         }
         if let loss = result.coverage.lossText {

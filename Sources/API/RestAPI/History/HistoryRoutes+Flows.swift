@@ -48,8 +48,7 @@ extension HistoryRoutes {
                 `lostShare` estimates the traffic that the samples lack, and `agentGaps` lists agents that stopped. \
                 `truncated` is true if \
                 there were too many keys to rank them all. With `aggMode=dedup`, which counts each packet once, \
-                `unknownShare` is the share \
-                of the traffic at ports of unknown role.
+                `range` has the bounds of each total and of their sum, apart from the sampling error.
                 """,
             pathParameters: [RestAPI.agents], queryParameters: flowParameters,
             answer: .json(schema: #"{"type":"object"}"#),
@@ -58,7 +57,7 @@ extension HistoryRoutes {
             let query = try await flowsQuery(request, context, hasPoints: true)
             let result = try await run(query, request, context)
             return request.reporting(
-                unknownShare: result.unknownShare,
+                result.uncertainty,
                 in: .json(indent: context.indent) { json in json.object { $0.members(of: result, query) } })
         }
         let csv = Route(
@@ -72,7 +71,7 @@ extension HistoryRoutes {
             let query = try await flowsQuery(request, context, hasPoints: request.text("step") != nil)
             let result = try await run(query, request, context)
             request.warn(gaps: result.gaps, oneIn: result.oneIn, isTruncated: result.isTruncated)
-            return request.reporting(unknownShare: result.unknownShare, in: table(result, query).response)
+            return request.reporting(result.uncertainty, in: table(result, query).response)
         }
         return [json, csv]
     }
@@ -82,6 +81,9 @@ extension HistoryRoutes {
     {
         let result = try await readingHistory { try await context.queries.history.flows(query) }
         if let warning = result.coverage.warning { request.warnings.add(warning) }
+        if result.matchesOnlyRepeats {
+            request.warnings.add("samples match only after the port at which their packets count; use aggMode=max")
+        }
         if result.lacksPayload {
             request.warnings.add(
                 """
@@ -117,11 +119,7 @@ extension HistoryRoutes {
         query.count = try request.count ?? query.count
         query.isExact = try request.isSet("exact")
         if hasPoints { query.step = try request.step(for: query.interval, seriesCount: query.count) }
-        if query.mode == .dedup {
-            query.roles = try await context.roles(
-                for: query.definition, agents: query.agents, source: query.source, in: query.interval)
-        }
-        return query
+        return try await context.withCountingRules(query)
     }
 
     /// Checked like a definition that is stored.
@@ -181,7 +179,8 @@ extension JSONWriter {
         member("other") { json in
             if let other = result.other { json.object { $0.members(of: other) } } else { json.null() }
         }
-        if let share = result.unknownShare { member("unknownShare", share) }
+        if let share = result.uncertainty?.unknownShare { member("unknownShare", share) }
+        member(range: result.range)
         member("truncated", result.isTruncated)
         member("recordedSeconds", result.seconds)
         member(gaps: result.gaps)
@@ -194,6 +193,7 @@ extension JSONWriter {
         member("rate", orNull: flow.rate)
         member("samples", flow.samples)
         member("error", orNull: flow.error)
+        member(range: flow.range)
         if let place = flow.place {
             member("agent", place.agent.description)
             member("dataSource", place.source.description)

@@ -37,7 +37,7 @@ package enum SetupRoute {
             let diagnosis = await diagnose()
             let report = await monitor.current()
             let ingest = context.ingest()
-            let roles = try? await context.queries.roles(of: .all, mayBeStale: true)
+            let roles = try? await context.counting?.roles()
             let nodes = context.cluster?.snapshot?.members.filter { $0.join.role == .ingest && $0.state != .gone } ?? []
             let listeners =
                 listener().map { [json($0, node: nil)] }

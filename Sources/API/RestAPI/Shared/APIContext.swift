@@ -44,6 +44,7 @@ package struct APIContext: Sendable {
     package var fabricThresholds: FabricThresholds?
     package var fabricMonitor: FabricMonitor?
     package var hostDirectory: HostMonitor?
+    package var counting: CountingMonitor?
     package var alerts: AlertService?
     package var history: HistoryCoordinator {
         get { queries.history }

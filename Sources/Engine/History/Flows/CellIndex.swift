@@ -9,7 +9,11 @@ internal import ShardEngine
 internal import Wire
 
 struct CellOrigin: Equatable, Sendable, BitwiseCopyable {
-    enum Kind: UInt8, Sendable, WireCodable { case anywhere, ingress, egress, numbered, named }
+    enum Kind: UInt8, Sendable, WireCodable {
+        case anywhere, ingress, egress, numbered, named
+        /// For `dedup`: the counted traffic that may be repeated, and the uncounted traffic that may be new.
+        case maybeRepeated, maybeNew
+    }
 
     var agent = IPAddress(v4: 0)
     var kind = Kind.anywhere
@@ -62,7 +66,7 @@ struct CellIndex: Sendable {
     func place(_ number: Int) -> Place? {
         let origin = origin(number)
         switch origin.kind {
-        case .anywhere, .ingress, .egress: return nil
+        case .anywhere, .ingress, .egress, .maybeRepeated, .maybeNew: return nil
         case .numbered:
             let source = DataSource(
                 classNumber: UInt32(origin.source >> 32), index: UInt32(truncatingIfNeeded: origin.source))

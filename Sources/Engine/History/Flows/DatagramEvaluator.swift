@@ -3,6 +3,8 @@
 
 internal import Bytes
 internal import FlowLanguage
+internal import NetworkModel
+internal import Packets
 internal import SFlow
 
 /// A sample that matches the definition.
@@ -15,9 +17,14 @@ struct SampleHit {
     let operand: FlowOperand
     /// The sampling rate.
     let scale: UInt32
+    /// The input interface; 0 if unknown.
+    let input: UInt32
+    /// Only for a consumer that reads packets.
+    let packet: PacketIdentity
 }
 
 protocol HitConsumer: AnyObject {
+    var readsPackets: Bool { get }
     /// Called before the first hit of each datagram.
     func begin(_ datagram: ScannedDatagram)
     /// - Parameter label: that with which a single sample was added.
@@ -31,10 +38,14 @@ struct DatagramEvaluator<Consumer: HitConsumer>: DatagramVisitor, ~Copyable {
         /// Indices into `datagrams`, and into `sourceNames` for a custom flow.
         var datagram = 0, name: Int?
         var source = DataSource(classNumber: 0, index: 0), isIngress = false
+        var input: UInt32 = 0
+        var packet = PacketIdentity()
         var label = 0
     }
 
     private let consumer: Consumer
+    /// nil unless the consumer reads packets.
+    private let stack: LayerStack?
     private let names: ScannedNames
     private let definition: CompiledFlow
     private let rows = SampleRows(), hits = FlowHits()
@@ -55,6 +66,7 @@ struct DatagramEvaluator<Consumer: HitConsumer>: DatagramVisitor, ~Copyable {
         let names = ScannedNames(context.topology)
         let bound = definition.bound(to: names)
         self.consumer = consumer
+        stack = consumer.readsPackets ? LayerStack() : nil
         self.names = names
         self.definition = bound
         evaluator = BatchEvaluator([bound], samples: rows)
@@ -113,7 +125,10 @@ struct DatagramEvaluator<Consumer: HitConsumer>: DatagramVisitor, ~Copyable {
         let source =
             sample.dataSource.isInterface || sample.input == 0
             ? sample.dataSource : DataSource(classNumber: 0, index: sample.input)
-        origin = Origin(source: source, isIngress: sample.direction == .ingress)
+        origin = Origin(source: source, isIngress: sample.direction == .ingress, input: sample.input)
+        if let stack, let record = try? sample.records(in: datagram).header {
+            origin.packet = stack.identify(sampledHeader: datagram.extracting(record))
+        }
         rows.appendPrepared(in: datagram)
         completeRow()
         return true
@@ -144,7 +159,8 @@ struct DatagramEvaluator<Consumer: HitConsumer>: DatagramVisitor, ~Copyable {
                 }
                 let sample = SampleHit(
                     source: origin.source, sourceName: origin.name.map { sourceNames[$0] }, isIngress: origin.isIngress,
-                    operand: hits.operand(at: index, of: definition), scale: hit.scale)
+                    operand: hits.operand(at: index, of: definition), scale: hit.scale, input: origin.input,
+                    packet: origin.packet)
                 consumer.consume(sample, key: keys.extracting(start..<start + hit.key.byteCount), label: origin.label)
             }
         }
@@ -161,7 +177,8 @@ struct DatagramEvaluator<Consumer: HitConsumer>: DatagramVisitor, ~Copyable {
     mutating func beginFlowSample(_ sample: FlowSample) -> Bool {
         var sample = inferred.completed(sample)
         if isInferredEgress { sample.isInferredEgress = true }
-        origin = Origin(source: sample.portOrDataSource, isIngress: sample.direction == .ingress)
+        origin = Origin(
+            source: sample.portOrDataSource, isIngress: sample.direction == .ingress, input: sample.input.ifIndex ?? 0)
         facts = rows.nextFacts
         facts.with { $0.beginPacketSample(sample) }
         return true
@@ -169,6 +186,8 @@ struct DatagramEvaluator<Consumer: HitConsumer>: DatagramVisitor, ~Copyable {
 
     mutating func flowRecord(_ layout: FlowLayoutID, at body: Range<Int>, in datagram: RawSpan) {
         facts.with { $0.record(layout, at: body) }
+        guard let stack, layout == .sampledHeader, !origin.packet.hasHeader else { return }
+        origin.packet = stack.identify(sampledHeader: datagram.extracting(body))
     }
 
     mutating func endFlowSample(in datagram: RawSpan) {

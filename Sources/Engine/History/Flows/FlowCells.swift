@@ -11,6 +11,8 @@ struct FlowCells: Sendable {
     private(set) var isTruncated = false
     /// Changes whenever the cells are renumbered.
     private(set) var generation = 0
+    /// Of all flows, including dropped ones; nil unless the scan had counting rules.
+    var margins: CountingMargins?
     private let countMax: Int
 
     /// A cell takes about 200 bytes, so this is 50 MB.
@@ -76,12 +78,14 @@ extension FlowCells: WireCodable {
         writer.write(index)
         writer.write(tallies)
         writer.write(isTruncated)
+        writer.write(margins, tag: .countingMargins)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
         index = try reader.value()
         tallies = try reader.value()
         isTruncated = try reader.value()
+        margins = try reader.value(CountingMargins.self, tag: .countingMargins)
         countMax = FlowCells.countMax
         guard index.count == tallies.items.count else { throw reader.fault(.badValue) }
     }

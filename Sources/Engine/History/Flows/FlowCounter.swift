@@ -2,6 +2,7 @@
 
 internal import Bytes
 internal import FlowLanguage
+internal import NetworkModel
 internal import Queries
 internal import SFlow
 internal import ShardEngine
@@ -9,6 +10,7 @@ internal import ShardEngine
 final class FlowCounter: HitConsumer {
     /// Whether the cell of a sample depends on more than its key.
     let readsSource: Bool
+    let readsPackets: Bool
     private let scan: FlowScan
     private let portClasses: [PortClass]
     private let series: SeriesLayout?
@@ -18,6 +20,9 @@ final class FlowCounter: HitConsumer {
     private var datagram = CountedDatagram()
     private var agent: ScannedAgent?
     private var roles: [SourceName: PortRoles.Directions] = [:]
+    /// The counting rules of the current datagram, and those of its agent among them.
+    private var period = CountingPeriod(0..<0, .countingAll)
+    private var exceptions = CountingRules.Exceptions()
     private var origin = CellOrigin()
     private var step = 0
 
@@ -28,6 +33,8 @@ final class FlowCounter: HitConsumer {
         portClasses = [selection.agents.portClass, scan.isEdge ? .edge : nil, scan.isCore ? .core : nil].compactMap(
             \.self)
         readsSource = scan.grouping != .none || scan.source != nil || !portClasses.isEmpty
+        readsPackets = scan.schedule != nil
+        if readsPackets { self.cells.margins = CountingMargins() }
         stepCount = series?.steps.count ?? 0
         points = Tallies(cells.tallies.function, count: ((series?.count ?? 0) + 1) * stepCount)
     }
@@ -38,7 +45,12 @@ final class FlowCounter: HitConsumer {
     func begin(_ scanned: ScannedDatagram) {
         let entry = scanned.entry
         begin(arrival: entry.arrival, weight: scanned.weight)
+        if readsPackets, !period.interval.contains(entry.arrival), let schedule = scan.schedule {
+            period = schedule.period(at: entry.arrival)
+            agent = nil
+        }
         guard readsSource, agent !== scanned.agent else { return }
+        if readsPackets { exceptions = period.rules.exceptions(of: entry.agent) }
         agent = scanned.agent
         if scan.grouping != .none, scan.grouping != .direction {
             origin = CellOrigin(agent: entry.agent, kind: .numbered)
@@ -68,9 +80,33 @@ final class FlowCounter: HitConsumer {
     }
 
     func consume(_ hit: SampleHit, key: RawSpan, label: Int) {
+        guard !readsPackets else { return countOnce(hit, key: key) }
         add(
             hit.operand, scale: hit.scale,
             to: cell(of: key, source: hit.source, named: hit.sourceName, isIngress: hit.isIngress))
+    }
+
+    private func countOnce(_ hit: SampleHit, key: RawSpan) {
+        guard selects(hit.source, named: hit.sourceName), !hit.operand.number.isNaN else { return }
+        let inlet = Inlet(source: hit.source, isIngress: hit.isIngress, input: hit.input)
+        // A custom flow is reported once.
+        let verdict = hit.sourceName == nil ? period.rules.verdict(for: hit.packet, at: inlet, exceptions) : .first
+        add(hit.operand, scale: hit.scale, to: verdict.isCounted ? cell(of: key, CellOrigin()) : nil)
+        guard stepCount == 0 else { return }
+        let isRate = cells.tallies.function == .rate
+        let value = isRate ? min(abs(hit.operand.number), FixedSum.termMax) : 1
+        cells.margins?.add(value * Double(hit.scale), times: datagram.weight, verdict)
+        guard isRate, verdict.uncertainty > 0 else { return }
+        var uncertain = hit.operand
+        uncertain.number = value * verdict.uncertainty
+        add(
+            uncertain, scale: hit.scale,
+            to: cell(of: key, CellOrigin(kind: verdict.isCounted ? .maybeRepeated : .maybeNew)))
+    }
+
+    private func selects(_ source: DataSource, named name: String?) -> Bool {
+        for portClass in portClasses where agent?.portClass(source) != portClass { return false }
+        return scan.source.map { $0 == name.map(SourceName.named) ?? .numbered(source) } ?? true
     }
 
     @inline(__always)
@@ -110,8 +146,7 @@ final class FlowCounter: HitConsumer {
     /// - Parameter name: the data source of a custom flow.
     func cell(of key: RawSpan, source: DataSource, named name: String?, isIngress: Bool) -> Int? {
         guard readsSource else { return cell(of: key, origin) }
-        for portClass in portClasses where agent?.portClass(source) != portClass { return nil }
-        if let wanted = scan.source, wanted != name.map(SourceName.named) ?? .numbered(source) { return nil }
+        guard selects(source, named: name) else { return nil }
         var origin = origin
         switch scan.grouping {
         case .none, .agent: break

@@ -19,9 +19,13 @@ struct FlowRanking {
 
     init(_ cells: FlowCells, mode: HistoryFlowsQuery.Mode, count: Int) {
         self.cells = cells
-        let rows =
-            mode == .ports || mode == .sum
-            ? (0..<cells.index.count).map { Row(cell: $0, value: cells.tallies.value($0)) } : combined(mode)
+        let all = (0..<cells.index.count).lazy.map { Row(cell: $0, value: cells.tallies.value($0)) }
+        let rows: [Row] =
+            switch mode {
+            case .ports, .sum: Array(all)
+            case .dedup: all.filter { cells.index.origin($0.cell).kind == .anywhere }
+            default: combined(mode)
+            }
         // Only the rows that reach the value of the last listed one have to be compared by key.
         // The largest of some rows give a bound that saves sorting most others.
         let bound =
@@ -41,7 +45,6 @@ struct FlowRanking {
         var keys = CellIndex()
         var rows: [Row] = []
         var sums: [FixedSum] = []
-        let prefersEdge = mode == .dedup && ![.rate, .max, .count].contains(cells.tallies.function)
         for cell in 0..<cells.index.count {
             let number = keys.insertKey(cell, of: cells.index)
             let value = cells.tallies.value(cell)
@@ -51,11 +54,7 @@ struct FlowRanking {
             } else {
                 let best = rows[number]
                 let isBetter = mode == .min ? value < best.value : value > best.value
-                // A mean, percentile or minimum over all edge ports is not improved by a larger one at another port.
-                func isPreferred(_ cell: Int) -> Bool { prefersEdge && cells.index.origin(cell).kind == .anywhere }
-                if isPreferred(cell)
-                    || !isPreferred(best.cell) && (isBetter || value == best.value && precedes(cell, best.cell))
-                {
+                if isBetter || value == best.value && precedes(cell, best.cell) {
                     rows[number].cell = cell
                     rows[number].value = value
                 }

@@ -3,6 +3,7 @@
 
 internal import Bytes
 internal import FlowLanguage
+internal import NetworkModel
 internal import Queries
 internal import SFlow
 internal import ShardEngine
@@ -14,7 +15,7 @@ struct FlowScan: Sendable {
     /// What distinguishes cells with the same key.
     enum Grouping: UInt8, Sendable, WireCodable {
         case none, direction, agent, source
-        /// One cell for all edge ports and one for each port of unknown role. Transit ports are not counted.
+        /// One cell for the samples that count, and further ones for those that are uncertain.
         case role
     }
 
@@ -25,7 +26,8 @@ struct FlowScan: Sendable {
     let source: SourceName?
     /// Whether variances are those of packet sampling alone, as in the live tables.
     var ignoresDownsampling = false
-    /// For the grouping `role`.
+    /// For the grouping `role`. Nodes of release 0.3 know only the roles.
+    var schedule: CountingSchedule?
     var roles = PortRoles()
 
     fileprivate func run(
@@ -139,6 +141,7 @@ extension FlowScan: WireCodable {
         writer.write(source)
         writer.write(ignoresDownsampling)
         if grouping == .role { writer.write(roles) }
+        writer.write(schedule, tag: .countingSchedule)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
@@ -151,6 +154,7 @@ extension FlowScan: WireCodable {
             isCore: try reader.value(),
             source: try reader.value(), ignoresDownsampling: try reader.value())
         if grouping == .role { roles = try reader.value() }
+        schedule = try reader.value(CountingSchedule.self, tag: .countingSchedule)
     }
 }
 

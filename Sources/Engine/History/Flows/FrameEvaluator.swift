@@ -3,6 +3,7 @@
 
 internal import Bytes
 internal import FlowLanguage
+internal import NetworkModel
 internal import SFlow
 internal import Workloads
 
@@ -32,6 +33,8 @@ final class FrameEvaluator: HitConsumer {
     private var anyOperand: FlowOperand?
     /// By result: custom flows, which have their data source and sampling rate in their body.
     private var namedHits: [Int: SampleHit] = [:]
+    /// By result, if the counter reads packets.
+    private var packets = Buffer()
     private var restored = Buffer()
     /// Set if the definition reads workloads that change during the scan. A result is then shared only within its
     /// period.
@@ -83,6 +86,7 @@ final class FrameEvaluator: HitConsumer {
         let number = Int32(truncatingIfNeeded: results.count / MemoryLayout<Result>.size)
         if sample.isCommon { resultOfHeader[row: header] = number &+ 1 }
         results.append(Result(sample: Int32(truncatingIfNeeded: index), agent: agent))
+        if readsPackets { packets.append(PacketIdentity()) }
         if let period { periodOfResult.append(period) }
         restored.removeAll()
         frame.restoreSample(index, sequenceNumber: 0, to: &restored)
@@ -136,6 +140,7 @@ final class FrameEvaluator: HitConsumer {
         resultOfSample.removeAll()
         resultOfHeader.removeAll()
         results.removeAll()
+        packets.removeAll()
         periodOfResult.removeAll(keepingCapacity: true)
         keys.removeAll()
         namedHits = [:]
@@ -193,6 +198,12 @@ final class FrameEvaluator: HitConsumer {
         } else {
             (source, isIngress) = (sample.flowSample.portOrDataSource, sample.flowSample.direction == .ingress)
         }
+        if readsPackets {
+            let hit = SampleHit(
+                source: source, sourceName: nil, isIngress: isIngress, operand: operand, scale: sample.scale,
+                input: sample.flowSample.input.ifIndex ?? 0, packet: packets[row: number])
+            return keys.withBytes { counter.consume(hit, key: $0.extracting(key), label: 0) }
+        }
         if result.context != context(isIngress: isIngress) || result.agent != agent || result.source != source {
             let cell = keys.withBytes {
                 counter.cell(of: $0.extracting(key), source: source, named: nil, isIngress: isIngress)
@@ -207,6 +218,8 @@ final class FrameEvaluator: HitConsumer {
 
     // MARK: HitConsumer
 
+    var readsPackets: Bool { counter.readsPackets }
+
     func begin(_ datagram: ScannedDatagram) {}
 
     func consume(_ hit: SampleHit, key: RawSpan, label: Int) {
@@ -215,6 +228,7 @@ final class FrameEvaluator: HitConsumer {
         keys.append(bytes: key)
         results[row: label, as: Result.self].operand = isCount ? hit.operand.hash : hit.operand.number.bitPattern
         anyOperand = hit.operand
+        if readsPackets { packets[row: label] = hit.packet }
         if hit.sourceName != nil { namedHits[label] = hit }
     }
 }

@@ -52,14 +52,17 @@ private struct FlowQueryRun {
             mode == .sum
             ? .none : mode == .edge ? .direction : mode == .agent ? .agent : mode == .dedup ? .role : .source
         scan.roles = query.roles
+        if mode == .dedup { scan.schedule = query.schedule }
     }
 
     func result(_ plan: ScanPlan) async throws -> HistoryFlows {
         var cells: FlowCells?
+        var margins = CountingMargins()
         var report = try await plan.scan {
             FlowTotalsRequest(selection: $0, scan: scan)
         } merge: { part in
             guard part.tallies.function == function else { throw HistoryError.invalidResponse }
+            if mode == .dedup { margins.merge(part.margins ?? part.marginsOfCells) }
             if cells == nil { cells = part } else { cells?.merge(part) }
         }
         if let readable = plan.excluding(report.unreadable) { return try await result(readable) }
@@ -91,12 +94,14 @@ private struct FlowQueryRun {
             oneIn: max(1, report.coarsest), isTruncated: ranking.cells.isTruncated, gaps: coverage.gaps,
             seconds: coverage.seconds)
         result.lacksPayload = needsPayload && !plan.excluded.isEmpty
-        if query.mode == .dedup { result.unknownShare = unknownShare(of: ranking.cells) }
+        if mode == .dedup { describe(margins, in: &result) }
+        let flowMargins = result.range == nil ? nil : ranking.cells.margins(of: ranking.top.map(\.cell))
         for (series, row) in ranking.top.enumerated() {
             let place = mode == .avg ? nil : ranking.cells.index.place(row.cell)
             var flow = measured(series, divisor: mode == .avg ? Double(row.cellCount) : 1, at: place?.agent)
             flow.key = ActiveFlow.keyText(Array(ranking.cells.index.key(row.cell)), separator: query.definition.fs)
             flow.place = place
+            flow.range = flowMargins?[series].range(around: flow.total, resolution: margins.resolution)
             if flow.samples > 0 { result.flows.append(flow) }
         }
         result.flows = result.flows.ordered { $0.total > $1.total }
@@ -110,15 +115,11 @@ private struct FlowQueryRun {
         return result
     }
 
-    /// For a value with a function, the share of the samples.
-    private func unknownShare(of cells: FlowCells) -> Double {
-        var edge = FixedSum()
-        var unknown = FixedSum()
-        for cell in 0..<cells.index.count {
-            let traffic = function == .rate ? abs(cells.tallies.value(cell)) : Double(cells.tallies.items[cell].samples)
-            if cells.index.origin(cell).kind == .anywhere { edge.add(traffic) } else { unknown.add(traffic) }
-        }
-        return PortRole.unknownShare(edge: edge.value, unknown: unknown.value)
+    private func describe(_ margins: CountingMargins, in result: inout HistoryFlows) {
+        let total = margins.counted.value
+        result.uncertainty = CountingUncertainty(of: total, within: margins.range(around: total))
+        result.matchesOnlyRepeats = total == 0 && margins.uncountedSamples > 0
+        if function == .rate { result.range = margins.range(around: total, resolution: margins.resolution) }
     }
 
     /// The totals of the first scan in the form of the second one's result.
@@ -126,11 +127,7 @@ private struct FlowQueryRun {
         var totals = Tallies(function, count: ranking.top.count + 1)
         for (series, row) in ranking.top.enumerated() { totals.merge(ranking.cells.tallies, row.cell, into: series) }
         guard function == .rate else { return totals }
-        for row in ranking.rest {
-            // Ports of unknown role may have the same packets. Over many small flows, these would add up.
-            let cell = mode == .dedup ? ranking.cells.index.numberOfKey(row.cell) : row.cell
-            if let cell { totals.merge(ranking.cells.tallies, cell, into: ranking.top.count) }
-        }
+        for row in ranking.rest { totals.merge(ranking.cells.tallies, row.cell, into: ranking.top.count) }
         return totals
     }
 
@@ -144,7 +141,6 @@ private struct FlowQueryRun {
                 mode == .avg
                 ? listed.insertKey(row.cell, of: ranking.cells.index) : listed.insert(row.cell, of: ranking.cells.index)
         }
-        if mode == .dedup { for row in ranking.top { _ = listed.insertKey(row.cell, of: ranking.cells.index) } }
         let layout = SeriesLayout(
             steps: steps, cells: listed, count: ranking.top.count, restHasAll: countsAll && function == .rate)
         return try await plan.series(scan, layout, function)

@@ -21,7 +21,8 @@ package struct HistoryFlowsQuery: Sendable {
     /// Arrival times. Unit: nanoseconds since the Unix epoch.
     package var interval: Range<Int64>
     package var mode = Mode.max
-    /// For mode `dedup`.
+    /// For mode `dedup`. The roles are for workers of release 0.3.
+    package var schedule = CountingSchedule()
     package var roles = PortRoles()
     /// Restricts the query to one data source of the selected agents.
     package var source: SourceName?
@@ -55,6 +56,8 @@ package struct HistoryFlow: Sendable {
     package var samples = 0
     /// The relative half-width of the total's 95 % confidence interval.
     package var error: Double?
+    /// The bounds of the total, apart from that error. Only for rates in the mode `dedup`.
+    package var range: ClosedRange<Double>?
     /// Unit: nanoseconds since the Unix epoch.
     package var lastArrival: Int64 = 0
     /// The mean rate, or the function's result, of each step; nil where nothing is known.
@@ -66,8 +69,12 @@ package struct HistoryFlows: Sendable {
     package var flows: [HistoryFlow] = []
     /// The sum of all other flows; nil for a value with a function.
     package var other: HistoryFlow?
-    /// See `PortRole.unknownShare`; nil for other modes than `dedup`.
-    package var unknownShare: Double?
+    /// nil for other modes than `dedup`.
+    package var uncertainty: CountingUncertainty?
+    /// The bounds of the sum of all flows; see ``HistoryFlow/range``.
+    package var range: ClosedRange<Double>?
+    /// Whether samples match, but none at the port where its packet counts.
+    package var matchesOnlyRepeats = false
     /// The coarsest downsampling of the datagrams that were read.
     package var oneIn = 1
     /// Whether there were too many keys to count them all. The listed totals are exact, but a larger flow may be

@@ -175,6 +175,7 @@ final class ProjectedEvaluator {
 }
 
 private final class Matches: HitConsumer {
+    let readsPackets = false
     private(set) var items: [(header: Int, operand: FlowOperand)] = [], keyRanges: [Range<Int>] = []
     private(set) var keys = Buffer()
     /// Any of the operands so far, which differ only in what a result has.

@@ -36,6 +36,8 @@ extension HistoryFlows {
     /// Adds the coverage, and removes the points of 0 for which it lacks the evidence.
     mutating func apply(_ summary: CoverageSummary) {
         coverage = summary
+        range = range.map(summary.includingLoss)
+        for flow in flows.indices { flows[flow].range = flows[flow].range.map(summary.includingLoss) }
         guard let rest = other?.points else { return }
         for step in summary.unknownSteps where step < rest.count {
             guard rest[step] ?? 0 == 0, flows.allSatisfy({ $0.points[step] ?? 0 == 0 }) else { continue }

@@ -62,7 +62,7 @@ package struct AnyHistoryRequest: WireCodable, Sendable {
         HostObservationsRequest.self, PrimaryAddressesRequest.self,
         SurveyRequest.self, FlowTotalsRequest.self, FlowSeriesRequest.self, PortsRequest.self, DatagramsRequest.self,
         PinRequest.self,
-        RoleEvidenceRequest.self, SamplingRequest.self, RestoredDatagramsRequest.self, PayloadTiersRequest.self,
+        CountingEvidenceRequest.self, SamplingRequest.self, RestoredDatagramsRequest.self, PayloadTiersRequest.self,
         RDMARequest.self,
     ]
 

@@ -19,6 +19,8 @@ package struct CoverageSummary: Equatable, Sendable {
     private static let gapsMax = 100
     /// The switches on a path through three tiers.
     private static let samplesPerPacketMax = 5.0
+    /// Keeps ranges finite.
+    private static let deliveredShareMin = 1e-4
 
     package init() {}
 
@@ -28,6 +30,12 @@ package struct CoverageSummary: Equatable, Sendable {
     /// An upper estimate for a total in which each packet counts once: the loss may all be at the first hop.
     package var lostShareMax: Double {
         max(lostShare, min(worstShare, lostShare * CoverageSummary.samplesPerPacketMax))
+    }
+
+    /// The range of a total, widened by what its samples lack.
+    package func includingLoss(_ range: ClosedRange<Double>) -> ClosedRange<Double> {
+        let delivered = max(1 - lostShareMax, CoverageSummary.deliveredShareMin)
+        return range.lowerBound...max(range.upperBound, range.upperBound / delivered)
     }
 
     /// The steps in which gaps hide most of the traffic, so that a lack of samples is not a rate of zero.

@@ -120,12 +120,17 @@ extension ActiveFlowsQuery.Mode {
         }
     }
 
-    /// See ``PortRole/unknownShare(edge:unknown:)``; nil for other modes than `dedup`.
-    package func unknownShare(of flows: [ActiveFlowAnswer]) -> Double? {
+    /// The bounds of a flow's rate, apart from its sampling error; nil for other modes than `dedup`.
+    package func range(of flow: ActiveFlowAnswer) -> ClosedRange<Double>? {
         guard self == .dedup else { return nil }
-        let rates = flows.flatMap(\.tally.rates)[...]
-        return PortRole.unknownShare(
-            edge: sum(rates) { abs($0.value) * $0.ingressShare }, unknown: sum(rates) { abs($0.value) * (1 - $0.ingressShare) })
+        return flow.recountedRange ?? flow.value...Swift.max(flow.value, sum(flow.tally.rates[...]) { $0.value })
+    }
+
+    /// nil for other modes than `dedup`.
+    package func uncertainty(of flows: [ActiveFlowAnswer]) -> CountingUncertainty? {
+        guard self == .dedup else { return nil }
+        let all = flows.compactMap(range).reduce(0...0) { $0.lowerBound + $1.lowerBound...$0.upperBound + $1.upperBound }
+        return CountingUncertainty(of: flows.reduce(0) { $0 + $1.value }, within: all)
     }
 
     /// The exact sum, rounded once, which does not depend on the order of addition.
@@ -147,6 +152,12 @@ package struct ActiveFlowAnswer: Sendable {
     package let key: [UInt8]
     package let value: Double
     package let tally: FlowTally
+    var recountedRange: ClosedRange<Double>?
+
+    /// The flow with a rate from the history.
+    package func recounted(_ value: Double, within range: ClosedRange<Double>) -> ActiveFlowAnswer {
+        ActiveFlowAnswer(key: key, value: value, tally: tally, recountedRange: range)
+    }
 
     /// The flow with the number of its data sources, which was determined after the flow itself; at least one, even if the flow
     /// has disappeared since.

@@ -62,6 +62,7 @@ struct ControlPlane: Sendable {
     let poller: SNMPPoller
     let fabricMonitor: FabricMonitor
     let hosts: HostMonitor
+    let counting: CountingMonitor
     let gpuJobs: GPUJobMonitor
     let fabricThresholds: FabricThresholds
     let protector: Protector
@@ -105,6 +106,9 @@ struct ControlPlane: Sendable {
         hosts = HostMonitor(queries: queries, fabric: fabricMonitor, workloads: node.workloads)
         workloadHosts = HostResolver(workloads, directory: hosts, queries: queries)
         gpuJobs = GPUJobMonitor(queries: queries, fabric: fabricMonitor, directory: hosts, workloads: node.workloads)
+        counting = CountingMonitor(
+            queries: queries, fabric: fabricMonitor, records: node.records, leader: leader, logger: logger,
+            isReplay: { node.clock.isCapture })
         fabricThresholds = FabricThresholds(
             queries: queries, events: node.events, leader: leader, logEvents: node.logEvents)
 
@@ -137,7 +141,7 @@ struct ControlPlane: Sendable {
             workloads.job, workloadRetentionJob(settings, workloads, history: queries.history), workloadHosts.job,
             pods.job,
             TenantPortResolver(queries: queries, publish: node.publishTenantPorts).job, poller.job, fabricMonitor.job,
-            adoption?.job, hosts.job,
+            adoption?.job, hosts.job, counting.job,
             fabricMonitor.samplingJob, fabricMonitor.coverageJob, gpuJobs.job, fabricThresholds.job, protector.job,
             alerts.job,
             EventPins(events: node.events, queries: queries).job,

@@ -58,6 +58,7 @@ final class PublicServer: Sendable {
             try PrometheusHistory(url: $0, metricPrefix: settings.prometheusMetricPrefix)
         }
         context.cluster = node.cluster
+        context.counting = control.counting
         context.forwardingReports = node.forwarding
         context.fabricThresholds = control.fabricThresholds
         context.fabricMonitor = control.fabricMonitor

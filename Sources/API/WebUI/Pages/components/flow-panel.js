@@ -110,9 +110,13 @@ export class FlowPanel {
    * Why the rates are not those of each packet once; empty if they are, or if the user chose so.
    * @param {FlowResult} result
    */
-  #aggregationNote({ flows, otherMean, fallback, isLowerBound, unknownShare = 0, truncated }) {
+  #aggregationNote({ flows, otherMean, fallback, isLowerBound, unknownShare = 0, truncated, meanRange }) {
     if (flows.length === 0) return '';
     if (fallback) return `Each flow is measured at its busiest port, because ${fallbackReasons[fallback]}.`;
+    if (meanRange) {
+      const [low, high] = meanRange.map((bound) => this.format(bound));
+      return `Some packets may count twice, as after NAT. The mean total is between ${low} and ${high}.`;
+    }
     if (!isLowerBound || unknownShare < unknownShareMin) return '';
     const total = flows.reduce((sum, flow) => sum + (flow.mean ?? 0), otherMean);
     const bounds = truncated || unknownShare > boundedShareMax

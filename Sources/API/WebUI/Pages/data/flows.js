@@ -41,6 +41,7 @@ import { liveFlows } from './live-flows.js';
  * @property {string} mode the `aggMode` that was used
  * @property {number} [unknownShare] with `dedup`: the share of the traffic at ports of unknown role
  * @property {'keys' | 'history' | 'release' | 'transit'} [fallback] why the mode is `max` instead of `dedup`
+ * @property {number[]} [meanRange] the bounds of the mean total, if the true rates may be much lower
  * @property {boolean} isLowerBound whether the true rates may be much higher
  */
 /**
@@ -173,19 +174,28 @@ async function aggregated(query, mode, signal, fallback) {
     };
   };
   const other = isRate(query) && response.other ? scaled(response.other.points) : null;
+  const meanRange = rangeIfTooHigh(response)?.map((bound) => scale * bound / response.recordedSeconds);
   const isUncounted = fallback ? fallback !== 'keys' : response.unknownShare >= unknownShareMin;
-  const isLowerBound = isRate(query) && (isUncounted || response.lostShare >= unknownShareMin);
+  const isLowerBound = isRate(query) && !meanRange && (isUncounted || response.lostShare >= unknownShareMin);
   return {
     ...response,
     query,
     mode,
     fallback,
     isLowerBound,
+    meanRange,
     flows: response.flows.map(converted),
     other,
     otherMean: scale * (response.other?.rate ?? 0),
     isRecorded: Boolean(recorded),
   };
+}
+
+/** @param {any} response @returns {number[] | undefined} */
+function rangeIfTooHigh({ range, flows, other }) {
+  if (!range) return undefined;
+  const total = [...flows, other].reduce((sum, flow) => sum + flow.total, 0);
+  return range[0] < (1 - unknownShareMin) * total ? range : undefined;
 }
 
 /**

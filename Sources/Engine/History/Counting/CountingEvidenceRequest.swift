@@ -1,6 +1,7 @@
-// The scan that collects the evidence for port roles in one process.
+// The scan that collects the evidence for counting rules in one process.
 
 internal import Bytes
+internal import NetworkModel
 internal import NetworkTopology
 internal import Packets
 internal import Queries
@@ -8,17 +9,19 @@ internal import SFlow
 internal import ShardEngine
 internal import Wire
 
-struct RoleEvidenceRequest: HistoryRequest {
+struct CountingEvidenceRequest: HistoryRequest {
     let selection: Selection
     /// nil for all data sources of the selected agents.
     let source: SourceName?
-    /// See ``FlowObservation/slot``. Unit: nanoseconds.
+    /// See `FlowObservation.slot`. Unit: nanoseconds.
     let slotLength: Int
+    /// The scan ends beyond the number of observations at which the coordinator discards them.
+    var observationsMax = CountingEvidence.observationsMax
 
     static let number: UInt8 = 6
     static let protocolVersion = 5
 
-    func respond(_ context: ScanContext) -> Scanned<RoleEvidence> {
+    func respond(_ context: ScanContext) -> Scanned<CountingEvidence> {
         var collector = EvidenceCollector(self, context.topology)
         let report = DatagramScan(selection, context, for: .datagrams).run {
             collector.add($0.entry, $1, of: $0.agent, weight: $0.weight)
@@ -27,7 +30,7 @@ struct RoleEvidenceRequest: HistoryRequest {
     }
 }
 
-extension RoleEvidenceRequest {
+extension CountingEvidenceRequest {
     func encode(into writer: inout WireWriter) {
         writer.write(selection)
         writer.write(source)
@@ -37,35 +40,49 @@ extension RoleEvidenceRequest {
     init(from reader: inout WireReader) throws(WireError) {
         self.init(
             selection: try reader.value(), source: try reader.value(), slotLength: try reader.integer(in: 1...Int.max))
+        if reader.format == .positional { observationsMax = CountingEvidence.releasedLimit }
+    }
+}
+
+extension LayerStack {
+    /// - Parameter record: the body of a sampled header.
+    func identify(sampledHeader record: RawSpan) -> PacketIdentity {
+        guard let header = try? SampledHeader.read(record) else { return PacketIdentity() }
+        let packet = record.extracting(header.headerRange)
+        dissect(packet, headerProtocol: header.protocolNumber, frameLength: header.frameLength)
+        return PacketIdentity(packet, self)
     }
 }
 
 private struct EvidenceCollector: DatagramVisitor {
-    private(set) var evidence = RoleEvidence()
-    private let request: RoleEvidenceRequest
+    private(set) var evidence = CountingEvidence()
+    private let request: CountingEvidenceRequest
     private let topology: Topology
     private let stack = LayerStack()
     // Of the current datagram.
     private var agent: ScannedAgent?
-    private var weight = 1, slot: UInt32 = 0
+    private var weight = 1
+    private var slot: UInt32 = 0
     private var inferred = InferredSamples()
-    private var counted: [FlowObservation] = []
+    private var earlier: [FlowObservation] = []
     // Of the current sample.
     private var observation = FlowObservation()
+    private var scale = 1
 
-    init(_ request: RoleEvidenceRequest, _ topology: Topology) {
+    init(_ request: CountingEvidenceRequest, _ topology: Topology) {
         self.request = request
         self.topology = topology
     }
 
     mutating func add(_ entry: Entry, _ payload: RawSpan, of agent: ScannedAgent, weight: Int) {
+        guard evidence.count <= request.observationsMax else { return }
         let bytes = payload.extracting(RecordedDatagram.datagram(in: payload))
-        guard !evidence.isOverLimit, let header = try? DatagramHeader(bytes, udpSource: entry.agent) else { return }
+        guard let header = try? DatagramHeader(bytes, udpSource: entry.agent) else { return }
         self.agent = agent
         self.weight = weight
         slot = UInt32(truncatingIfNeeded: entry.arrival / Int64(request.slotLength)) % 128
         inferred.read(payload)
-        counted.removeAll(keepingCapacity: true)
+        earlier.removeAll(keepingCapacity: true)
         decodeSamples(bytes, header, into: &self)
     }
 
@@ -77,39 +94,39 @@ private struct EvidenceCollector: DatagramVisitor {
             request.source.map({ $0 == .numbered(source) }) ?? true
         else { return false }
         let id = ObservationPoint(agent: agent.address, source: source, isIngress: sample.direction == .ingress)
-        let scale = Int(sample.samplingRate).multipliedReportingOverflow(by: weight)
         // Where the query selects only some ports, the switch at the other end of a link may not count its packets.
         let hasAllPorts = portClass == nil && request.source == nil
         let topology = topology
-        func point() -> RoleEvidence.Point {
-            guard hasAllPorts, let node = agent.naming.node else { return RoleEvidence.Point(id: id) }
+        func point() -> CountingEvidence.Point {
+            var point = CountingEvidence.Point(id)
+            guard hasAllPorts, let node = agent.naming.node else { return point }
             let link = source.isInterface ? agent.link(source.index).flatMap(topology.link(named:)) : nil
+            point.node = node
             // Both ends have the agent's address if they are bridges of one Open vSwitch host.
-            return RoleEvidence.Point(id: id, node: node, peer: link.map { $0.end(oppositeTo: node)?.node ?? node })
+            point.peer = link.map { $0.end(oppositeTo: node)?.node ?? node }
+            return point
         }
-        observation = FlowObservation(
-            point: evidence.index(of: id, scale: scale.overflow ? .max : scale.partialValue, point()), slot: slot)
+        let product = Int(sample.samplingRate).multipliedReportingOverflow(by: weight)
+        scale = product.overflow ? .max : product.partialValue
+        observation = FlowObservation()
+        observation.point = evidence.index(of: id, scale: scale, point())
+        observation.slot = slot
+        observation.output = sample.output.ifIndex ?? 0
         if !id.isIngress { observation.input = sample.input.ifIndex ?? 0 }
         return true
     }
 
     mutating func flowRecord(_ layout: FlowLayoutID, at body: Range<Int>, in datagram: RawSpan) {
-        let record = datagram.extracting(body)
-        guard layout == .sampledHeader, observation.flow == 0, let header = try? SampledHeader.read(record) else {
-            return
-        }
-        let packet = record.extracting(header.headerRange)
-        stack.dissect(packet, headerProtocol: header.protocolNumber, frameLength: header.frameLength)
-        try? observation.identify(packet, stack)
+        if layout == .extendedGateway, let agent { evidence.bgpAgents.insert(agent.address) }
+        guard layout == .sampledHeader, !observation.packet.hasHeader else { return }
+        observation.packet = stack.identify(sampledHeader: datagram.extracting(body))
     }
 
     mutating func endFlowSample(in datagram: RawSpan) {
         // Downsampling selects whole datagrams, so a flow's samples in one of them are not independent evidence.
-        if weight > 1 {
-            guard !counted.suffix(16).contains(observation) else { return }
-            counted.append(observation)
-        }
-        evidence.add(observation)
+        let isIndependent = weight == 1 || !earlier.suffix(16).contains(observation)
+        if weight > 1, isIndependent { earlier.append(observation) }
+        evidence.add(observation, samples: isIndependent ? 1 : 0, packets: UInt64(scale))
     }
 
     mutating func beginDiscardedPacket(_ sample: DiscardedPacket) -> Bool { false }

@@ -1,0 +1,65 @@
+// Collects the evidence for counting rules from all hosts. It comes from the history, and so costs ingest nothing.
+
+package import NetworkModel
+package import Queries
+package import ShardEngine
+
+package struct CollectedEvidence: Sendable {
+    package var evidence = CountingEvidence()
+    /// See `CoverageSummary.lostShare`.
+    var lostShare = 0.0
+    /// Set if some shards are missing all the time.
+    package var gap: HistoryGap?
+}
+
+extension HistoryCoordinator {
+    /// - Throws: ``HistoryError``.
+    package func countingEvidence(
+        of agents: AgentSelector, source: SourceName?, in interval: Range<Int64>
+    ) async throws -> CollectedEvidence {
+        func survey(_ interval: Range<Int64>) -> SurveyRequest {
+            SurveyRequest(
+                agents: agents, interval: interval.clamped(to: 0..<historyTimeMax), reading: .datagrams,
+                needsNames: true)
+        }
+        return try await admitted {
+            var request = survey(interval)
+            var collected = CollectedEvidence()
+            // Too much evidence is downsampled further, which treats all ports alike.
+            for costMax in [1, 4, 16, 256].map({ ScanPlan.costMax * 3 / 4 / $0 }) {
+                var plan = try await self.plan(request, isExact: false, costMax: costMax)
+                // The first or last moments of a recording are too little to go by.
+                let margin = CountingTimeline.epoch
+                if let held = plan.held.bounds, plan.held.duration < margin / 2 {
+                    request = survey(held.lowerBound - margin..<held.upperBound + margin)
+                    plan = try await self.plan(request, isExact: false, costMax: costMax)
+                }
+                collected = try await plan.countingEvidence(source: source, in: request.interval)
+                if !collected.evidence.isOverLimit { break }
+            }
+            return collected
+        }
+    }
+}
+
+extension ScanPlan {
+    fileprivate func countingEvidence(source: SourceName?, in interval: Range<Int64>) async throws -> CollectedEvidence
+    {
+        // While a shard is missing, the ports after its agents would seem to be the first.
+        let gaps = unrecorded(in: interval, unreadable: Intervals()).filter { held.overlaps($0.interval) }
+        let complete = held.subtracting(gaps.reduce(into: Intervals()) { $0.insert($1.interval) })
+        let plan = gaps.isEmpty || complete.isEmpty ? self : restricted(to: complete)
+        // Between 8 and 16 slots, and long enough for the delay of datagrams: at least 17 seconds.
+        let slotLength = 1 << max(34, 60 - held.duration.leadingZeroBitCount)
+        var collected = CollectedEvidence(gap: complete.isEmpty ? gaps.last : nil)
+        _ = try await plan.scan {
+            CountingEvidenceRequest(selection: $0, source: source, slotLength: slotLength)
+        } merge: {
+            collected.evidence.merge($0)
+        }
+        if let bounds = held.bounds {
+            collected.lostShare = try await agentCoverage(Steps(bounds, step: nil)).lostShare
+        }
+        return collected
+    }
+}

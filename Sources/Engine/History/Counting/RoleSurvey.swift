@@ -1,0 +1,64 @@
+// The counting rules, summarized as one role for each port and direction. The live tables can follow nothing finer.
+
+internal import Bytes
+package import NetworkModel
+package import Queries
+internal import SFlow
+internal import ShardEngine
+
+package struct RoleSurvey: Sendable {
+    package struct Point: Sendable {
+        package let id: ObservationPoint
+        package let role: PortRole
+        /// Estimated from the samples.
+        package let packets: Double
+        /// Whether a configured link ends at the port.
+        package let hasLink: Bool
+    }
+
+    /// Those with samples, in order.
+    package let points: [Point]
+    /// Whether the roles count nearly all packets as the rules do, and the samples lack nearly none.
+    package let isSufficient: Bool
+    package let gap: HistoryGap?
+
+    /// Most transit ports are first for a little traffic, such as their neighbor's routing protocols.
+    fileprivate static let negligibleShare = 0.02
+    /// At a quiet port, these few samples are a larger share.
+    fileprivate static let negligibleSamples = (count: 16.0, shareMax: 0.1)
+
+    package init(_ collected: CollectedEvidence, _ rules: CountingRules) {
+        let sampled = zip(collected.evidence.points, rules.verdicts(at: collected.evidence))
+        points = sampled.map { Point(id: $0.id, role: $1.role(at: $0), packets: $1.packets, hasLink: $0.peer != nil) }
+            .ordered { $0.id < $1.id }
+        gap = collected.gap
+        var edge = 0.0
+        var unknown = 0.0
+        for (point, verdicts) in sampled {
+            let role = verdicts.role(at: point)
+            if role == .edge { edge += verdicts.packets }
+            // The ports without a sample have about as much traffic as those with one (Good-Turing).
+            if role == .unknown || verdicts.packets <= Double(point.scale) { unknown += verdicts.packets }
+        }
+        isSufficient = unknown <= Self.negligibleShare * edge && collected.lostShare <= Self.negligibleShare
+    }
+
+    /// Adds its roles to others.
+    package func update(_ roles: inout PortRoles) {
+        for point in points where point.role != .unknown {
+            let direction: WritableKeyPath<PortRoles.Directions, PortRole> = point.id.isIngress ? \.ingress : \.egress
+            var port = roles.byAgent[point.id.agent]?[.numbered(point.id.source)] ?? PortRoles.Directions(.unknown)
+            port[keyPath: direction] = point.role
+            roles.byAgent[point.id.agent, default: [:]][.numbered(point.id.source)] = port
+        }
+    }
+}
+
+extension VerdictMix {
+    fileprivate func role(at point: CountingEvidence.Point) -> PortRole {
+        let (count, shareMax) = RoleSurvey.negligibleSamples
+        let negligible = max(RoleSurvey.negligibleShare * packets, min(count * Double(point.scale), shareMax * packets))
+        if packets - low <= negligible { return .edge }
+        return high <= negligible ? .transit : .unknown
+    }
+}

@@ -1,0 +1,218 @@
+// Which flows were sampled where, and with which TTL. Merging gives the same evidence in any order.
+
+package import Bytes
+package import SFlow
+internal import ShardEngine
+package import Wire
+
+/// A port and a direction in which it samples.
+package struct ObservationPoint: Hashable, Comparable, Sendable {
+    package let agent: IPAddress
+    package let source: DataSource
+    package let isIngress: Bool
+
+    package init(agent: IPAddress, source: DataSource, isIngress: Bool) {
+        self.agent = agent
+        self.source = source
+        self.isIngress = isIngress
+    }
+
+    package static func < (a: ObservationPoint, b: ObservationPoint) -> Bool {
+        (a.agent, a.source, a.isIngress ? 0 : 1) < (b.agent, b.source, b.isIngress ? 0 : 1)
+    }
+}
+
+/// A flow at an observation point.
+package struct FlowObservation: Hashable, Sendable, BitwiseCopyable {
+    /// Index into the evidence's `points`.
+    package var point: UInt32 = 0
+    package var packet = PacketIdentity()
+    /// The input interface of an egress sample, and the output interface of any; 0 if unknown.
+    package var input: UInt32 = 0
+    package var output: UInt32 = 0
+    /// The time slot. The same flow at two ports in different slots may have moved, without passing both.
+    package var slot: UInt32 = 0
+
+    package init() {}
+
+    // Fewer calls than the synthesized one. Fields must not cancel each other, or a sender could make all observations
+    // collide.
+    package func hash(into hasher: inout Hasher) {
+        hasher.combine(UInt64(packet.flow) << 32 | UInt64(point))
+        hasher.combine(packet.macPair)
+        hasher.combine(UInt64(output) << 32 | UInt64(input))
+        hasher.combine(UInt64(slot) << 32 | UInt64(packet.position.rawValue))
+    }
+}
+
+package struct CountingEvidence: Sendable {
+    package struct Point: Sendable {
+        package let id: ObservationPoint
+        /// The agent's node in the configured topology, and the node at the other end of the port's link.
+        package var node: String?
+        package var peer: String?
+        /// The largest number of packets that a sample stood for.
+        package fileprivate(set) var scale = 1
+
+        package init(_ id: ObservationPoint) { self.id = id }
+    }
+
+    struct Amount: Sendable {
+        var samples: UInt32 = 0
+        var packets: UInt64 = 0
+    }
+
+    package private(set) var points: [Point] = []
+    private var indexOfPoint: [ObservationPoint: Int] = [:]
+    private(set) var observations: [FlowObservation: Amount] = [:]
+    /// The agents whose samples have AS numbers.
+    package var bgpAgents: Set<IPAddress> = []
+    /// Whether a part is from release 0.3, and so lacks networks and output ports.
+    package private(set) var hasReleasedWorkers = false
+
+    /// Just below a size at which the dictionary doubles. Release 0.3 recognizes only `releasedLimit`.
+    package static let observationsMax = 390_000
+    package static let releasedLimit = 1 << 19
+
+    package init() {}
+
+    package var count: Int { observations.count }
+    /// Such evidence is incomplete, and must not be used.
+    package var isOverLimit: Bool { count > Self.observationsMax }
+
+    /// - Parameter new: evaluated for the first sample of the point.
+    package mutating func index(of id: ObservationPoint, scale: Int, _ new: @autoclosure () -> Point) -> UInt32 {
+        let index = indexOfPoint[id] ?? points.count
+        if index == points.count {
+            indexOfPoint[id] = index
+            points.append(new())
+        }
+        points[index].scale = max(points[index].scale, scale)
+        return UInt32(index)
+    }
+
+    /// - Parameter samples: the number of those that were selected independently of earlier ones.
+    package mutating func add(_ observation: FlowObservation, samples: UInt32, packets: UInt64) {
+        func increase(_ amount: inout Amount) {
+            amount.samples &+= samples
+            amount.packets &+= packets
+        }
+        increase(&observations[observation, default: Amount()])
+    }
+
+    package mutating func merge(_ other: CountingEvidence) {
+        guard !points.isEmpty else {
+            self = other
+            return
+        }
+        guard !isOverLimit else { return }
+        hasReleasedWorkers = hasReleasedWorkers || other.hasReleasedWorkers
+        bgpAgents.formUnion(other.bgpAgents)
+        let indices = other.points.map { index(of: $0.id, scale: $0.scale, $0) }
+        // A shard's former owner may no longer know the agent's host name.
+        for (point, index) in zip(other.points, indices) where points[Int(index)].node == nil {
+            points[Int(index)].node = point.node
+            points[Int(index)].peer = point.peer
+        }
+        for (var observation, amount) in other.observations where !isOverLimit {
+            observation.point = indices[Int(observation.point)]
+            add(observation, samples: amount.samples, packets: amount.packets)
+        }
+    }
+}
+
+extension CountingEvidence: WireCodable {
+    /// What release 0.3 does not know about an observation.
+    private struct Details: WireCodable {
+        let networks: UInt64
+        let destinationMAC: UInt32
+        let output: UInt32
+        let packets: UInt64
+
+        init(_ observation: FlowObservation, _ amount: Amount) {
+            networks = UInt64(observation.packet.sourceNetwork) << 32 | UInt64(observation.packet.destinationNetwork)
+            destinationMAC = observation.packet.destinationMAC
+            output = observation.output
+            packets = amount.packets
+        }
+
+        func encode(into writer: inout WireWriter) {
+            writer.write(word: networks)
+            writer.write(destinationMAC)
+            writer.write(output)
+            writer.write(packets)
+        }
+
+        init(from reader: inout WireReader) throws(WireError) {
+            networks = try reader.word()
+            destinationMAC = try reader.word32()
+            output = try reader.word32()
+            packets = try reader.unsigned()
+        }
+    }
+
+    package func encode(into writer: inout WireWriter) {
+        writer.write(unsigned: UInt64(points.count))
+        for point in points {
+            writer.write(point.id.agent)
+            writer.write(point.id.source)
+            writer.write(point.id.isIngress)
+            writer.write(point.node)
+            writer.write(point.peer)
+            writer.write(point.scale)
+        }
+        writer.write(unsigned: UInt64(observations.count))
+        writer.write(observations.map(Details.init), tag: .evidenceDetails)
+        writer.write(bgpAgents.ordered(), tag: .evidenceBGPAgents)
+        for (one, amount) in observations {
+            writer.write(word: UInt64(one.packet.source) << 32 | UInt64(one.packet.destination))
+            writer.write(word: UInt64(one.packet.flow) << 32 | UInt64(one.packet.sourceMAC))
+            for number in [one.point, one.packet.position.rawValue, one.input, one.slot, amount.samples] {
+                writer.write(unsigned: UInt64(number))
+            }
+        }
+    }
+
+    package init(from reader: inout WireReader) throws(WireError) {
+        for number in 0..<(try reader.count(minimumBytes: 6)) {
+            var point = Point(
+                ObservationPoint(agent: try reader.value(), source: try reader.value(), isIngress: try reader.value()))
+            point.node = try reader.value()
+            point.peer = try reader.value()
+            guard index(of: point.id, scale: try reader.value(), point) == number else { throw reader.fault(.badValue) }
+        }
+        let count = try reader.count(minimumBytes: 20)
+        let details = try reader.value([Details].self, tag: .evidenceDetails)
+        bgpAgents = Set(try reader.value([IPAddress].self, tag: .evidenceBGPAgents) ?? [])
+        hasReleasedWorkers = details == nil && count > 0
+        guard details?.count ?? count == count else { throw reader.fault(.badValue) }
+        for number in 0..<count { try readObservation(from: &reader, details?[number]) }
+    }
+
+    private mutating func readObservation(from reader: inout WireReader, _ details: Details?) throws(WireError) {
+        func halves(_ word: UInt64) -> (UInt32, UInt32) { (UInt32(word >> 32), UInt32(truncatingIfNeeded: word)) }
+        var one = FlowObservation()
+        (one.packet.source, one.packet.destination) = halves(try reader.word())
+        (one.packet.flow, one.packet.sourceMAC) = halves(try reader.word())
+        one.point = try reader.word32()
+        one.packet.position = PathPosition(rawValue: try reader.word32())
+        one.input = try reader.word32()
+        one.slot = try reader.word32()
+        let samples = try reader.word32()
+        guard one.point < points.count, one.packet.position.rawValue < PathPosition.rawValueLimit else {
+            throw reader.fault(.badValue)
+        }
+        (one.packet.sourceNetwork, one.packet.destinationNetwork) = halves(details?.networks ?? 0)
+        one.packet.destinationMAC = details?.destinationMAC ?? 0
+        one.output = details?.output ?? 0
+        add(one, samples: samples, packets: details?.packets ?? UInt64(samples) &* UInt64(points[Int(one.point)].scale))
+    }
+}
+
+extension WireReader {
+    /// The generic `integer` is several times slower from another module.
+    fileprivate mutating func word32() throws(WireError) -> UInt32 {
+        guard let value = UInt32(exactly: try unsigned()) else { throw fault(.badValue) }
+        return value
+    }
+}

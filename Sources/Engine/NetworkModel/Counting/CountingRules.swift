@@ -1,0 +1,141 @@
+// The rules that decide for each sample whether it counts. The most specific one applies: that for its source at its
+// port, for its port, for its agent, or for its class. An ordinary routed fabric of any size needs only the last kind.
+
+package import Bytes
+package import Wire
+
+package struct CountingRules: Equatable, Sendable {
+    struct Selector: Hashable, Comparable, Sendable {
+        let classNumber: Int
+        /// nil for any.
+        var port: UInt64?
+        var source: UInt32?
+
+        static func < (a: Selector, b: Selector) -> Bool {
+            func key(_ one: Selector) -> (Int, Int, UInt64, Int) {
+                (one.classNumber, one.port == nil ? 0 : 1, one.port ?? 0, one.source.map(Int.init) ?? -1)
+            }
+            return key(a) < key(b)
+        }
+    }
+
+    /// The rules of one agent, which a scan looks up once for many samples.
+    package struct Exceptions: Sendable {
+        fileprivate var verdicts: [Selector: CountingVerdict] = [:]
+
+        package init() {}
+    }
+
+    var localNetworks: Set<UInt32> = []
+    var byClass = TrafficClass.all.map(\.presumedVerdict)
+    var byAgent: [IPAddress: [Selector: CountingVerdict]] = [:]
+
+    /// These bound the encoded rules at about 700 kB.
+    static let exceptionsMax = 30_000
+    static let localNetworksMax = 8_192
+    /// A smaller share of uncertain packets gets no rule of its own.
+    package static let resolution = 0.015
+
+    init() {}
+
+    /// Every sample counts, as for drop notifications.
+    package static var countingAll: CountingRules {
+        var rules = CountingRules()
+        rules.byClass = TrafficClass.all.map { _ in .first }
+        return rules
+    }
+
+    /// For samples of which nothing is known.
+    package static var unknown: CountingRules {
+        var rules = CountingRules()
+        rules.byClass = TrafficClass.all.map { $0.origin == .attached ? .probablyFirst : .probablyRepeated }
+        return rules
+    }
+
+    package func exceptions(of agent: IPAddress) -> Exceptions {
+        var exceptions = Exceptions()
+        exceptions.verdicts = byAgent[agent] ?? [:]
+        return exceptions
+    }
+
+    package func verdict(for packet: PacketIdentity, at inlet: Inlet, _ exceptions: Exceptions) -> CountingVerdict {
+        let verdict = mostSpecificRule(for: packet, at: inlet, exceptions)
+        // A switch samples each copy that it sends.
+        return verdict.isCounted && packet.isMulticast && inlet.sampling == .forwarded ? .probablyFirst : verdict
+    }
+
+    private func mostSpecificRule(for packet: PacketIdentity, at inlet: Inlet, _ exceptions: Exceptions)
+        -> CountingVerdict
+    {
+        let number = TrafficClass(of: packet, inlet.sampling, localNetworks: localNetworks).number
+        guard !exceptions.verdicts.isEmpty else { return byClass[number] }
+        return exceptions.verdicts[Selector(classNumber: number, port: inlet.port, source: packet.source)]
+            ?? exceptions.verdicts[Selector(classNumber: number, port: inlet.port)]
+            ?? exceptions.verdicts[Selector(classNumber: number)]
+            ?? byClass[number]
+    }
+}
+
+extension CountingRules {
+    /// Less than the sampling error of most totals.
+    private static let miscountedShareMax = 0.005
+    private static let boundsShiftMax = 0.02
+
+    /// The verdicts at each of the evidence's points.
+    package func verdicts(at evidence: CountingEvidence) -> [VerdictMix] {
+        var mixes = Array(repeating: VerdictMix(), count: evidence.points.count)
+        for (observation, amount) in evidence.observations {
+            mixes[Int(observation.point)].add(verdict(for: observation, in: evidence), packets: Double(amount.packets))
+        }
+        return mixes
+    }
+
+    /// Whether both count the samples of this evidence alike.
+    package func agree(with other: CountingRules, on evidence: CountingEvidence) -> Bool {
+        var total = 0.0
+        var miscounted = 0.0
+        var shift = 0.0
+        for (observation, amount) in evidence.observations {
+            let own = verdict(for: observation, in: evidence)
+            let theirs = other.verdict(for: observation, in: evidence)
+            let packets = Double(amount.packets)
+            if theirs.isCounted { total += packets }
+            if own.isCounted != theirs.isCounted { miscounted += packets }
+            shift += packets * (abs(own.low - theirs.low) + abs(own.high - theirs.high))
+        }
+        return miscounted <= Self.miscountedShareMax * total && shift <= Self.boundsShiftMax * total
+    }
+
+    private func verdict(for observation: FlowObservation, in evidence: CountingEvidence) -> CountingVerdict {
+        let point = evidence.points[Int(observation.point)].id
+        let inlet = Inlet(source: point.source, isIngress: point.isIngress, input: observation.input)
+        return verdict(for: observation.packet, at: inlet, exceptions(of: point.agent))
+    }
+}
+
+extension CountingRules.Selector: WireCodable {
+    func encode(into writer: inout WireWriter) {
+        writer.write(classNumber)
+        writer.write(port)
+        writer.write(source)
+    }
+
+    init(from reader: inout WireReader) throws(WireError) {
+        self.init(classNumber: try reader.value(), port: try reader.value(), source: try reader.value())
+    }
+}
+
+extension CountingRules: WireCodable {
+    package func encode(into writer: inout WireWriter) {
+        writer.write(localNetworks.ordered())
+        writer.write(byClass)
+        writer.write(byAgent)
+    }
+
+    package init(from reader: inout WireReader) throws(WireError) {
+        localNetworks = Set(try reader.value([UInt32].self))
+        byClass = try reader.value()
+        byAgent = try reader.value()
+        guard byClass.count == TrafficClass.all.count else { throw reader.fault(.badValue) }
+    }
+}

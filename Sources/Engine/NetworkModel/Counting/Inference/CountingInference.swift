@@ -1,0 +1,196 @@
+// Derives the counting rules from the evidence. A source with enough samples is judged on its own. The others are
+// judged together, stream by stream, because the port at which one of them happened to be sampled means nothing.
+
+internal import Bytes
+
+extension CountingRules {
+    package init(inferredFrom evidence: CountingEvidence, _ known: KnownPorts) {
+        guard !evidence.isOverLimit else {
+            self = .unknown
+            return
+        }
+        let inference = CountingInference(evidence, known)
+        self = RuleCompiler(inference.traffic, verdicts: inference.verdicts, isFrequent: inference.isFrequent).rules
+    }
+}
+
+struct CountingInference {
+    let traffic: SampledTraffic
+    private(set) var traits: PortTraits
+    /// By sighting.
+    private(set) var verdicts: [CountingVerdict]
+    private(set) var isFrequent: [Bool]
+    private let outbound: OutboundTraffic
+    private let translation: AddressTranslation
+    private let recurrence: [FlowRecurrence]
+    /// By stream.
+    private var streamRecurrence: [FlowRecurrence]
+
+    /// Frequent sources with this share of a stream stand for its rare ones.
+    private static let representativeShare = 0.3
+    /// Less may be the traffic of the switches themselves.
+    private static let lateShareMin = 0.03
+
+    init(_ evidence: CountingEvidence, _ known: KnownPorts) {
+        traffic = SampledTraffic(evidence)
+        traits = PortTraits(traffic, evidence, known)
+        verdicts = Array(repeating: .repeated, count: traffic.sightings.count)
+        isFrequent = Array(repeating: false, count: traffic.sightings.count)
+        outbound = OutboundTraffic(traffic)
+        translation = AddressTranslation(traffic, traits, outbound)
+        outbound.markOutputs(in: &traits, translation)
+        traits.orderPaths()
+        recurrence = FlowRecurrence.all(in: traffic, order: traits.order)
+        streamRecurrence = Array(repeating: FlowRecurrence(), count: traffic.streams.count)
+        for (sighting, flows) in zip(traffic.sightings, recurrence) { streamRecurrence[sighting.stream] += flows }
+
+        judgeFrequentSources()
+        judgeRareSources()
+        allowForUnsampledEntries()
+        checkConservation()
+        for (index, share) in translation.repeatedShares where verdicts[index].isCounted {
+            verdicts[index] = verdicts[index].uncertain(byAtLeast: share)
+        }
+        for (index, sighting) in traffic.sightings.enumerated() {
+            if let stated = traits[sighting.port].statedVerdict { verdicts[index] = stated }
+        }
+    }
+
+    private func stop(_ index: Int) -> PathStop {
+        let sighting = traffic.sightings[index]
+        let own = recurrence[index]
+        return PathStop(
+            port: sighting.port, position: sighting.position, volume: sighting.volume,
+            flows: own.isConclusive ? own : streamRecurrence[sighting.stream],
+            sourceMAC: traffic.packet(of: sighting).sourceMAC, sharesSourceMAC: own.sharesSourceMAC,
+            sharesMACPair: own.sharesMACPair)
+    }
+
+    private func origin(of stream: Int) -> TrafficClass.Origin { traffic.streams[stream].trafficClass.origin }
+
+    // MARK: Frequent sources
+
+    private mutating func judgeFrequentSources() {
+        var judge = PathJudge(traffic, traits, hasTranslation: translation.exits != nil)
+        let coarsestEdge = traits.ports.lazy.filter { !$0.isInner }.map(\.volume.scale).max() ?? 1
+        for source in traffic.sources {
+            let path = traits.order[source]
+            guard isEntryKnown(path, coarsestEdge: coarsestEdge) else { continue }
+            for (index, verdict) in zip(path, judge.verdicts(for: path.map(stop))) {
+                verdicts[index] = verdict
+                isFrequent[index] = true
+            }
+        }
+    }
+
+    /// Whether a port before the first sighting would have sampled the source too.
+    /// - Parameter coarsestEdge: the largest sampling rate of a port at which it might enter.
+    private func isEntryKnown(_ path: ArraySlice<Int>, coarsestEdge: Double) -> Bool {
+        let first = traffic.sightings[path[path.startIndex]]
+        guard traffic.packet(of: first).hasHeader else { return false }
+        var volume = first.volume
+        for index in path.dropFirst() where traffic.sightings[index].position == first.position {
+            if !first.position.isInitial, !recurrence[index].sharesMACPair { volume += traffic.sightings[index].volume }
+        }
+        for index in path where traffic.sightings[index].volume.packets > volume.packets && first.position.isInitial {
+            volume = traffic.sightings[index].volume
+        }
+        guard volume.samples >= SampledTraffic.conclusiveSamples else { return false }
+        let isAttached = first.position.isInitial && !traits[first.port].isInner
+        return isAttached || volume.packets >= Double(SampledTraffic.conclusiveSamples) * coarsestEdge
+    }
+
+    // MARK: Rare sources
+
+    private mutating func judgeRareSources() {
+        var frequent = Array(repeating: VerdictMix(), count: traffic.streams.count)
+        for (index, sighting) in traffic.sightings.enumerated() where isFrequent[index] {
+            frequent[sighting.stream].add(verdicts[index], packets: sighting.volume.packets)
+        }
+        let hosts = RareHosts(traffic, traits, isFrequent: isFrequent)
+        let isRemote = traffic.streams.indices.map(hosts.comesFromElsewhere)
+        let nearby = pooledVerdicts { isRemote[$0.stream] && isNearby($0) }
+        let distant = pooledVerdicts { isRemote[$0.stream] && !isNearby($0) }
+        for (index, sighting) in traffic.sightings.enumerated() where !isFrequent[index] {
+            let stream = sighting.stream
+            let isRepresented =
+                frequent[stream].packets >= Self.representativeShare * traffic.streams[stream].volume.packets
+            let remote = isNearby(sighting) ? nearby : distant
+            verdicts[index] =
+                isRepresented
+                ? frequent[stream].verdict
+                : remote[stream] ?? hosts.verdict(of: stream, flows: streamRecurrence[stream])
+        }
+    }
+
+    private func isNearby(_ sighting: SampledTraffic.Sighting) -> Bool {
+        outbound.ownNetworks.contains(traffic.packet(of: sighting).sourceNetwork)
+    }
+
+    /// By stream. Treats some rare sources as one.
+    private func pooledVerdicts(where isIncluded: (SampledTraffic.Sighting) -> Bool) -> [Int: CountingVerdict] {
+        var stops: [Int: PathStop] = [:]
+        var frames: [Int: Set<UInt64>] = [:]
+        for (index, sighting) in traffic.sightings.enumerated() where !isFrequent[index] {
+            guard isIncluded(sighting) else { continue }
+            frames[sighting.stream, default: []].insert(traffic.packet(of: sighting).macPair)
+            var all = stops[sighting.stream] ?? stop(index)
+            if stops[sighting.stream] != nil { all.volume += sighting.volume }
+            if sighting.position.depth < all.position.depth { all.position = sighting.position }
+            all.flows = streamRecurrence[sighting.stream]
+            stops[sighting.stream] = all
+        }
+        func key(_ stream: Int, _ stop: PathStop) -> (Int, Int, Int, Int) {
+            (traits[stop.port].isInner ? 1 : 0, stop.position.depth, traits.ranks[stop.port], stream)
+        }
+        var path = stops.ordered { key($0.key, $0.value) < key($1.key, $1.value) }
+        var earlierFrames: Set<UInt64> = []
+        for index in path.indices {
+            let own = frames[path[index].key] ?? []
+            path[index].value.sharesMACPair = own.contains(where: earlierFrames.contains)
+            path[index].value.sharesSourceMAC = path[index].value.sharesMACPair
+            earlierFrames.formUnion(own)
+        }
+        var judge = PathJudge(traffic, traits, hasTranslation: translation.exits != nil)
+        return Dictionary(uniqueKeysWithValues: zip(path.map(\.key), judge.verdicts(for: path.map(\.value))))
+    }
+
+    // MARK: Entries without sampling
+
+    /// Hosts that are first sampled inside the network are behind a switch without sampling. Other hosts may send a
+    /// part of their packets through that switch too, above all to the ports that receive from it.
+    private mutating func allowForUnsampledEntries() {
+        var all = 0.0
+        var late = Array(repeating: 0.0, count: traffic.streams.count)
+        let ofHosts = traffic.sightings.indices.filter { isNearby(traffic.sightings[$0]) }
+        for index in ofHosts where isFrequent[index] && verdicts[index].isCounted {
+            let sighting = traffic.sightings[index]
+            all += sighting.volume.packets
+            if traits[sighting.port].isInner { late[sighting.stream] += sighting.volume.packets }
+        }
+        let lateShare = late.reduce(0, +) / max(1, all)
+        guard lateShare > Self.lateShareMin else { return }
+        for index in ofHosts where !verdicts[index].isCounted && !recurrence[index].isMatched {
+            let sighting = traffic.sightings[index]
+            guard traits[sighting.port].neighbor == nil else { continue }
+            guard traffic.sampling(at: sighting.port) != .egress else { continue }
+            let isBehindSwitch =
+                late[sighting.stream] > RareHosts.incidentalShare * traffic.streams[sighting.stream].volume.packets
+            verdicts[index] = verdicts[index].uncertain(byAtLeast: isBehindSwitch ? 1 : lateShare)
+        }
+    }
+
+    /// A larger group of sources shows a smaller excess, but does not locate it.
+    private mutating func checkConservation() {
+        let conservation = Conservation(traffic, traits, verdicts)
+        var byEntryAgent: [Int: [Int]] = [:]
+        var local: [Int] = []
+        var remote: [Int] = []
+        for source in traffic.sources {
+            let first = traffic.sightings[traits.order[source.lowerBound]]
+            if origin(of: first.stream) == .remote { remote += source } else { local += source }
+            if isFrequent[source.lowerBound] { byEntryAgent[traffic.agent(of: first), default: []] += source }
+        }
+        for group in byEntryAgent.values + [local, remote] { conservation.check(group, &verdicts) }
+    }
+}

@@ -1,0 +1,259 @@
+// What all sources together show about each port: whether other sampling ports lie before it, and in which order ports
+// come that a packet passes with the same TTL.
+
+package import Bytes
+internal import SFlow
+
+/// What the graph knows about the ports.
+package struct KnownPorts: Sendable {
+    /// The switch at the other end of a port's link.
+    package var neighbor: @Sendable (IPAddress, UInt32) -> IPAddress? = { _, _ in nil }
+    package var statedKinds: [IPAddress: [UInt32: PortKind]] = [:]
+
+    package init() {}
+}
+
+struct PortTraits {
+    struct Port {
+        var volume = Volume()
+        var sourceCount = 0
+        var macCount = 0
+        /// Of the packets that have passed at most one router, which may be its own switch.
+        var nearbyPackets = 0.0
+        var packetsToLocalNetworks = 0.0
+        /// A bit for each output of its packets.
+        var outputs: UInt64 = 0
+        /// The agent that sends to it.
+        var neighbor: Int?
+        var statedKind: PortKind?
+        /// Whether it collects the sources of several smaller ports, with the TTLs that they have there.
+        var isTrunk = false
+        /// Whether it receives packets that an earlier port has sampled, or sends packets that a later one samples.
+        var facesSampling = false
+        /// Whether packets that leave through it are not sampled again.
+        var isExit = false
+        /// Whether some of its hosts are seen at no other port before a router.
+        var hasOwnHosts = false
+
+        var isStatedEdge: Bool { statedKind == .host || statedKind == .external }
+        var statedVerdict: CountingVerdict? { isStatedEdge ? .first : statedKind == .fabric ? .repeated : nil }
+        var isInner: Bool { !isStatedEdge && (neighbor != nil || isTrunk || facesSampling || statedKind == .fabric) }
+        /// A host has a few addresses and initial TTLs.
+        var hasOneHost: Bool { macCount == 1 && sourceCount <= 4 }
+        var localShare: Double { packetsToLocalNetworks / volume.packets }
+        var leadsToHosts: Bool { !isInner && 2 * nearbyPackets > volume.packets }
+    }
+
+    private let traffic: SampledTraffic
+    let segments: EthernetSegments
+    var ports: [Port]
+    private(set) var ranks: [Int] = []
+    /// The indices of the sightings. Those of each source are in the order of its paths.
+    private(set) var order: [Int] = []
+    /// By agent: the number of its ports that lead to hosts.
+    private(set) var hostPortCounts: [Int] = []
+    /// Whether all agents are in a configured topology.
+    let isConfigured: Bool
+
+    /// A port receives this many times as many sources as each of the ports whose trunk it is.
+    private static let trunkFactor = 1.5
+    /// Addresses that two hosts use can make a little traffic look repeated.
+    private static let repeatedShareMin = 0.02
+
+    init(_ traffic: SampledTraffic, _ evidence: CountingEvidence, _ known: KnownPorts) {
+        self.traffic = traffic
+        ports = Array(repeating: Port(), count: traffic.ports.count)
+        segments = EthernetSegments(traffic)
+        isConfigured = evidence.points.allSatisfy { $0.node != nil }
+        countSources()
+        addLinks(evidence, known)
+        addRoutersByMAC()
+        findTrunksBetweenRouters()
+        rank()
+        compareWithFirstPorts()
+    }
+
+    /// Call it when the traits of all ports are known.
+    mutating func orderPaths() {
+        rank()
+        for source in traffic.sources {
+            preferLargest(source)
+            preferServer(source)
+        }
+        hostPortCounts = Array(repeating: 0, count: traffic.agents.count)
+        for index in ports.indices where ports[index].leadsToHosts { hostPortCounts[traffic.ports[index].agent] += 1 }
+    }
+
+    subscript(port: Int) -> Port { ports[port] }
+
+    private mutating func countSources() {
+        var macs: Set<UInt64> = []
+        var previous: (source: UInt32, port: Int)?
+        for sighting in traffic.sightings {
+            let port = sighting.port
+            ports[port].volume += sighting.volume
+            if sighting.position.routersPassed <= 1 { ports[port].nearbyPackets += sighting.volume.packets }
+            for row in traffic.rows[sighting.rows] where traffic.localNetworks.contains(row.packet.destinationNetwork) {
+                ports[port].packetsToLocalNetworks += row.volume.packets
+            }
+            for row in traffic.rows[sighting.rows] { ports[port].outputs |= 1 &<< row.output }
+            let current = (traffic.packet(of: sighting).source, port)
+            guard previous.map({ $0 != current }) ?? true else { continue }
+            previous = current
+            ports[port].sourceCount += 1
+            let mac = traffic.packet(of: sighting).sourceMAC
+            if macs.insert(UInt64(port) << 32 | UInt64(mac)).inserted { ports[port].macCount += 1 }
+        }
+    }
+
+    private mutating func addLinks(_ evidence: CountingEvidence, _ known: KnownPorts) {
+        for (index, port) in traffic.ports.enumerated() where port.inlet.sampling != .egress {
+            guard let ifIndex = port.inlet.ifIndex else { continue }
+            let agent = traffic.agents[port.agent]
+            ports[index].neighbor = known.neighbor(agent, ifIndex).flatMap { traffic.indexOfAgent[$0] }
+            ports[index].statedKind = known.statedKinds[agent]?[ifIndex]
+        }
+        // The graph lacks the configured links of agents that no longer report.
+        let nodes = evidence.points.compactMap { point in point.node.map { ($0, point.id.agent) } }
+        let agentOfNode = Dictionary(nodes, uniquingKeysWith: min)
+        for point in evidence.points {
+            guard let peer = point.peer.flatMap({ agentOfNode[$0] }), let agent = traffic.indexOfAgent[point.id.agent],
+                let port = traffic.port(point.id.source.index, of: agent)
+            else { continue }
+            ports[port].neighbor = traffic.indexOfAgent[peer]
+        }
+    }
+
+    /// A router's MAC address names the neighbor long before both ends of the link are known.
+    private mutating func addRoutersByMAC() {
+        var fromRouters = Array(repeating: 0.0, count: ports.count)
+        for sighting in traffic.sightings where sighting.position.depth > 1 {
+            let port = sighting.port
+            guard let router = segments.router(with: traffic.packet(of: sighting).sourceMAC),
+                router != traffic.agent(of: sighting)
+            else { continue }
+            fromRouters[port] += sighting.volume.packets
+            if 2 * fromRouters[port] > self[port].volume.packets { ports[port].facesSampling = true }
+            if self[port].macCount == 1, self[port].neighbor == nil { ports[port].neighbor = router }
+        }
+    }
+
+    /// As at an internet exchange, where the sources are distant but the routers' MAC addresses recur.
+    private mutating func findTrunksBetweenRouters() {
+        let routed = traffic.sightings.filter {
+            $0.position.routersPassed > 0 && traffic.sampling(at: $0.port) == .ingress
+        }
+        var ownPort: [UInt64: Int] = [:]
+        for sighting in routed where self[sighting.port].macCount == 1 {
+            ownPort[traffic.packet(of: sighting).macPair] = sighting.port
+        }
+        var feeder: [Int: Int] = [:]
+        for sighting in routed where self[sighting.port].macCount > 1 {
+            guard let own = ownPort[traffic.packet(of: sighting).macPair],
+                traffic.ports[own].agent != traffic.agent(of: sighting)
+            else { continue }
+            if feeder.updateValue(own, forKey: sighting.port) ?? own != own { ports[sighting.port].isTrunk = true }
+        }
+    }
+
+    /// A host's port has fewer MAC addresses than a trunk, and all of the host's packets.
+    private mutating func rank() {
+        let keys = ports.indices.map { index in
+            let port = ports[index]
+            let isServer = traffic.ports[index].inlet.sampling == .egress
+            let drawbacks = [
+                !port.isStatedEdge, port.neighbor != nil, port.isTrunk, port.isInner, !port.isExit, isServer,
+                !port.hasOwnHosts,
+            ]
+            let tier = drawbacks.reduce(0) { $0 << 1 | ($1 ? 1 : 0) }
+            return (tier, port.macCount, port.hasOneHost ? port.sourceCount : .max, -port.volume.packets, index)
+        }
+        var ranks = Array(repeating: 0, count: ports.count)
+        for (rank, key) in keys.sorted(by: <).enumerated() { ranks[key.4] = rank }
+        self.ranks = ranks
+        let sightings = traffic.sightings
+        order = traffic.sources.flatMap { source in
+            // A distant source may enter at several ports with different TTLs, which later ports have together.
+            let isFar = sightings[source].allSatisfy { $0.position.routersPassed > PathJudge.nearbyRoutersMax }
+            func position(_ index: Int) -> PathPosition {
+                isFar && self[sightings[index].port].isInner ? sightings[index].lastPosition : sightings[index].position
+            }
+            return source.ordered { a, b in
+                (position(b), ranks[sightings[a].port], a) < (position(a), ranks[sightings[b].port], b)
+            }
+        }
+    }
+
+    private mutating func compareWithFirstPorts() {
+        var repeated = Array(repeating: Volume(), count: ports.count)
+        var feeder = [Int?](repeating: nil, count: ports.count)
+        for source in traffic.sources {
+            let path = order[source].map { traffic.sightings[$0] }
+            let first = path[0]
+            guard traffic.packet(of: first).hasHeader, isNextToHost(first.port, first.position) else { continue }
+            // A hypervisor, or a switch that samples on egress, routes some of a host's packets and bridges others.
+            let lastAtEntry = path.lazy.filter { $0.port == first.port }.map(\.lastPosition).min() ?? first.position
+            var isAlone = true
+            for later in path where later.port != first.port {
+                let mayBeRewritten = traffic.sampling(at: later.port) == .forwarded || first.position.tunnelTTL != nil
+                let mayBeEntry =
+                    later.position >= lastAtEntry
+                    || mayBeRewritten && later.position.isWithinOneDevice(of: first.position)
+                guard mayBeEntry else {
+                    repeated[later.port] += later.volume
+                    continue
+                }
+                isAlone = false
+                let isLarger =
+                    Double(self[later.port].sourceCount) >= Self.trunkFactor * Double(self[first.port].sourceCount)
+                guard isLarger else { continue }
+                if feeder[later.port] ?? first.port != first.port { ports[later.port].isTrunk = true }
+                feeder[later.port] = first.port
+            }
+            if isAlone, first.volume.samples >= 2 * SampledTraffic.conclusiveSamples {
+                ports[first.port].hasOwnHosts = true
+            }
+        }
+        for index in ports.indices where repeated[index].packets > Self.repeatedShareMin * self[index].volume.packets {
+            ports[index].facesSampling = true
+        }
+    }
+
+    /// Some switches report the TTL after routing.
+    func isNextToHost(_ port: Int, _ position: PathPosition) -> Bool {
+        position.routersPassed <= (self[port].hasOneHost ? 1 : 0)
+    }
+
+    /// A quiet link between switches can have fewer MAC addresses than a hypervisor's port, but not all of its packets.
+    private mutating func preferLargest(_ source: Range<Int>) {
+        var before = Volume()
+        for position in source {
+            let sighting = traffic.sightings[order[position]]
+            let isSwitchPort = traffic.sampling(at: sighting.port) != .egress
+            guard sighting.position.isInitial, !self[sighting.port].isInner, !self[sighting.port].isStatedEdge else {
+                return
+            }
+            if isSwitchPort, before.samples > 0, sighting.volume.exceeds(before, deviations: 3) {
+                order.swapAt(source.lowerBound, position)
+            }
+            before += sighting.volume
+        }
+    }
+
+    /// A server's agent has all of its packets. Its switch ports count them instead only if they have all of them too.
+    private mutating func preferServer(_ source: Range<Int>) {
+        let sightings = traffic.sightings
+        let own = order[source].filter {
+            sightings[$0].position.isInitial && traffic.sampling(at: sightings[$0].port) == .egress
+        }
+        guard !own.isEmpty, !self[sightings[order[source.lowerBound]].port].isStatedEdge else { return }
+        let others = order[source].filter {
+            !sightings[$0].position.isInitial || traffic.sampling(at: sightings[$0].port) != .egress
+        }
+        let attached = others.filter { sightings[$0].position.isInitial && !self[sightings[$0].port].isInner }
+        func volume(_ indices: [Int]) -> Volume { indices.reduce(into: Volume()) { $0 += sightings[$1].volume } }
+        let hasOwnPorts = attached.count >= own.count && attached.allSatisfy { self[sightings[$0].port].hasOneHost }
+        guard !hasOwnPorts || volume(own).exceeds(volume(attached), deviations: 3) else { return }
+        order.replaceSubrange(source, with: own + others)
+    }
+}

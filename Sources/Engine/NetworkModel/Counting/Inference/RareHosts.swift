@@ -1,0 +1,134 @@
+// Judges the streams of local sources that have too few samples to be judged one by one. If such sources are attached
+// to ports that sample, a known share of them has a sample there too.
+
+internal import Bytes
+
+struct RareHosts {
+    /// Routed sources, and those of them that were also sampled before any router.
+    private struct Recapture {
+        var sources = 0.0
+        var found = 0.0
+    }
+
+    private let traffic: SampledTraffic
+    private let traits: PortTraits
+    /// The share of the attached sources that were sampled more than once.
+    private var recaptureRate = 0.0
+    private var byStream: [Recapture]
+    private var byAgent: [Recapture]
+    private var overall = Recapture()
+    /// The share of the routed packets of rare sources that attached hosts do not explain.
+    private var unexplainedShare = 0.0
+    /// By agent: all packets, and those that no router has forwarded.
+    private var packetsOfAgent: [(all: Double, attached: Double)]
+    /// The number of hosts that were sampled again, unchanged, at a port with many more MAC addresses.
+    private var bridgedCount = 0
+    private var usualMACCount = 1
+
+    /// Up to this share of a port's packets can have an initial TTL by chance, or come from the neighbor itself.
+    static let incidentalShare = 0.1
+    /// A leaf that routes receives about as much from its uplinks as from its hosts.
+    private static let bridgeShareMin = 0.75
+    private static let bridgedCountMin = 3
+    /// Of the expected recaptures.
+    private static let recapturedShareMin = 0.2
+
+    init(_ traffic: SampledTraffic, _ traits: PortTraits, isFrequent: [Bool]) {
+        self.traffic = traffic
+        self.traits = traits
+        byStream = Array(repeating: Recapture(), count: traffic.streams.count)
+        byAgent = Array(repeating: Recapture(), count: traffic.agents.count)
+        packetsOfAgent = Array(repeating: (0, 0), count: traffic.agents.count)
+        findBridges()
+        countRecaptures(isFrequent: isFrequent)
+    }
+
+    private mutating func findBridges() {
+        var macCounts: [Int] = []
+        for stream in traffic.streams where !traffic.repeatsIngress[stream.port] {
+            let agent = traffic.ports[stream.port].agent
+            packetsOfAgent[agent].all += stream.volume.packets
+            guard stream.trafficClass.origin == .attached else { continue }
+            packetsOfAgent[agent].attached += stream.volume.packets
+            macCounts.append(traits[stream.port].macCount)
+        }
+        if !macCounts.isEmpty { usualMACCount = macCounts.ordered()[macCounts.count / 2] }
+        bridgedCount = traffic.sources.count { source in
+            let counts = traffic.sightings[source].lazy.filter(\.position.isInitial).map { [traits] in
+                traits[$0.port].macCount
+            }
+            return counts.max() ?? 0 > 2 * (counts.min() ?? 0)
+        }
+    }
+
+    private mutating func countRecaptures(isFrequent: [Bool]) {
+        var attached = (sources: 0.0, packets: 0.0)
+        var sampledOnce = Volume()
+        var routed = (all: 0.0, rare: 0.0, missed: Volume())
+        for source in traffic.sources {
+            let first = traffic.sightings[traits.order[source.lowerBound]]
+            let isFound = first.position.isInitial
+            if isFound {
+                attached.sources += 1
+                attached.packets += first.volume.packets
+                if first.volume.samples == 1 { sampledOnce += first.volume }
+            }
+            for sighting in traffic.sightings[source]
+            where traffic.streams[sighting.stream].trafficClass.origin == .local {
+                let isRare = !isFrequent[source.lowerBound]
+                guard isFound || isRare else { continue }
+                func count(in recapture: inout Recapture) {
+                    recapture.sources += 1
+                    if isFound { recapture.found += 1 }
+                }
+                count(in: &byStream[sighting.stream])
+                count(in: &byAgent[traffic.agent(of: sighting)])
+                count(in: &overall)
+                routed.all += sighting.volume.packets
+                if isRare { routed.rare += sighting.volume.packets }
+                if !isFound { routed.missed += sighting.volume }
+            }
+        }
+        guard attached.sources > 0, routed.rare > 0 else { return }
+        recaptureRate = 1 - Double(sampledOnce.samples) / attached.sources
+        // The hosts without a sample send about as much as those with one (Good-Turing). Their paths may be longer.
+        let missedMax = (1 + Self.incidentalShare) * (sampledOnce.packets + 3 * sampledOnce.variance.squareRoot())
+        let excess = routed.missed.packets - routed.all * missedMax / attached.packets
+        if excess > 3 * routed.missed.variance.squareRoot() { unexplainedShare = excess / routed.rare }
+    }
+
+    /// Whether a routed stream's sources only share their network with the attached hosts.
+    func comesFromElsewhere(_ index: Int) -> Bool {
+        let stream = traffic.streams[index]
+        guard stream.trafficClass.origin == .local else { return stream.trafficClass.origin == .remote }
+        if traffic.agents.count == 1, !traits[stream.port].isInner { return true }
+        let groups = [byStream[index], byAgent[traffic.ports[stream.port].agent], overall]
+        let conclusive = groups.first { $0.sources * recaptureRate >= 2 * Double(SampledTraffic.conclusiveSamples) }
+        return conclusive.map { $0.found < Self.recapturedShareMin * $0.sources * recaptureRate } ?? false
+    }
+
+    /// For a stream that does not come from elsewhere.
+    func verdict(of index: Int, flows: FlowRecurrence) -> CountingVerdict {
+        let stream = traffic.streams[index]
+        let port = traits[stream.port]
+        guard stream.trafficClass.origin == .attached else {
+            return CountingVerdict(isCounted: false, uncertainty: unexplainedShare)
+        }
+        if port.isTrunk || port.neighbor != nil { return .repeated }
+        if port.isInner {
+            return stream.volume.packets < Self.incidentalShare * port.volume.packets ? .repeated : .probablyRepeated
+        }
+        if flows.isMatched { return .probablyRepeated }
+        if mayBeTrunk(stream) { return port.macCount >= 2 * usualMACCount ? .probablyRepeated : .probablyFirst }
+        return stream.trafficClass.sampling == .egress ? .probablyFirst : .first
+    }
+
+    /// With one sample of most sources, a trunk looks like a hypervisor's port.
+    private func mayBeTrunk(_ stream: SampledTraffic.Stream) -> Bool {
+        let port = traits[stream.port]
+        let isSparse = port.volume.samples < 2 * port.sourceCount
+        guard bridgedCount >= Self.bridgedCountMin, port.macCount > 1, isSparse else { return false }
+        let agent = packetsOfAgent[traffic.ports[stream.port].agent]
+        return agent.attached > Self.bridgeShareMin * agent.all || stream.volume.packets < port.volume.packets
+    }
+}

@@ -1,0 +1,234 @@
+// The evidence, arranged by inlet and by source in an order that does not depend on how it was collected.
+
+internal import Bytes
+
+/// An estimated number of packets.
+struct Volume {
+    var packets = 0.0
+    var samples = 0
+    private(set) var variance = 0.0
+
+    init() {}
+
+    init(_ amount: CountingEvidence.Amount) {
+        packets = Double(max(1, amount.packets))
+        samples = max(1, Int(amount.samples))
+        variance = packets * scale
+    }
+
+    /// The packets that one sample stands for.
+    var scale: Double { packets / Double(max(1, samples)) }
+
+    static func += (a: inout Volume, b: Volume) {
+        a.packets += b.packets
+        a.samples += b.samples
+        a.variance += b.variance
+    }
+
+    /// Whether it is larger by more than so many standard deviations of the difference between equal volumes.
+    func exceeds(_ other: Volume, deviations: Double) -> Bool {
+        let otherScale = other.variance / max(1, other.packets)
+        return packets - other.packets > deviations * (variance + otherScale * packets).squareRoot()
+    }
+}
+
+struct SampledTraffic {
+    struct Port: Hashable {
+        /// Index into `agents`.
+        let agent: Int
+        let inlet: Inlet
+    }
+
+    struct Output: Hashable {
+        let agent: Int
+        /// 0 if unknown.
+        let ifIndex: UInt32
+    }
+
+    struct Row {
+        let packet: PacketIdentity
+        let output: UInt32
+        let slot: UInt32
+        let amount: CountingEvidence.Amount
+        var stream: Int
+
+        var volume: Volume { Volume(amount) }
+    }
+
+    /// One class of traffic at one port.
+    struct Stream {
+        let port: Int
+        let trafficClass: TrafficClass
+        var volume = Volume()
+    }
+
+    /// One source in one stream.
+    struct Sighting {
+        let stream: Int
+        let port: Int
+        var rows: Range<Int>
+        /// The earliest and the latest.
+        var position: PathPosition
+        var lastPosition: PathPosition
+        var volume = Volume()
+    }
+
+    let agents: [IPAddress]
+    let indexOfAgent: [IPAddress: Int]
+    let localNetworks: Set<UInt32>
+    private(set) var ports: [Port] = []
+    private(set) var indexOfPort: [Port: Int] = [:]
+    private(set) var streams: [Stream] = []
+    /// By port: whether it has egress samples of packets that the same agent samples on ingress. They have no rows.
+    private(set) var repeatsIngress: [Bool] = []
+    /// By source, stream, destination and flow.
+    private(set) var rows: [Row] = []
+    private(set) var sightings: [Sighting] = []
+    /// The sightings of each source.
+    private(set) var sources: [Range<Int>] = []
+
+    /// A port that should have had this many samples, and has none, does not sample them: with 99.7 %.
+    static let conclusiveSamples = 6
+    /// A packet of a local network is sampled at most this often after its first hop.
+    private static let repetitionsMax = 32.0
+
+    init(_ evidence: CountingEvidence) {
+        agents = Set(evidence.points.map(\.id.agent)).ordered()
+        indexOfAgent = Dictionary(uniqueKeysWithValues: zip(agents, agents.indices))
+        localNetworks = Self.localNetworks(in: evidence)
+        findStreams(in: evidence)
+        removeSecondSamples()
+        findSightings()
+    }
+
+    func agent(of sighting: Sighting) -> Int { ports[sighting.port].agent }
+    func agent(of row: Row) -> Int { ports[streams[row.stream].port].agent }
+    func output(of row: Row) -> Output { Output(agent: agent(of: row), ifIndex: row.output) }
+    func sampling(at port: Int) -> Inlet.Sampling { ports[port].inlet.sampling }
+    func packet(of sighting: Sighting) -> PacketIdentity { rows[sighting.rows.lowerBound].packet }
+
+    /// The index of an interface as an input, in whichever direction its packets are sampled.
+    func port(_ ifIndex: UInt32, of agent: Int) -> Int? {
+        indexOfPort[Port(agent: agent, inlet: Inlet(port: UInt64(ifIndex), sampling: .ingress))]
+            ?? indexOfPort[Port(agent: agent, inlet: Inlet(port: UInt64(ifIndex), sampling: .forwarded))]
+    }
+
+    private static func localNetworks(in evidence: CountingEvidence) -> Set<UInt32> {
+        var attached: [UInt32: Volume] = [:]
+        var routed: [UInt32: Double] = [:]
+        for (observation, amount) in evidence.observations where observation.packet.sourceNetwork != 0 {
+            if observation.packet.position.isInitial {
+                attached[observation.packet.sourceNetwork, default: Volume()] += Volume(amount)
+            } else {
+                routed[observation.packet.sourceNetwork, default: 0] += Double(amount.packets)
+            }
+        }
+        // A few forged source addresses do not make a network local.
+        let local = attached.filter { $1.samples > 1 && $1.packets * repetitionsMax >= routed[$0] ?? 0 }
+        let largest = local.ordered { ($1.value.packets, $0.key) < ($0.value.packets, $1.key) }
+        return Set(largest.prefix(CountingRules.localNetworksMax).map(\.key))
+    }
+
+    private mutating func findStreams(in evidence: CountingEvidence) {
+        let agentOfPoint = evidence.points.map { indexOfAgent[$0.id.agent] ?? 0 }
+        var keys: [(port: Port, trafficClass: TrafficClass, row: Int)] = []
+        rows.reserveCapacity(evidence.count)
+        keys.reserveCapacity(evidence.count)
+        for (one, amount) in evidence.observations {
+            let point = evidence.points[Int(one.point)].id
+            let inlet = Inlet(source: point.source, isIngress: point.isIngress, input: one.input)
+            let trafficClass = TrafficClass(of: one.packet, inlet.sampling, localNetworks: localNetworks)
+            keys.append((Port(agent: agentOfPoint[Int(one.point)], inlet: inlet), trafficClass, rows.count))
+            rows.append(Row(packet: one.packet, output: one.output, slot: one.slot, amount: amount, stream: 0))
+        }
+        keys.sort {
+            ($0.port.agent, $0.port.inlet.port, $0.trafficClass.number)
+                < ($1.port.agent, $1.port.inlet.port, $1.trafficClass.number)
+        }
+        for (port, trafficClass, row) in keys {
+            let isNewPort = port != ports.last
+            if isNewPort { ports.append(port) }
+            if isNewPort || trafficClass != streams.last?.trafficClass {
+                streams.append(Stream(port: ports.count - 1, trafficClass: trafficClass))
+            }
+            rows[row].stream = streams.count - 1
+            streams[streams.count - 1].volume += rows[row].volume
+        }
+        indexOfPort = Dictionary(uniqueKeysWithValues: zip(ports, ports.indices))
+    }
+
+    private mutating func removeSecondSamples() {
+        var samples = Array(repeating: 0, count: ports.count)
+        var ingress = Array(repeating: Volume(), count: agents.count)
+        var forwarded = ingress
+        for row in rows {
+            let index = streams[row.stream].port
+            let port = ports[index]
+            // The direction of a sample is not known if the packet leaves where it has arrived.
+            guard row.output == 0 || row.output != port.inlet.ifIndex else { continue }
+            samples[index] += row.volume.samples
+            if port.inlet.sampling == .ingress { ingress[port.agent] += row.volume }
+            if port.inlet.sampling == .forwarded { forwarded[port.agent] += row.volume }
+        }
+        let alsoOnIngress = samplesOfSendersOnIngress()
+        repeatsIngress = ports.indices.map { index in
+            let port = ports[index]
+            guard port.inlet.sampling == .forwarded, let ifIndex = port.inlet.ifIndex else { return false }
+            if let input = self.port(ifIndex, of: port.agent), input != index, samples[input] > 0 { return true }
+            // Ingress samples may name the members of a LAG, and egress samples the LAG.
+            if 10 * alsoOnIngress[index] > 9 * samples[index] { return true }
+            // A quiet port may have no ingress sample by chance.
+            let mostlySamplesIngress = 2 * ingress[port.agent].packets > forwarded[port.agent].packets
+            return mostlySamplesIngress && samples[index] < Self.conclusiveSamples
+        }
+        rows.removeAll { [repeatsIngress, streams] in repeatsIngress[streams[$0.stream].port] }
+    }
+
+    /// By port: its egress samples whose source or source MAC address the same agent has sampled on ingress.
+    private func samplesOfSendersOnIngress() -> [Int] {
+        func key(_ row: Row, _ address: UInt32) -> UInt64 { UInt64(agent(of: row)) << 32 | UInt64(address) }
+        let forwarding = Set(ports.lazy.filter { $0.inlet.sampling == .forwarded }.map(\.agent))
+        var senders: Set<UInt64> = []
+        for row in rows where forwarding.contains(agent(of: row)) && row.packet.hasHeader {
+            let inlet = ports[streams[row.stream].port].inlet
+            guard inlet.sampling == .ingress, row.output != inlet.ifIndex else { continue }
+            senders.insert(key(row, row.packet.source))
+            senders.insert(key(row, row.packet.sourceMAC))
+        }
+        var samples = Array(repeating: 0, count: ports.count)
+        for row in rows where sampling(at: streams[row.stream].port) == .forwarded {
+            guard senders.contains(key(row, row.packet.source)) || senders.contains(key(row, row.packet.sourceMAC))
+            else { continue }
+            samples[streams[row.stream].port] += row.volume.samples
+        }
+        return samples
+    }
+
+    private mutating func findSightings() {
+        rows.sort {
+            ($0.packet.source, $0.stream, $0.packet.destination, $0.packet.flow, $0.packet.macPair)
+                < ($1.packet.source, $1.stream, $1.packet.destination, $1.packet.flow, $1.packet.macPair)
+        }
+        var firstOfSource = 0
+        for (index, row) in rows.enumerated() {
+            let isNewSource = index > 0 && row.packet.source != rows[index - 1].packet.source
+            if isNewSource {
+                sources.append(firstOfSource..<sightings.count)
+                firstOfSource = sightings.count
+            }
+            if isNewSource || row.stream != sightings.last?.stream {
+                let port = streams[row.stream].port
+                sightings.append(
+                    Sighting(
+                        stream: row.stream, port: port, rows: index..<index, position: row.packet.position,
+                        lastPosition: row.packet.position))
+            }
+            let last = sightings.count - 1
+            sightings[last].rows = sightings[last].rows.lowerBound..<index + 1
+            sightings[last].position = max(sightings[last].position, row.packet.position)
+            sightings[last].lastPosition = min(sightings[last].lastPosition, row.packet.position)
+            sightings[last].volume += row.volume
+        }
+        if !sightings.isEmpty { sources.append(firstOfSource..<sightings.count) }
+    }
+}

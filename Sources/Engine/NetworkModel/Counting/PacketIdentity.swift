@@ -1,0 +1,132 @@
+// What identifies a sampled packet at every hop, and how far it has come.
+
+internal import Bytes
+package import Packets
+
+/// Decreases along a packet's path: its innermost TTL, followed by the TTL of its tunnel.
+struct PathPosition: Hashable, Comparable, Sendable, BitwiseCopyable {
+    let rawValue: UInt32
+
+    private static let router: UInt32 = 512
+    private static let untunneled: UInt32 = 256
+    static let rawValueLimit = 256 * router
+
+    /// 0 for a frame without an IP header.
+    private var ttl: UInt8 { UInt8(truncatingIfNeeded: rawValue / Self.router) }
+    var tunnelTTL: UInt8? { UInt8(exactly: rawValue % Self.router) }
+    var routersPassed: Int { ttl == 0 ? 0 : InitialTTL.routersPassed(ttl) }
+    var isInitial: Bool { tunnelTTL == nil && routersPassed == 0 }
+
+    /// Increases along a path, and is comparable between sources with different initial TTLs.
+    var depth: Int { routersPassed * Int(Self.router) + (tunnelTTL.map { 1 + InitialTTL.routersPassed($0) } ?? 0) }
+
+    /// Whether one device can have made this position of another, by routing the packet or adding a tunnel.
+    func isWithinOneDevice(of earlier: PathPosition) -> Bool {
+        routersPassed <= earlier.routersPassed + 1
+            && tunnelTTL.map(InitialTTL.routersPassed) ?? 0 <= (earlier.tunnelTTL == nil ? 0 : 1)
+    }
+
+    static func < (a: PathPosition, b: PathPosition) -> Bool { a.rawValue < b.rawValue }
+}
+
+extension PathPosition {
+    init(ttl: UInt8, tunnelTTL: UInt8?) {
+        rawValue = UInt32(ttl) * Self.router + (tunnelTTL.map(UInt32.init) ?? Self.untunneled)
+    }
+}
+
+/// The addresses are hashes, and 0 for a sample without a packet header. They are those of the innermost IP header,
+/// which tunnels do not change, or else MAC addresses.
+package struct PacketIdentity: Equatable, Sendable, BitwiseCopyable {
+    var source: UInt32 = 0
+    var destination: UInt32 = 0
+    /// Of the /16 or /48 prefix.
+    var sourceNetwork: UInt32 = 0
+    var destinationNetwork: UInt32 = 0
+    /// Of the addresses and ports.
+    var flow: UInt32 = 0
+    /// Of the outermost Ethernet header.
+    var sourceMAC: UInt32 = 0
+    var destinationMAC: UInt32 = 0
+    var position = PathPosition(rawValue: 0)
+
+    private static let multicastNetwork = UInt32.max
+
+    package init() {}
+
+    /// - Parameter stack: has dissected the header.
+    package init(_ header: RawSpan, _ stack: LayerStack) { try? read(header, stack) }
+
+    package var hasHeader: Bool { flow != 0 }
+    var isMulticast: Bool { destinationNetwork == Self.multicastNetwork }
+    /// Bridges preserve it, and routers replace it.
+    var macPair: UInt64 { UInt64(sourceMAC) << 32 | UInt64(destinationMAC) }
+
+    private mutating func read(_ header: RawSpan, _ stack: LayerStack) throws(OutOfBounds) {
+        var inner: Layer?
+        var ports: UInt32 = 0
+        var tunnelTTL: UInt8?
+        for index in 0..<stack.count {
+            let layer = stack[index]
+            if layer.hasIPAddresses {
+                if tunnelTTL == nil { tunnelTTL = try inner?.ttl(in: header) }
+                inner = layer
+                ports = 0
+            } else if layer.kind == .mpls, inner == nil, tunnelTTL == nil {
+                tunnelTTL = try layer.ttl(in: header)
+            } else if LayerKindSet.withPorts.contains(layer.kind), layer.length >= 4 {
+                ports = try header.uint32(at: Int(layer.offset))
+            }
+        }
+        let isEthernet = stack.count > 0 && stack[0].kind == .ethernet
+        if isEthernet {
+            destinationMAC = digest(try header.mac(at: 0).bits)
+            sourceMAC = digest(try header.mac(at: 6).bits)
+        }
+        let ttl = try inner?.ttl(in: header) ?? 0
+        if let inner {
+            try readAddresses(of: inner, in: header, ttl: ttl)
+        } else {
+            guard isEthernet else { return }
+            source = sourceMAC
+            destination = destinationMAC
+        }
+        position = PathPosition(ttl: ttl, tunnelTTL: tunnelTTL)
+        flow = digest(UInt64(source) << 32 | UInt64(destination), UInt64(ports))
+    }
+
+    private mutating func readAddresses(of layer: Layer, in header: RawSpan, ttl: UInt8) throws(OutOfBounds) {
+        let offset = Int(layer.offset)
+        let from = try layer.kind == .ipv4 ? header.ipv4(at: offset + 12) : header.ipv6(at: offset + 8)
+        let to = try layer.kind == .ipv4 ? header.ipv4(at: offset + 16) : header.ipv6(at: offset + 24)
+        // A host may use several initial TTLs, such as 64 for TCP and 255 for ICMP. Each counts as a source of its own.
+        source = digest(from.stableHash &+ UInt64((max(ttl, 1) - 1) / 64))
+        destination = digest(to.stableHash)
+        sourceNetwork = network(of: from)
+        destinationNetwork = network(of: to)
+    }
+
+    private func network(of address: IPAddress) -> UInt32 {
+        let isMulticast = address.isIPv6 ? address.high >> 56 == 0xFF : address.low >> 29 == 7
+        guard !isMulticast else { return Self.multicastNetwork }
+        return address.isIPv6 ? digest(address.high >> 16, 6) : digest(address.low >> 16, 4)
+    }
+
+    /// Never 0. Stored rules and the nodes of release 0.3 depend on its values.
+    private func digest(_ a: UInt64, _ b: UInt64 = 0) -> UInt32 {
+        max(1, UInt32(truncatingIfNeeded: IPAddress(v6High: a, low: b).stableHash))
+    }
+}
+
+extension Layer {
+    fileprivate var hasIPAddresses: Bool { kind == .ipv4 && length >= 20 || kind == .ipv6 && length >= 40 }
+
+    /// Of an IP or MPLS header.
+    fileprivate func ttl(in header: RawSpan) throws(OutOfBounds) -> UInt8 {
+        switch kind {
+        case .ipv4: try header.uint8(at: Int(offset) + 8)
+        case .ipv6: try header.uint8(at: Int(offset) + 7)
+        default: try header.uint8(at: Int(offset) + 3)
+        }
+    }
+}

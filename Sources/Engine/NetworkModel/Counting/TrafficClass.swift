@@ -1,0 +1,85 @@
+// The properties of a single sample by which counting rules select it.
+
+internal import Packets
+package import SFlow
+
+/// Where a device has received the packets of a sample.
+package struct Inlet: Hashable, Sendable, BitwiseCopyable {
+    enum Sampling: UInt8, CaseIterable {
+        case ingress
+        /// On egress, with the input port, which `port` is.
+        case forwarded
+        /// On egress, without an input port. `port` is the output.
+        case egress
+    }
+
+    /// An ifIndex. Other data sources have their class in the upper half.
+    let port: UInt64
+    let sampling: Sampling
+
+    var ifIndex: UInt32? { UInt32(exactly: port) }
+}
+
+extension Inlet {
+    /// - Parameter input: 0 if unknown.
+    package init(source: DataSource, isIngress: Bool, input: UInt32) {
+        if !isIngress, input != 0 {
+            self.init(port: UInt64(input), sampling: .forwarded)
+        } else {
+            let port = UInt64(source.classNumber) << 32 | UInt64(source.index)
+            self.init(port: port, sampling: isIngress ? .ingress : .egress)
+        }
+    }
+}
+
+struct TrafficClass: Hashable, Sendable, BitwiseCopyable {
+    enum Origin: UInt8, CaseIterable {
+        /// It has passed no router and is in no tunnel.
+        case attached
+        /// From a network whose hosts are attached to ports that sample.
+        case local
+        case remote
+    }
+
+    enum Tunnel: UInt8, CaseIterable { case none, beforeRouter, afterRouter }
+
+    let sampling: Inlet.Sampling
+    let origin: Origin
+    let tunnel: Tunnel
+
+    /// In the order of their numbers.
+    static let all = Inlet.Sampling.allCases.flatMap { sampling in
+        Origin.allCases.flatMap { origin in
+            Tunnel.allCases.map { TrafficClass(sampling: sampling, origin: origin, tunnel: $0) }
+        }
+    }
+
+    /// The longest path within a site.
+    static let localRoutersMax = 10
+
+    var number: Int { Int(9 * sampling.rawValue + 3 * origin.rawValue + tunnel.rawValue) }
+
+    /// For a port of which nothing is known.
+    var presumedVerdict: CountingVerdict {
+        switch origin {
+        case .attached: sampling == .ingress ? .first : .probablyFirst
+        case .local: .repeated
+        case .remote: .probablyFirst
+        }
+    }
+}
+
+extension TrafficClass {
+    init(of packet: PacketIdentity, _ sampling: Inlet.Sampling, localNetworks: Set<UInt32>) {
+        let position = packet.position
+        self.sampling = sampling
+        tunnel = position.tunnelTTL.map { InitialTTL.contains($0) ? .beforeRouter : .afterRouter } ?? .none
+        if position.isInitial {
+            origin = .attached
+        } else if position.routersPassed <= Self.localRoutersMax, localNetworks.contains(packet.sourceNetwork) {
+            origin = .local
+        } else {
+            origin = .remote
+        }
+    }
+}

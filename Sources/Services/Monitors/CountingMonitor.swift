@@ -1,0 +1,294 @@
+// Maintains the counting rules of the network model. The leader infers those of the whole network once per epoch, and
+// stores them when they change. Those of the last minutes, of a part of the network, and of times without stored rules
+// are inferred when a query needs them, and shared between queries.
+
+package import Bytes
+internal import Clocks
+internal import ClusterStore
+internal import Definitions
+internal import FabricHealth
+package import History
+internal import JSON
+package import Logging
+package import NetworkModel
+internal import NetworkTopology
+package import Queries
+package import QueryDistribution
+package import RecordStorage
+package import ShardEngine
+package import Supervision
+internal import Wire
+
+/// The ports among which each packet counts once.
+package struct CountingScope: Equatable, Sendable {
+    let agents: AgentSelector
+    let source: SourceName?
+
+    package static let network = CountingScope(agents: .all)
+
+    package init(agents: AgentSelector, source: SourceName? = nil) {
+        self.agents = agents
+        self.source = source
+    }
+}
+
+package actor CountingMonitor: PersistentService {
+    private struct Request: Equatable {
+        let scope: CountingScope
+        let window: Range<Int64>
+        let topologyVersion: UInt64
+
+        var includesPresent: Bool { window.upperBound == .max }
+    }
+
+    private struct Inference {
+        let request: Request
+        let rules: CountingRules
+        /// Only for the present, and for workers of release 0.3.
+        let roles: RoleSurvey?
+        let needsRoles: Bool
+        let bgpAgents: Set<IPAddress>
+        let expiry: ContinuousClock.Instant
+        /// After its expiry, it serves queries until this time while the next one is made.
+        let usableUntil: ContinuousClock.Instant
+    }
+
+    private let queries: QueryCoordinator
+    private let fabric: FabricMonitor
+    private let store: RecordStore
+    private let logger: Logger
+    private let isReplay: @Sendable () -> Bool
+    package var persistence: Persistence
+    private var timeline = CountingTimeline()
+    private var stored: [CountingPeriod] = []
+    /// The recent epochs whose evidence was read, and the topology that applied.
+    private var examined: [Range<Int64>] = []
+    private var topologyVersion: UInt64?
+    /// The latest last.
+    private var inferences: [Inference] = []
+    /// One at a time, which bounds the memory. nil stands for an update of the timeline.
+    private let computations = SharedComputation<Request?>()
+    /// Live queries must not wait for those of the past.
+    private let presentComputations = SharedComputation<Request?>()
+
+    private static let inferencesMax = 32
+    /// A faster inference is repeated for each query. A slower one is reused for a multiple of the time that it took.
+    private static let reusedDurationMin = Duration.milliseconds(25)
+    private static let presentReuse = (factor: 20, limit: Duration.seconds(60))
+    private static let pastReuse = (factor: 1_000, limit: Duration.seconds(3_600))
+
+    package init(
+        queries: QueryCoordinator, fabric: FabricMonitor, records: RecordBackend, leader: LeaderStatus, logger: Logger,
+        isReplay: @escaping @Sendable () -> Bool
+    ) {
+        self.queries = queries
+        self.fabric = fabric
+        self.logger = logger
+        self.isReplay = isReplay
+        store = RecordStore("counting", in: records, logger: logger)
+        persistence = Persistence(of: "the counting rules", leader: leader)
+    }
+
+    private var now: Int64 { max(0, queries.now.nanoseconds) }
+
+    // MARK: Queries
+
+    /// The rules for an interval, and the roles that replace them on workers of release 0.3.
+    /// - Throws: `HistoryError`.
+    package func schedule(
+        for scope: CountingScope, in interval: Range<Int64>
+    ) async throws -> (schedule: CountingSchedule, roles: PortRoles) {
+        if scope == .network { try await updateTimeline() }
+        let known = scope == .network ? timeline : CountingTimeline()
+        var schedule = CountingSchedule()
+        var roles = PortRoles()
+        schedule.periods = known.periods.filter { $0.interval.overlaps(interval) }
+        for window in CountingTimeline.windows(at: now).reversed() where !known.covers(window.clamped(to: interval)) {
+            let inference = try await inference(scope, window)
+            schedule.windows.append(CountingPeriod(window, inference.rules))
+            if inference.needsRoles { inference.roles?.update(&roles) }
+        }
+        return (schedule, roles)
+    }
+
+    /// Of the last five to ten minutes.
+    package func roles(in scope: CountingScope = .network) async throws -> RoleSurvey {
+        guard let roles = try await inference(scope, CountingTimeline.windows(at: now)[0]).roles else {
+            throw HistoryError.invalidResponse
+        }
+        return roles
+    }
+
+    /// The agents whose samples have AS numbers.
+    package func bgpAgents(in scope: CountingScope, during interval: Range<Int64>) async throws -> Set<IPAddress> {
+        var agents: Set<IPAddress> = []
+        for window in CountingTimeline.windows(at: now) where window.overlaps(interval) {
+            agents.formUnion(try await inference(scope, window).bgpAgents)
+        }
+        return agents
+    }
+
+    // MARK: Inference
+
+    private func inference(_ scope: CountingScope, _ window: Range<Int64>) async throws -> Inference {
+        let request = Request(scope: scope, window: window, topologyVersion: queries.definitions().topology.version)
+        if !isCurrent(request) {
+            let queue = request.includesPresent ? presentComputations : computations
+            @Sendable func refresh() async throws { try await queue.run(request) { try await self.infer(request) } }
+            let isUsable = inferences.contains { $0.request == request && $0.usableUntil > .now }
+            if isUsable { Task { try? await refresh() } } else { try await refresh() }
+        }
+        guard let inference = inferences.last(where: { $0.request == request }) else { throw HistoryError.busy }
+        return inference
+    }
+
+    private func isCurrent(_ request: Request) -> Bool {
+        inferences.contains { $0.request == request && $0.expiry > .now }
+    }
+
+    @concurrent
+    private nonisolated func infer(_ request: Request) async throws {
+        guard await !isCurrent(request) else { return }
+        let begin = ContinuousClock.now
+        let (collected, rules) = try await rules(request.scope, request.window)
+        let needsRoles = collected.evidence.hasReleasedWorkers
+        let roles = needsRoles || request.includesPresent ? RoleSurvey(collected, rules) : nil
+        let duration = ContinuousClock.now - begin
+        let reuse = request.includesPresent || isReplay() ? Self.presentReuse : Self.pastReuse
+        // Rules that lack a shard would count its packets twice when it returns.
+        let isReusable = duration >= Self.reusedDurationMin && collected.gap == nil && collected.evidence.count > 0
+        let lifetime = isReusable ? min(duration * reuse.factor, reuse.limit) : .zero
+        await retain(
+            Inference(
+                request: request, rules: rules, roles: roles, needsRoles: needsRoles,
+                bgpAgents: collected.evidence.bgpAgents,
+                expiry: .now + lifetime, usableUntil: .now + lifetime * 2))
+    }
+
+    private func retain(_ new: Inference) {
+        let outdated = ContinuousClock.now - Self.presentReuse.limit
+        inferences.removeAll { $0.request == new.request || $0.expiry < outdated }
+        inferences = inferences.suffix(Self.inferencesMax - 1) + [new]
+    }
+
+    @concurrent
+    private nonisolated func rules(
+        _ scope: CountingScope, _ window: Range<Int64>
+    ) async throws -> (CollectedEvidence, CountingRules) {
+        // Gaps here are not those of the request that happened to start the inference.
+        try await Completeness.$current.withValue(nil) {
+            let collected = try await queries.history.countingEvidence(
+                of: scope.agents, source: scope.source, in: window)
+            var known = KnownPorts()
+            // The other end of a link counts its packets only if all its ports are selected.
+            let hasAllPorts = scope.source == nil && scope.agents != .edge && scope.agents != .core
+            if hasAllPorts, collected.evidence.count > 0 {
+                let survey = await fabric.current().survey
+                known.neighbor = { survey.neighbor(of: $0, $1) }
+                // In a part of the network, packets also enter at fabric ports.
+                if scope == .network { known.statedKinds = survey.statedKinds }
+            }
+            return (collected, CountingRules(inferredFrom: collected.evidence, known))
+        }
+    }
+
+    // MARK: The timeline
+
+    package nonisolated var job: Job {
+        var job = Job("counting-rules", every: .seconds(30), .leaderOnly) { clock in
+            try await self.load()
+            do {
+                // The time of a fast replay runs ahead of its workers.
+                if !self.isReplay() { try await self.updateTimeline() }
+            } catch is HistoryError {
+                // The history is disabled or busy, or a worker runs release 0.2. Queries report that.
+            }
+            if await self.persistence.isFailing { await self.writeBehind() }
+            try await self.reportStoreFailure(on: clock)
+        }
+        job.onStandby = { await self.endOutdatedTerm() }
+        return job
+    }
+
+    private var unexaminedEpochs: [Range<Int64>] {
+        CountingTimeline.recentEpochs(at: now).filter { !timeline.covers($0) && !examined.contains($0) }
+    }
+
+    private func updateTimeline() async throws {
+        // A coordinator that does not lead, or cannot reach its store, infers all that it needs.
+        if !persistence.isLoaded, !persistence.isFailing {
+            await JobClock.machine.wait(for: Task { _ = try? await load() }, atMost: .seconds(1))
+        }
+        let version = queries.definitions().topology.version
+        guard version != topologyVersion || !unexaminedEpochs.isEmpty else { return }
+        try await computations.run(nil) { try await self.addEpochs(topologyVersion: version) }
+    }
+
+    private func addEpochs(topologyVersion version: UInt64) async throws {
+        let recent = CountingTimeline.recentEpochs(at: now)
+        // Whoever corrects the topology expects to see the effect on the last minutes.
+        if version != topologyVersion ?? version, let start = recent.first?.lowerBound {
+            timeline.forget(from: start)
+            examined = []
+        }
+        topologyVersion = version
+        defer { if timeline.periods != stored { writeBehind() } }
+        for epoch in unexaminedEpochs {
+            if let rules = try await lastingRules(of: epoch, previous: timeline.rules(endingAt: epoch.lowerBound)) {
+                timeline.add(CountingPeriod(epoch, rules))
+                if !timeline.covers(epoch) {
+                    logger.notice("The counting rules are too large to store; queries infer them from the history")
+                }
+            }
+            examined = examined.filter(recent.contains) + [epoch]
+        }
+    }
+
+    /// The previous rules if they still fit; nil if better evidence may become available.
+    @concurrent
+    private nonisolated func lastingRules(of epoch: Range<Int64>, previous: CountingRules?) async throws
+        -> CountingRules?
+    {
+        let (collected, rules) = try await rules(.network, epoch)
+        guard collected.evidence.count > 0, collected.gap == nil, !collected.evidence.hasReleasedWorkers else {
+            return nil
+        }
+        return previous?.agree(with: rules, on: collected.evidence) == true ? previous : rules
+    }
+
+    // MARK: Storage
+
+    package func readStored() async throws -> () -> Void {
+        var periods: [CountingPeriod] = []
+        for (id, value) in try await store.load() {
+            guard case .string(let text) = value, let bytes = Base64.bytes(text),
+                let period = try? CountingPeriod(wireBytes: bytes)
+            else {
+                logger.error(
+                    "Skipped damaged counting rules; they are inferred from the history", metadata: ["id": "\(id)"])
+                continue
+            }
+            periods.append(period)
+        }
+        return { [self] in
+            stored = periods
+            timeline = CountingTimeline(stored: periods)
+            examined = []
+            topologyVersion = nil
+        }
+    }
+
+    package func writeChanges() async throws {
+        func byStart(_ periods: [CountingPeriod]) -> [Int64: CountingPeriod] {
+            Dictionary(periods.map { ($0.interval.lowerBound, $0) }) { $1 }
+        }
+        let old = byStart(stored)
+        let new = byStart(timeline.periods)
+        let changed = Set(old.keys).union(new.keys).filter { old[$0] != new[$0] }.ordered()
+        stored = timeline.periods
+        await store.apply(changed.map { ("\($0)", new[$0].map { .string(Base64.text($0.wireBytes)) }) })
+        try await store.flush()
+    }
+
+    package func unloadStorage() async { await store.unload() }
+}

@@ -1,0 +1,138 @@
+// The counting rules: their inference from sparse and from arbitrary evidence, and their timeline.
+
+import Bytes
+import SFlow
+import SeededRandom
+import Testing
+import Wire
+
+@testable import NetworkModel
+
+private struct Sample {
+    var agent: UInt32
+    var port: UInt32
+    var isIngress = true
+    var scale = 1_000
+    var observation = FlowObservation()
+
+    init(agent: UInt32, port: UInt32, source: UInt32, ttl: UInt8, flow: UInt32, mac: UInt32) {
+        self.agent = agent
+        self.port = port
+        observation.packet.source = source
+        observation.packet.sourceNetwork = 1
+        observation.packet.destinationNetwork = 1
+        observation.packet.flow = flow
+        observation.packet.sourceMAC = mac
+        observation.packet.position = PathPosition(ttl: ttl, tunnelTTL: nil)
+    }
+}
+
+private func evidence(_ samples: some Sequence<Sample>) -> CountingEvidence {
+    var evidence = CountingEvidence()
+    for var sample in samples {
+        let source = DataSource(classNumber: 0, index: sample.port)
+        let id = ObservationPoint(agent: IPAddress(v4: sample.agent), source: source, isIngress: sample.isIngress)
+        sample.observation.point = evidence.index(of: id, scale: sample.scale, CountingEvidence.Point(id))
+        evidence.add(sample.observation, samples: 1, packets: UInt64(sample.scale))
+    }
+    return evidence
+}
+
+/// In samples.
+private func bounds(_ samples: [Sample]) -> ClosedRange<Double> {
+    let all = evidence(samples)
+    let mixes = CountingRules(inferredFrom: all, KnownPorts()).verdicts(at: all)
+    return mixes.reduce(0) { $0 + $1.low } / 1_000...mixes.reduce(0) { $0 + $1.high } / 1_000
+}
+
+@Suite struct CountingInferenceTests {
+    /// 5,000 hosts at 125 leaves, of which most have no sample at their own port.
+    private func sparseFabric() -> [Sample] {
+        var random = SeededGenerator(seed: 1)
+        return (1...6_000).map { (flow: UInt32) in
+            let host = UInt32.random(in: 40..<5_040, using: &random)
+            let leaf = host / 40
+            return flow.isMultiple(of: 2)
+                ? Sample(agent: leaf, port: 1 + host % 40, source: host, ttl: 64, flow: flow, mac: host)
+                : Sample(agent: 1_000 + flow % 8, port: leaf, source: host, ttl: 63, flow: flow, mac: 10_000 + leaf)
+        }
+    }
+
+    @Test func aSparseFabricNeedsNoExceptions() {
+        #expect(bounds(sparseFabric()) == 3_000...3_000)
+        #expect(CountingRules(inferredFrom: evidence(sparseFabric()), KnownPorts()).byAgent.isEmpty)
+    }
+
+    @Test func leavesWithoutSamplingWidenTheRange() {
+        #expect(bounds(sparseFabric().filter { $0.agent > 30 }).contains(3_000))
+    }
+
+    @Test func aRoundRobinBondIsWithinTheRange() {
+        let samples = (0..<200).map { Sample(agent: 1, port: 1 + $0 % 2, source: 1, ttl: 64, flow: 1, mac: 1) }
+        #expect(bounds(samples) == 100...200)
+    }
+
+    @Test func aSecondEntryThatLooksLikeTheNextHopIsWithinTheRange() {
+        let samples = (1...200).map { (flow: UInt32) in
+            Sample(agent: 1 + flow % 2, port: 1, source: 1, ttl: 50 - UInt8(flow % 2), flow: flow, mac: 1 + flow % 2)
+        }
+        #expect(bounds(samples) == 100...200)
+    }
+
+    @Test(arguments: 0..<100 as Range<UInt64>)
+    func anyEvidenceGivesTheSameRulesHoweverItIsSplit(seed: UInt64) throws {
+        var random = SeededGenerator(seed: seed)
+        func small() -> UInt32 { .random(in: 0..<5, using: &random) }
+        let ttls: [UInt8] = [64, 63, 62, 50, 0]
+        let samples = (0..<4 * seed).map { _ in
+            var sample = Sample(
+                agent: small(), port: small(), source: small(), ttl: ttls[Int(small())], flow: small(), mac: small())
+            sample.isIngress = small() > 1
+            sample.scale = 1 << (4 * small())
+            sample.observation.input = sample.isIngress ? 0 : small()
+            sample.observation.output = small()
+            sample.observation.packet.destination = small()
+            sample.observation.packet.destinationNetwork = sample.observation.packet.destination
+            sample.observation.packet.destinationMAC = small()
+            return sample
+        }
+        var merged = CountingEvidence()
+        for part in Dictionary(grouping: samples.reversed(), by: \.agent).values {
+            merged.merge(try CountingEvidence(wireBytes: evidence(part).encoded(.tagged), .tagged))
+        }
+        let rules = CountingRules(inferredFrom: evidence(samples), KnownPorts())
+        #expect(CountingRules(inferredFrom: merged, KnownPorts()) == rules)
+        #expect(try CountingRules(wireBytes: rules.wireBytes) == rules)
+        #expect(rules.verdicts(at: merged).allSatisfy { $0.low <= $0.high && $0.high <= $0.packets })
+    }
+}
+
+@Suite struct CountingTimelineTests {
+    @Test(arguments: [0, 1, CountingTimeline.epoch, 1_700_000_000_000_000_000, Int64.max - 1])
+    func windowsDivideAllTime(now: Int64) {
+        let windows = CountingTimeline.windows(at: now)
+        #expect(windows[0].contains(now) && windows.last?.lowerBound == 0 && windows.count < 16)
+        #expect(zip(windows, windows.dropFirst()).allSatisfy { $0.lowerBound == $1.upperBound })
+    }
+
+    @Test func aPeriodLastsUntilTheRulesChange() {
+        var timeline = CountingTimeline()
+        for start: Int64 in [0, 10, 30] { timeline.add(CountingPeriod(start..<start + 10, .countingAll)) }
+        timeline.add(CountingPeriod(40..<50, CountingRules()))
+        #expect(timeline.periods.map(\.interval) == [0..<20, 30..<40, 40..<50])
+        #expect(timeline.covers(35..<45) && !timeline.covers(15..<35))
+        #expect(CountingTimeline(stored: timeline.periods.reversed()).periods == timeline.periods)
+        timeline.forget(from: 35)
+        #expect(timeline.periods.map(\.interval) == [0..<20, 30..<35])
+    }
+
+    @Test func windowsFillTheTimesBetweenPeriods() {
+        var schedule = CountingSchedule(always: CountingRules())
+        schedule.periods = [CountingPeriod(10..<20, .countingAll), CountingPeriod(30..<40, .countingAll)]
+        #expect(
+            [5, 10, 20, 39, 40].map { schedule.period(at: $0).interval } == [
+                0..<10, 10..<20, 20..<30, 30..<40, 40..<Int64.max,
+            ])
+        #expect(schedule.period(at: 25).rules == CountingRules())
+    }
+}

@@ -1,0 +1,88 @@
+"""The counting rules of the network model: ordinary sites, random networks, and networks that change."""
+
+import json
+import pathlib
+import subprocess
+import sys
+
+import pytest
+from weirtest import check, equal, wait_equal, weir
+from weirtest.inputs import input_file
+from weirtest.switches import mac, replayed
+
+from .test_dedup import Traffic, defining, near, packet
+
+TOTAL = "/history/flows/ALL/json?value=frames&aggMode=dedup"
+START = 1_700_000_000
+
+
+@pytest.mark.parametrize(("site", "rate"), [("evpn", 32_000), ("firewall", 48_000), ("upstreams", 64_000)])
+def test_sites(directory, site, rate):
+    flows = {"protocols": {"keys": "ipprotocol", "value": "frames", "t": 60}}
+    with replayed(input_file(f"sites/{site}.pcap"), *defining(directory, flows=flows)) as server:
+        response = server.get(f"{TOTAL}&keys=ipprotocol")
+        (flow,) = response.json["flows"]
+        near("the rate", flow["rate"], rate)
+        low, high = flow["range"]
+        check("the range is narrow", low <= flow["total"] <= high <= 1.1 * low, flow["range"])
+        equal("no warning", response.headers.get("warning"), None)
+        (live,) = server.json("/activeflows/ALL/protocols/json?aggMode=dedup")
+        near("the live rate", live["value"], rate, 0.1)
+
+
+def test_nat():
+    with replayed(input_file("sites/nat.pcap")) as server:
+        response = server.get(TOTAL)
+        low, high = (bound / response.json["recordedSeconds"] for bound in response.json["range"])
+        check("the range has the truth", low <= 32_000 <= high, (low, high))
+        check("with a warning", "may be too high" in str(response.headers), response.headers)
+        ports = {"1": {"ifindex": "1", "kind": "external"}, "2": {"ifindex": "2", "kind": "fabric"}}
+        nodes = {
+            "router": {"agent": "10.0.0.2", "ports": ports},
+            "switch": {"agent": "10.0.0.1", "ports": {"48": {"ifindex": "48", "kind": "fabric"}}},
+        }
+        server.ask("/topology/json", "PUT", body=json.dumps({"nodes": nodes, "links": {}}))
+        response = server.get(TOTAL)
+        near("the kinds of the ports settle it", response.json["flows"][0]["rate"], 32_000)
+        equal("no warning", response.headers.get("warning"), None)
+
+
+def test_keys_that_only_later_hops_have():
+    with replayed(input_file("sites/border.pcap")) as server:
+        rates = {flow["key"]: flow["rate"] for flow in server.json(f"{TOTAL}&keys=bgpdestinationas")["flows"]}
+        near("an AS counts at the first router", rates["64510"], 20_000, 0.1)
+    with replayed(input_file("sites/evpn.pcap")) as server:
+        response = server.get(f"{TOTAL}&filter=udpdestinationport=4789")
+        check("a tunnel gets a warning", "use aggMode=max" in str(response.headers), response.headers)
+
+
+def test_rules_follow_the_network(directory):
+    """The leaf stops sampling after ten minutes, and the spine becomes the first hop. Epochs begin at second 100."""
+    net = Traffic()
+    for host in range(1, 4):
+        leaf = ("leaf", host, 0, mac(101) + mac(host) + packet(f"10.1.0.{host}", "10.2.0.1", 1, 64))
+        spine = ("spine", 1, 0, mac(102) + mac(101) + packet(f"10.1.0.{host}", "10.2.0.1", 1, 63))
+        net.send("net", 200, leaf, spine, during=(101, 699))
+        net.send("net", 200, spine, during=(701, 1350))
+    data = pathlib.Path(directory, "data")
+    with replayed(net.write(pathlib.Path(directory, "net.pcap")), "--data-dir", data) as server:
+
+        def total(start, end):
+            flows = server.json(f"{TOTAL}&from={START + start}000&to={START + end}000")["flows"]
+            return sum(flow["total"] for flow in flows)
+
+        equal("each time has its own rules", total(0, 1400), net.truth["net"])
+        equal("the parts add up", sum(total(start, start + 175) for start in range(0, 1400, 175)), net.truth["net"])
+        wait_equal("the rules are stored", (data / "counting-0.json").exists, True)
+
+
+def test_random_networks():
+    judge = pathlib.Path(__file__).parents[2] / "Networks" / "judge.py"
+    result = subprocess.run([sys.executable, judge, weir(), "0", "40"], capture_output=True, text=True, check=False)
+    check("40 seeds meet all criteria", result.returncode == 0, result.stdout + result.stderr)
+
+
+def test_lost_datagrams():
+    with replayed(input_file("sites/lost-datagrams.pcap")) as server:
+        response = server.json(f"{TOTAL}&from=-299s")
+        near("the upper bound", response["range"][1] / response["recordedSeconds"], 100_000, 0.1)

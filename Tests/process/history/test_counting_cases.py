@@ -1,0 +1,147 @@
+"""Networks that the generator in Tests/Networks does not build. All flows are short, and there are no counters."""
+
+import pathlib
+import random
+import struct
+
+import pytest
+from weirtest import check, framed, opaque
+from weirtest.switches import Network, mac, replayed
+
+from .test_dedup import near, packet
+
+
+class Site(Network):
+    def __init__(self):
+        super().__init__()
+        self.random = random.Random(1)
+        self.pick = self.random.randint
+        self.packets = 0
+
+    def public(self):
+        return f"{self.pick(11, 99)}.{self.pick(0, 255)}.{self.pick(0, 255)}.1"
+
+    def frame(self, source, destination, ttl, sender, receiver):
+        return mac(receiver) + mac(sender) + packet(source, destination, self.pick(1024, 65000), ttl)
+
+    def send(self, count, path, during=(101, 220)):
+        """Each hop samples a packet of its own. A hop is a switch, its data source, input and output, and the frame."""
+        self.packets += 1000 * count
+        for hop in list(range(len(path()))) * count:
+            self.sample_at(self.random.uniform(*during), *path()[hop])
+
+    def sample_at(self, seconds, switch, source, input_port, output, frame):
+        def sample():
+            fields = struct.pack(">8I", self.number(switch, source), source, 1000, 0, 0, input_port, output, 1)
+            return framed(1, fields + framed(1, struct.pack(">III", 1, 1018, 4) + opaque(frame)))
+
+        self.add(seconds, switch, sample)
+
+    def hosts(self, count, switch="a", ttl=64, first_mac=0):
+        def path():
+            host = self.pick(1, 8)
+            frame = self.frame(f"10.1.0.{host}", "10.1.200.1", ttl, first_mac + host, first_mac + 100)
+            return [(switch, host, host, 48, frame)]
+
+        self.send(count, path)
+
+
+def uplink_to_the_same_network(site):
+    site.hosts(500)
+    site.send(500, lambda: [("a", 48, 48, 1, site.frame(f"10.1.9.{site.pick(1, 250)}", "10.1.0.1", 62, 200, 100))])
+
+
+def routed_pods(site):
+    def path():
+        node = site.pick(1, 8)
+        return [("a", node, node, 48, site.frame(f"10.1.{node}.{site.pick(1, 110)}", "10.1.200.1", 63, node, 100))]
+
+    site.hosts(100)
+    site.send(700, path)
+
+
+def sparse_bridges(site):
+    def path():
+        near_leaf, far_leaf = site.random.sample(range(1, 41), 2)
+        host, peer = site.pick(1, 48), site.pick(1, 48)
+        addresses = f"10.1.{near_leaf}.{host}", f"10.1.{far_leaf}.{peer}"
+        frame = site.frame(*addresses, 64, 100 * near_leaf + host, 100 * far_leaf + peer)
+        return [
+            (f"leaf{near_leaf}", host, host, 49, frame),
+            ("spine", near_leaf, near_leaf, far_leaf, frame),
+            (f"leaf{far_leaf}", 49, 49, peer, frame),
+        ]
+
+    site.send(600, path)
+
+
+def internet_exchange(site):
+    def path():
+        first, second = site.random.sample((1, 2), 2)
+        member, peer = site.pick(1, 5), site.pick(1, 5)
+        frame = site.frame(site.public(), site.public(), site.pick(50, 59), 10 * first + member, 10 * second + peer)
+        return [(f"x{first}", member, member, 49, frame), (f"x{second}", 49, 49, peer, frame)]
+
+    site.send(600, path)
+
+
+def lag_in_both_directions(site):
+    def path():
+        member, frame = site.pick(1, 2), site.frame("10.1.0.1", "10.2.0.1", 64, 1, 100)
+        return [("a", member, member, 48, frame), ("a", 48, 1000, 48, frame)]
+
+    site.send(400, path)
+
+
+def transparent_firewall(site):
+    def path():
+        frame = site.frame(site.public(), "10.1.0.1", 55, 200, 1)
+        return [("a", 48, 48, 20, frame), ("a", 21, 21, 1, frame)]
+
+    site.hosts(200)
+    site.send(500, path)
+
+
+def tenants_with_the_same_addresses(site):
+    site.hosts(400)
+    site.hosts(400, "b", ttl=63, first_mac=20)
+
+
+def multicast_on_egress(site):
+    frame = site.frame("10.1.0.1", "239.1.1.1", 64, 1, 77)
+    site.send(150, lambda: [("a", output, 1, output, frame) for output in range(2, 7)])
+
+
+def sampling_stops_within_an_epoch(site):
+    def path():
+        host = site.pick(1, 3)
+        return [
+            ("leaf", host, host, 49, site.frame(f"10.1.0.{host}", "10.2.0.1", 64, host, 101)),
+            ("spine", 1, 1, 2, site.frame(f"10.1.0.{host}", "10.2.0.1", 63, 101, 102)),
+        ]
+
+    site.send(900, path, during=(101, 360))
+    site.send(130, lambda: path()[1:], during=(361, 399))
+
+
+DECIDABLE = [
+    uplink_to_the_same_network,
+    routed_pods,
+    sparse_bridges,
+    internet_exchange,
+    lag_in_both_directions,
+    transparent_firewall,
+]
+AMBIGUOUS = [tenants_with_the_same_addresses, multicast_on_egress, sampling_stops_within_an_epoch]
+
+
+@pytest.mark.parametrize("build", DECIDABLE + AMBIGUOUS)
+def test_total(directory, build):
+    site = Site()
+    build(site)
+    with replayed(site.write(pathlib.Path(directory, "site.pcap"))) as server:
+        (flow,) = server.json("/history/flows/ALL/json?value=frames&aggMode=dedup")["flows"]
+    low, high = flow["range"]
+    check("the range has the truth", low <= site.packets <= high, (flow["range"], site.packets))
+    if build in DECIDABLE:
+        near("the total", flow["total"], site.packets)
