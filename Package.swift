@@ -200,7 +200,7 @@ let package = Package(
         module("Services/EventLogs", ["Bytes", "FlowExport", "ShardEngine"], common + requests),
         module(
             "Services/QueryDistribution",
-            ["Bytes", "Clocks", "Definitions", "ExactStatistics", "FlowLanguage", "History", "NetworkTopology", "Queries", "ShardEngine"],
+            ["Bytes", "Clocks", "Definitions", "ExactStatistics", "FlowLanguage", "History", "Queries", "ShardEngine"],
             common + requests),
         module(
             "Services/Monitors",
