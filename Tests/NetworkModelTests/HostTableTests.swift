@@ -45,6 +45,15 @@ struct HostTableTests {
         #expect(table.primaryAddresses.dictionary == [ip(1): ip(11), ip(2): ip(12)])
     }
 
+    @Test func anAddressThatHasFailedOverIsNotGrouped() {
+        var table = HostTable()
+        table.update(agents: [server(1, macs: [1]), server(2, macs: [2])], lldpNames: [:], at: 0)
+        table.add([sample(ip(11), mac: 1), sample(ip(12), mac: 2), sample(ip(5), mac: 1)])
+        table.add([sample(ip(5), mac: 2, at: 100)])
+        #expect(table.primaryAddresses.dictionary == [ip(1): ip(11), ip(2): ip(12)])
+        #expect(table[ip(5)]?.agent == ip(2))
+    }
+
     @Test func forgedAddressesAreBounded() {
         var table = HostTable()
         table.add((1...300).flatMap { [sample(ip($0), mac: 1), sample(ip(1_000), mac: 1 + $0)] })

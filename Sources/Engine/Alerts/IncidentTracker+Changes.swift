@@ -9,6 +9,7 @@ extension IncidentTracker {
 
     /// Resolved incidents wait for their destinations up to these limits.
     private static let undeliveredMax = 2000, undeliveredAgeMax: Int64 = 86_400_000_000_000
+    private static let silencesMax = 2000
 
     /// The latest first.
     package func incidents(in period: Range<Int64>) -> [Incident] {
@@ -18,6 +19,23 @@ extension IncidentTracker {
 
     package func incident(_ id: String) -> Incident? {
         active.first { $0.id == id } ?? archive.incidents.first { $0.id == id }
+    }
+
+    /// The latest periods in which switches sent nothing, by agent address. A current one ends at `Int64.max`.
+    package var silences: [String: [Range<Int64>]] {
+        let incidents = [archive.incidents, active].joined().filter { $0.rule.kind == Incident.silenceKind }
+        let periods = incidents.flatMap { incident in
+            incident.symptoms.filter { $0.rule == incident.rule }.map { symptom in
+                let start = symptom.condition.since ?? incident.start
+                return (
+                    agent: symptom.condition.location.agent ?? "",
+                    period: start..<max(start, symptom.end ?? incident.end ?? .max)
+                )
+            }
+        }
+        return periods.suffix(IncidentTracker.silencesMax).reduce(into: [:]) {
+            $0[$1.agent, default: []].append($1.period)
+        }
     }
 
     /// The periods in which Weir did not receive all datagrams. A current one ends at `Int64.max`.

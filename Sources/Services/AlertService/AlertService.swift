@@ -46,6 +46,7 @@ package actor AlertService: PersistentService {
     private var orphans: [Incident] = []
     private var evaluationCount = 0, standbyCount = 0
     private let knownOutages = Mutex<[Range<Int64>]>([])
+    private let knownSilences = Mutex<[String: [Range<Int64>]]>([:])
     /// The data time with the clock's elapsed time, when the data time last changed.
     private var lastChange: (data: Int64, elapsed: Duration)
 
@@ -74,6 +75,8 @@ package actor AlertService: PersistentService {
     package var suppressedCount: Int { tracker.suppressedCount }
     /// The periods in which Weir did not receive all datagrams. Followers have them too.
     package nonisolated var outages: [Range<Int64>] { knownOutages.withLock { $0 } }
+    /// The periods in which switches sent nothing, by agent address. Followers have them too.
+    package nonisolated var silences: [String: [Range<Int64>]] { knownSilences.withLock { $0 } }
 
     package func workloadSources() async -> [WorkloadSource] { await sources.workloadSources() }
 
@@ -254,6 +257,8 @@ package actor AlertService: PersistentService {
         Task {
             guard let outages = try? await storage.readOutages(), standbyCount > 0 else { return }
             knownOutages.withLock { $0 = outages }
+            guard let silences = try? await storage.readSilences(), standbyCount > 0 else { return }
+            knownSilences.withLock { $0 = silences }
         }
     }
 
@@ -272,6 +277,7 @@ package actor AlertService: PersistentService {
             tracker.restore(orphans.filter { $0.end != nil && $0.recipients.isEmpty }, needsStoring: true, at: now)
             tracker.restore(found.stored, at: now)
             tracker.restore(found.migrated + orphans, needsStoring: true, at: now)
+            knownSilences.withLock { [silences = tracker.silences] in $0 = silences }
             restored = RestoredSymptoms(of: tracker.active)
             orphans = []
             isDamaged = found.isDamaged
@@ -287,6 +293,8 @@ package actor AlertService: PersistentService {
             dispatch()
         }
         let changes = tracker.takeChanges()
+        if !changes.isEmpty { knownSilences.withLock { [silences = tracker.silences] in $0 = silences } }
         try await storage.write(changes, outages: tracker.outages)
+        try await storage.write(silences: silences)
     }
 }

@@ -13,10 +13,11 @@ actor IncidentStorage {
     /// Whether the alert document of release 0.2 has alerts. It is emptied once they are stored as incidents.
     private var isMigrating = false
     private var storedOutages: [Range<Int64>]?
+    private var storedSilences: [String: [Range<Int64>]] = [:]
 
     private static let alertsKey = "alerts"
-    /// A copy for the other coordinators, which also serve the history.
-    private static let outagesKey = "outages"
+    /// Copies for the other coordinators, which also serve the history.
+    private static let outagesKey = "outages", silencesKey = "silences"
 
     init(in backend: RecordBackend, logger: Logger) {
         self.backend = backend
@@ -52,8 +53,21 @@ actor IncidentStorage {
         storedOutages = outages
     }
 
+    func write(silences: [String: [Range<Int64>]]) async throws {
+        guard silences != storedSilences else { return }
+        let object = silences.reduce(into: JSONObject()) { $0.set($1.key, JSONValue(periods: $1.value)) }
+        try await backend.write(IncidentStorage.silencesKey, JSONValue.object(object).bytes(indent: 0))
+        storedSilences = silences
+    }
+
     /// What the leader has written.
     func readOutages() async throws -> [Range<Int64>] { try await read(IncidentStorage.outagesKey)?.periods ?? [] }
+
+    func readSilences() async throws -> [String: [Range<Int64>]] {
+        (try await read(IncidentStorage.silencesKey)?.object?.members ?? []).reduce(into: [:]) {
+            $0[$1.name] = $1.value.periods
+        }
+    }
 
     private func read(_ key: String) async throws -> JSONValue? {
         try await backend.read(key).map { try RelaxedJSON.parse($0, sizeMax: 1 << 20) }
@@ -62,6 +76,7 @@ actor IncidentStorage {
     func unload() async {
         isMigrating = false
         storedOutages = nil
+        storedSilences = [:]
         await records.unload()
     }
 }

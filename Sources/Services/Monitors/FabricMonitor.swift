@@ -51,8 +51,6 @@ package actor FabricMonitor: PersistentService {
     private var isCollectorRecordDue = false
     /// The last agent whose samples were compared with its counters.
     private var lastCompared: IPAddress?
-    /// The former addresses of switches that the history no longer expects.
-    private var vacated: Set<IPAddress> = []
 
     static let intervalSeconds = 2
     /// Up to this number of ports, requests get a new survey.
@@ -298,10 +296,9 @@ package actor FabricMonitor: PersistentService {
     }
 
     private func checkCoverage() async throws {
-        // The traffic of a switch with a new address is not missing.
-        let known = vacated
-        vacated = report.vacatedAddresses
-        for address in vacated.subtracting(known) { await queries.history.retire(address, subAgent: nil) }
+        // The traffic of a switch with a new address is not missing. Each run repeats this, since a worker may have
+        // been unreachable or have restarted.
+        await queries.history.retire(vacated: report.vacatedAddresses)
         do {
             let statuses = try await queries.history.streamStatuses()
             tracker.note(statuses)

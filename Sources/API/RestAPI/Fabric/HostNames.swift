@@ -102,6 +102,8 @@ extension KnownHost {
             "id": .string(addresses[0].description), "name": name.map(JSONValue.string),
             "source": nameSource.map { .string($0.rawValue) },
             "addresses": .array(addresses.map { .string($0.description) }),
+            "groupedAddresses": groupedAddresses == sampledAddresses
+                ? nil : .array(groupedAddresses.map { .string($0.description) }),
             "sampledAddresses": .array(sampledAddresses.map { .string($0.description) }),
             "agent": agent.map { .string($0.description) },
         ])

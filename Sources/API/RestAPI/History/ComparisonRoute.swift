@@ -142,6 +142,7 @@ package struct ComparisonRoute {
         before: HistoryFlows, during: HistoryFlows, rates: RateComparison
     ) {
         var results: [HistoryFlows] = []
+        var queries: [HistoryFlowsQuery] = []
         for var query in [before, during] {
             query.definition.keys = dimension.keys
             if groupsByHost, dimension.hasAddresses {
@@ -149,19 +150,35 @@ package struct ComparisonRoute {
             }
             // The traffic to a port is sampled at many others.
             if dimension.isPort { query.mode = .sum }
+            queries.append(query)
             results.append(try await readingHistory { try await context.queries.history.flows(query) })
             guard results[0].other != nil else {
                 throw HTTPProblem.badRequest("value: only rates can be compared; remove the function")
             }
         }
         let isSubset = during.definition.filter != nil || during.source != nil
-        let sides = results.map { result in
+        let isSum = queries[0].mode == .sum
+        func side(_ result: HistoryFlows) -> RateComparison.Side {
             // A switch that samples in both directions sees each packet twice.
-            RateComparison.Side(result, count: ComparisonRoute.depth, isSubset: isSubset) {
+            RateComparison.Side(result, count: ComparisonRoute.depth, isSubset: isSubset, isSum: isSum) {
                 dimension.isPort ? values($0).dropLast().joined(separator: String(ComparisonRoute.separator)) : $0
             }
         }
-        return (results[0], results[1], RateComparison(before: sides[0], during: sides[1]))
+        let sides = results.map(side)
+        let rates = RateComparison(
+            before: sides[0], during: sides[1],
+            beforeAtOutliers: try await flows(of: queries[0], at: sides[1].outliers).map(side),
+            duringAtOutliers: try await flows(of: queries[1], at: sides[0].outliers).map(side))
+        return (results[0], results[1], rates)
+    }
+
+    /// All that some agents have sampled of a query's flows; nil without agents.
+    private func flows(of query: HistoryFlowsQuery, at agents: Set<IPAddress>) async throws -> HistoryFlows? {
+        guard !agents.isEmpty else { return nil }
+        var query = query
+        query.agents = .listed(addresses: agents, names: [])
+        query.mode = .sum
+        return try await readingHistory { try await context.queries.history.flows(query) }
     }
 
     private func values(_ key: String) -> [String] {
@@ -187,6 +204,9 @@ package struct ComparisonRoute {
         }
         if let cause = result.coverage.gaps.text(naming: { inventory.location(agent: $0, ifIndex: nil).description }) {
             found.append("\(cause) in the \(name), which may hide changes")
+        } else if let agent = context.silentSwitches(in: query).first {
+            let location = inventory.location(agent: agent, ifIndex: nil)
+            found.append("\(location) stopped sending sFlow in the \(name), which may appear as changes")
         }
         return found
     }
@@ -198,7 +218,8 @@ package struct ComparisonRoute {
         return .members([
             "from": .time(query.interval.lowerBound), "to": .time(query.interval.upperBound),
             "recordedSeconds": .number(result.seconds),
-            "oneIn": .count(result.oneIn), "gaps": .array(gaps), "lostShare": .number(result.lostShare),
+            "oneIn": .count(result.oneIn), "gaps": .array(gaps),
+            "lostShare": result.lostShare.map(JSONValue.number) ?? JSONValue.null,
         ])
     }
 

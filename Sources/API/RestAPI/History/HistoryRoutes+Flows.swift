@@ -79,7 +79,8 @@ extension HistoryRoutes {
     private static func run(_ query: HistoryFlowsQuery, _ request: RouteRequest, _ context: APIContext) async throws
         -> HistoryFlows
     {
-        let result = try await readingHistory { try await context.queries.history.flows(query) }
+        var result = try await readingHistory { try await context.queries.history.flows(query) }
+        result.markUnknown(context.silence(of: query.agents), query)
         if let warning = result.coverage.warning { request.warnings.add(warning) }
         if result.matchesOnlyRepeats {
             request.warnings.add("samples match only after the port at which their packets count; use aggMode=max")
@@ -184,7 +185,7 @@ extension JSONWriter {
         member("truncated", result.isTruncated)
         member("recordedSeconds", result.seconds)
         member(gaps: result.gaps)
-        member("lostShare", result.lostShare)
+        member("lostShare", orNull: result.lostShare)
         member(agentGaps: result.coverage.gaps)
     }
 

@@ -15,19 +15,29 @@ struct RateComparison {
         /// False if even a large flow may be missing.
         fileprivate let isRanked: Bool
         fileprivate let seconds: Double, oneIn: Double
-        /// The largest share that loss may have taken of one flow, and of all together.
-        fileprivate let flowLoss: Double, totalLoss: Double
+        /// The largest share that loss may have taken at any agent, at any but the outliers, and of all flows together.
+        fileprivate let worstLoss: Double, commonLoss: Double, totalLoss: Double
+        /// The agents that lack far more than the others. Their loss explains changes only of their own flows.
+        let outliers: Set<IPAddress>
 
         /// - Parameters:
         ///   - count: the number of flows that were requested.
         ///   - isSubset: whether the query selects only some traffic, all of which may be at the agent that lacks most.
+        ///   - isSum: whether a packet counts at each port that samples it, as it does in the lost share.
         ///   - identity: flows for which it is the same are views of the same packets, of which the largest counts.
-        init(_ result: HistoryFlows, count: Int, isSubset: Bool, identity: (String) -> String) {
+        init(_ result: HistoryFlows, count: Int, isSubset: Bool, isSum: Bool, identity: (String) -> String) {
             let seconds = max(result.seconds, 1e-3)
             let estimates = result.flows.map { Estimate($0, seconds: seconds) }
             self.seconds = seconds
-            flowLoss = result.coverage.worstShare
-            totalLoss = isSubset ? flowLoss : result.coverage.lostShareMax
+            let coverage = result.coverage
+            // Twice the mean loss, or half of the mean delivery.
+            let commonMax = min(2 * coverage.lostShare, (1 + coverage.lostShare) / 2)
+            let common = coverage.notableShares.values.filter { $0 <= commonMax }
+            let overall = isSum ? coverage.lostShare : coverage.lostShareMax
+            outliers = Set(coverage.notableShares.filter { $0.value > commonMax }.keys)
+            worstLoss = coverage.worstShare
+            commonLoss = common.max() ?? min(coverage.worstShare, CoverageSummary.notableShare)
+            totalLoss = isSubset ? coverage.worstShare : overall
             isRanked = !result.isTruncated
             oneIn = Double(result.oneIn)
             unlistedMax = result.isTruncated || estimates.count >= count ? estimates.last?.rate ?? 0 : nil
@@ -59,12 +69,14 @@ struct RateComparison {
     }
 
     let before: Side, during: Side
+    /// The flows of each interval at the outliers of the other; nil if there are none.
+    let beforeAtOutliers: Side?, duringAtOutliers: Side?
 
     /// The probability that a list of steady flows shows any change is lower than this.
     private static let falsePositiveRate = 0.01
 
     var isTruncated: Bool { before.unlistedMax != nil || during.unlistedMax != nil }
-    var total: Change { change(before.total, during.total, among: 1) }
+    var total: Change { change(before.total, during.total, among: 1) { $0.total.rate } }
 
     /// The largest first.
     var significant: [Change] {
@@ -73,7 +85,7 @@ struct RateComparison {
             let first = before.flows[key]
             let second = during.flows[key]
             guard first != nil || before.isRanked, second != nil || during.isRanked else { return nil }
-            var change = change(first, second, among: keys.count)
+            var change = change(first, second, among: keys.count) { $0.flows[key]?.rate ?? $0.unlistedMax ?? 0 }
             change.key = key
             change.isLowerBound =
                 first == nil && before.unlistedMax != nil || second == nil && during.unlistedMax != nil
@@ -82,7 +94,7 @@ struct RateComparison {
         }.ordered { (abs($1.difference), $0.key) < (abs($0.difference), $1.key) }
     }
 
-    private func change(_ first: Estimate?, _ second: Estimate?, among count: Int) -> Change {
+    private func change(_ first: Estimate?, _ second: Estimate?, among count: Int, rate: (Side) -> Double) -> Change {
         let a = first?.rate ?? before.unlistedMax ?? 0
         let b = second?.rate ?? during.unlistedMax ?? 0
         // A lack of samples is uncertain too, the more so in a shorter or more downsampled interval.
@@ -95,7 +107,9 @@ struct RateComparison {
         let variance = max(0, a * p + b * q, a * q + b * p)
         // What the side with the lower rate would lack of an unchanged flow.
         let (lower, higher) = a < b ? (before, during) : (during, before)
-        let lost = min(max(a, b) * lower.flowLoss, higher.total.rate * lower.totalLoss)
+        let atOutliers = (a < b ? duringAtOutliers : beforeAtOutliers).map(rate) ?? 0
+        let lostElsewhere = min(max(a, b) * lower.commonLoss, higher.total.rate * lower.totalLoss)
+        let lost = min(max(a, b) * lower.worstLoss, atOutliers * lower.worstLoss + lostElsewhere)
         // Among thousands of steady flows, many leave a 95 % interval. This is the Bonferroni correction with a
         // Gaussian tail bound.
         return Change(

@@ -47,7 +47,7 @@ package struct FabricReport: Sendable {
         liveness.inventory.json(naming: survey.inventory) { liveness.isReporting($0, at: time) }
     }
 
-    package var vacatedAddresses: Set<IPAddress> { liveness.inventory.vacatedAddresses }
+    package var vacatedAddresses: [IPAddress: Int64] { liveness.inventory.vacatedAddresses }
     package var pastOutages: [FabricProblem.Past] { collector.pastOutages }
     /// Since when Weir has received all datagrams; nil during an outage.
     package var listeningSince: Int64? { collector.healthySince }

@@ -88,6 +88,6 @@ package struct HistoryFlows: Sendable {
     /// What the selected agents did not deliver while the history was recording.
     package var coverage = CoverageSummary()
 
-    /// The estimated share of the selected agents' traffic that the samples lack, from 0 to 1.
-    package var lostShare: Double { coverage.lostShare }
+    /// The estimated share of the selected agents' traffic that the samples lack, from 0 to 1; nil if unknown.
+    package var lostShare: Double? { coverage.isPartial && coverage.lostShare == 0 ? nil : coverage.lostShare }
 }

@@ -11,9 +11,10 @@ internal import Wire
 extension ScanPlan {
     /// What the selected agents did not deliver at the times that the plan reads.
     func agentCoverage(_ steps: Steps) async throws -> CoverageSummary {
-        try await collect { CoverageRequest(selection: $0, steps: steps) }.reduce(into: CoverageSummary()) {
-            $0.merge($1)
-        }
+        let responses = try await collect { CoverageRequest(selection: $0, steps: steps) }
+        var summary = responses.reduce(into: CoverageSummary()) { $0.merge($1) }
+        if responses.count < parts.count { summary.isPartial = true }
+        return summary
     }
 
     /// Leaves out workers of earlier releases, which record no coverage.
@@ -36,6 +37,7 @@ extension HistoryFlows {
     /// Adds the coverage, and removes the points of 0 for which it lacks the evidence.
     mutating func apply(_ summary: CoverageSummary) {
         coverage = summary
+        coverage.removeGapsWithoutTraffic()
         range = range.map(summary.includingLoss)
         for flow in flows.indices { flows[flow].range = flows[flow].range.map(summary.includingLoss) }
         guard let rest = other?.points else { return }
@@ -59,7 +61,12 @@ extension HistoryCoordinator {
 
     /// Accepts the current gap of a sub-agent, or of all those of an agent, as intended.
     package func retire(_ agent: IPAddress, subAgent: UInt32?) async {
-        await broadcast(RetireStreamRequest(agent: agent, subAgent: subAgent))
+        await broadcast(RetireStreamRequest(downtimes: [agent: .max], subAgent: subAgent))
+    }
+
+    /// - Parameter vacated: former addresses of switches, with the time until each was heard at its new one.
+    package func retire(vacated: [IPAddress: Int64]) async {
+        if !vacated.isEmpty { await broadcast(RetireStreamRequest(downtimes: vacated, subAgent: nil)) }
     }
 }
 
@@ -89,7 +96,11 @@ struct CoverageRequest: HistoryRequest {
                 }
                 reader.add(agent, of: log, in: own, isListed: listed != nil) { listening[agent] }
             }
-            return reader.summary
+            var summary = reader.summary
+            // An earlier release has recorded the restored datagrams from before the first report.
+            let coveredSince = min(floor, log.start.map { $0 - StreamReport.period } ?? .max)
+            summary.isPartial = windows.joined().contains { $0.interval.lowerBound + $0.offset < coveredSince }
+            return summary
         }
     }
 }
@@ -117,7 +128,8 @@ struct StreamStatusRequest: HistoryRequest {
 }
 
 struct RetireStreamRequest: HistoryRequest {
-    let agent: IPAddress
+    /// For each agent, the longest time after its last datagram that lacks traffic. Unit: nanoseconds.
+    let downtimes: [IPAddress: Int64]
     let subAgent: UInt32?
 
     static let number: UInt8 = 22
@@ -126,7 +138,9 @@ struct RetireStreamRequest: HistoryRequest {
 
     func respond(_ context: ScanContext) -> Bool {
         let now = context.store.seen?.upperBound ?? context.store.state.withLock { $0.floor }
-        context.store.withCoverage { log, _ in log.retire(agent, subAgent: subAgent, at: now) }
+        context.store.withCoverage { log, _ in
+            for (agent, downtime) in downtimes { log.retire(agent, subAgent: subAgent, after: downtime, at: now) }
+        }
         return true
     }
 }
@@ -152,11 +166,11 @@ extension StreamStatusRequest {
 
 extension RetireStreamRequest {
     func encode(into writer: inout WireWriter) {
-        writer.write(agent)
+        writer.write(downtimes)
         writer.write(subAgent)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
-        self.init(agent: try reader.value(), subAgent: try reader.value())
+        self.init(downtimes: try reader.value(), subAgent: try reader.value())
     }
 }

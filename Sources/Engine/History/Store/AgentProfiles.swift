@@ -47,7 +47,15 @@ package struct AgentProfiles: Sendable {
         let earlier = numberings[agent] ?? []
         // One change shows in several profiles, as the ports are polled.
         guard former.until > earlier.last?.until ?? 0 else { return }
-        setNumberings(earlier.suffix(AgentProfiles.numberingsMax - 1) + [former], of: agent)
+        var all = earlier + [former]
+        if all.count > AgentProfiles.numberingsMax {
+            // Where ports were only renamed, the next numbering has the same ifIndexes.
+            let renamed = earlier.indices.first {
+                PortRenumbering(from: all[$0].profile.interfaceNames, to: all[$0 + 1].profile.interfaceNames) == nil
+            }
+            all.remove(at: renamed ?? 0)
+        }
+        setNumberings(all, of: agent)
     }
 
     private mutating func setNumberings(_ new: [FormerNumbering]?, of agent: IPAddress) {

@@ -26,6 +26,8 @@ package struct CoverageGap: Hashable, Sendable {
     package let stream: StreamID
     package internal(set) var interval: Range<Int64>
     package let cause: Cause
+    /// False if no samples were expected: the sub-agent sent none before, or was retired.
+    let lacksTraffic: Bool
 }
 
 extension StreamID: WireCodable {
@@ -45,9 +47,12 @@ extension CoverageGap: WireCodable {
         writer.write(interval.lowerBound)
         writer.write(interval.upperBound)
         writer.write(cause)
+        writer.write(lacksTraffic)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
-        self.init(stream: try reader.value(), interval: try reader.coveredInterval(), cause: try reader.value())
+        self.init(
+            stream: try reader.value(), interval: try reader.coveredInterval(), cause: try reader.value(),
+            lacksTraffic: try reader.value())
     }
 }

@@ -13,7 +13,7 @@ package struct CoverageLog: Sendable {
     private(set) var byAgent: [IPAddress: [Stream]] = [:]
     private var streamCount = 0, spanCount = 0
     /// The first arrival in any report. An earlier release may have recorded datagrams before it.
-    private(set) var start: Int64?
+    package private(set) var start: Int64?
 
     /// The limit for the spans of one sub-agent, depending on the budget.
     static let spanCounts = 8...512
@@ -42,18 +42,24 @@ package struct CoverageLog: Sendable {
             let spansBefore = streams[index].coverage.spans.all.count
             streams[index].coverage.add(report, listening: listening)
             streams[index].coverage.spans.shrink(to: spansMax)
-            if streams.count > 1 { streams.retireReplaced(by: report) }
+            if streams.count > 1, report.pollingInterval > 0 {
+                streams.retireReplaced(by: report)
+                streams.retireAll(replacedAt: streams[index].coverage.firstArrival, now: report.lastArrival)
+            }
             return streams[index].coverage.spans.all.count - spansBefore
         }
         let added = update(&byAgent[stream.agent, default: []])
         spanCount += added
     }
 
-    /// Accepts the current gap of a sub-agent, or of all, as intended. It lacks no traffic from now on.
-    package mutating func retire(_ agent: IPAddress, subAgent: UInt32?, at time: Int64) {
+    /// Accepts the current gap of a sub-agent, or of all, as intended. It lacks no traffic from now on, nor
+    /// later than `downtime` after its last datagram.
+    package mutating func retire(_ agent: IPAddress, subAgent: UInt32?, after downtime: Int64, at time: Int64) {
         for (index, stream) in byAgent[agent, default: []].enumerated()
         where stream.subAgent == subAgent ?? stream.subAgent {
-            byAgent[agent]?[index].coverage.retired = stream.coverage.retired ?? time
+            let last = stream.coverage.lastArrival
+            let end = last + max(0, min(downtime, time - last))
+            byAgent[agent]?[index].coverage.retired = stream.coverage.retired ?? end
         }
     }
 
@@ -111,13 +117,28 @@ package struct CoverageLog: Sendable {
 extension [CoverageLog.Stream] {
     /// A sub-agent whose ports another one has taken over is not missing. A failover or a restart can do that.
     fileprivate mutating func retireReplaced(by report: StreamReport) {
-        guard report.pollingInterval > 0 else { return }
         for index in indices where self[index].coverage.firstPort == report.firstPort {
-            let lastArrival = self[index].coverage.lastArrival
-            let hasMissedPoll = report.lastArrival - lastArrival > self[index].coverage.pollingInterval / 2 * 3
-            if hasMissedPoll { self[index].coverage.retired = lastArrival }
+            let old = self[index].coverage
+            if old.hasMissedPoll(at: report.lastArrival) { self[index].coverage.retired = old.lastArrival }
         }
     }
+
+    /// A restart may change both sub-agent IDs and ifIndexes. Then all sub-agents end, and as many new ones begin.
+    fileprivate mutating func retireAll(replacedAt start: Int64, now: Int64) {
+        let expected = indices.filter { self[$0].coverage.isExpected }
+        let former = expected.filter { self[$0].coverage.firstArrival < start }
+        let haveEnded = former.allSatisfy {
+            self[$0].coverage.lastArrival <= start && self[$0].coverage.hasMissedPoll(at: now)
+        }
+        guard haveEnded, expected.count - former.count >= former.count else { return }
+        for index in former { self[index].coverage.retired = start }
+    }
+}
+
+extension StreamCoverage {
+    fileprivate var isExpected: Bool { retired == nil && (pollingInterval > 0 || usualRate > 0) }
+
+    fileprivate func hasMissedPoll(at time: Int64) -> Bool { time - lastArrival > pollingInterval / 2 * 3 }
 }
 
 extension CoverageLog.Stream: WireCodable {

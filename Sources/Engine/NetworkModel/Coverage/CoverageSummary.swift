@@ -9,7 +9,11 @@ package struct CoverageSummary: Equatable, Sendable {
     fileprivate var sampled = 0.0, missing = 0.0
     /// The lost share of the sub-agent that lacks most.
     package fileprivate(set) var worstShare = 0.0
-    /// The longest first.
+    /// The same for each agent at which it is notable.
+    package fileprivate(set) var notableShares: [IPAddress: Double] = [:]
+    /// Whether an earlier release has recorded some of the samples, so that their loss is unknown.
+    package var isPartial = false
+    /// Those that lack traffic first, and then the longest.
     package fileprivate(set) var gaps: [CoverageGap] = []
     /// For each step, the change of the number of gaps, and of the missing minus the sampled rate.
     fileprivate var gapChanges: [Double] = [], deficitChanges: [Double] = []
@@ -49,11 +53,15 @@ package struct CoverageSummary: Equatable, Sendable {
         }
     }
 
+    package mutating func removeGapsWithoutTraffic() { gaps.removeAll { !$0.lacksTraffic } }
+
     package mutating func merge(_ other: CoverageSummary) {
         func sum(_ a: [Double], _ b: [Double]) -> [Double] { a.isEmpty ? b : zip(a, b).map { $0 + $1 } }
         sampled += other.sampled
         missing += other.missing
         worstShare = max(worstShare, other.worstShare)
+        notableShares.merge(other.notableShares, uniquingKeysWith: max)
+        isPartial = isPartial || other.isPartial
         gapChanges = sum(gapChanges, other.gapChanges)
         deficitChanges = sum(deficitChanges, other.deficitChanges)
         gaps += other.gaps
@@ -62,7 +70,8 @@ package struct CoverageSummary: Equatable, Sendable {
 
     fileprivate mutating func rankGaps() {
         let ranked = gaps.ordered {
-            ($1.interval.count, $0.stream, $0.interval.lowerBound) < (
+            guard $0.lacksTraffic == $1.lacksTraffic else { return $0.lacksTraffic }
+            return ($1.interval.count, $0.stream, $0.interval.lowerBound) < (
                 $0.interval.count, $1.stream, $1.interval.lowerBound
             )
         }
@@ -134,6 +143,9 @@ package struct CoverageReader {
         }
         let share = CoverageSummary.share(result.missing - before.missing, sampled: result.sampled - before.sampled)
         result.worstShare = max(result.worstShare, share)
+        if share >= max(CoverageSummary.notableShare, result.notableShares[id.agent] ?? 0) {
+            result.notableShares[id.agent] = share
+        }
         if result.gaps.count > CoverageReader.unrankedGapsMax { result.rankGaps() }
     }
 
@@ -148,13 +160,13 @@ package struct CoverageReader {
             result.deficitChanges[boundary(nearest: part.upperBound)] -= deficit
             guard let cause = span.gap else { continue }
             markSteps(overlapping: part)
-            append(CoverageGap(stream: stream, interval: part, cause: cause))
+            append(CoverageGap(stream: stream, interval: part, cause: cause, lacksTraffic: span.missing > 0))
         }
     }
 
     private mutating func append(_ gap: CoverageGap) {
         guard let last = result.gaps.last, last.stream == gap.stream, last.cause == gap.cause,
-            last.interval.upperBound == gap.interval.lowerBound
+            last.lacksTraffic == gap.lacksTraffic, last.interval.upperBound == gap.interval.lowerBound
         else { return result.gaps.append(gap) }
         result.gaps[result.gaps.count - 1].interval = last.interval.lowerBound..<gap.interval.upperBound
     }
@@ -183,6 +195,8 @@ package struct CoverageReader {
 extension CoverageSummary: WireCodable {
     package func encode(into writer: inout WireWriter) {
         for amount in [sampled, missing, worstShare] { writer.write(amount) }
+        writer.write(notableShares)
+        writer.write(isPartial)
         writer.write(gaps)
         writer.write(gapChanges)
         writer.write(deficitChanges)
@@ -192,6 +206,9 @@ extension CoverageSummary: WireCodable {
         sampled = try reader.coveredAmount()
         missing = try reader.coveredAmount()
         worstShare = min(1, try reader.coveredAmount())
+        notableShares = try reader.value()
+        guard notableShares.values.allSatisfy({ $0 >= 0 && $0 <= 1 }) else { throw reader.fault(.badValue) }
+        isPartial = try reader.value()
         gaps = try reader.value()
         gapChanges = try reader.value()
         deficitChanges = try reader.value()

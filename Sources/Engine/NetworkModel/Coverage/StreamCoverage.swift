@@ -39,6 +39,8 @@ struct StreamCoverage: Sendable {
     var retired: Int64?
     /// 0 if it polls no ports.
     private(set) var pollingInterval: Int64 = 0
+    /// The interval before a silence that was taken for a longer one, until further polls confirm that.
+    private var formerPollingInterval: Int64?
     /// The lowest ifIndex that it has polled since its start.
     private(set) var firstPort = UInt32.max
     private var samplingRate = 1.0
@@ -96,10 +98,16 @@ struct StreamCoverage: Sendable {
         if report.samplingRate > 0 { samplingRate = Double(report.samplingRate) }
         var explained = 0.0
         if report.datagrams > 0 {
+            let pause = report.firstArrival - lastArrival
             // The gap has the estimate for the datagrams that were lost in it.
-            if closePause(before: report, listening: listening) { report.lostDatagrams = 0 }
+            if closePause(before: report, listening: listening) {
+                adoptInterval(pause, before: report)
+                report.lostDatagrams = 0
+            }
             if unsampledSince == nil { retired = nil }
             notePolls(report)
+            explained = appendSpan(report)
+        } else if showsIdlePorts(report) {
             explained = appendSpan(report)
         }
         check.add(report, explained: explained)
@@ -140,9 +148,27 @@ struct StreamCoverage: Sendable {
         return true
     }
 
+    /// Whether the polls of another sub-agent explain why this one, which only samples, sends nothing.
+    private func showsIdlePorts(_ report: StreamReport) -> Bool {
+        guard pollingInterval == 0, unsampledSince == nil else { return false }
+        // The first poll after the last sample still counts traffic.
+        let followsOn = (report.lastArrival - lastArrival) / 2 <= pauseMax
+        return followsOn && report.counted.x < samplingRate
+    }
+
+    /// After a silence in which no datagram was lost, the sub-agent either polls less often or has stalled once.
+    private mutating func adoptInterval(_ pause: Int64, before report: StreamReport) {
+        guard case .continued = report.continuity, report.lostDatagrams <= 0 else { return }
+        guard pollingInterval > 0 else { return }
+        formerPollingInterval = pollingInterval
+        pollingInterval = min(pause, StreamCoverage.pollingIntervalMax)
+    }
+
     /// Lost polls lengthen an interval, and changes of status shorten it, so the estimate follows both gradually.
     private mutating func notePolls(_ report: StreamReport) {
         guard report.pollingInterval > 0 else { return }
+        if report.lastArrival - heardSince > pollingInterval { formerPollingInterval = nil }
+        if let former = formerPollingInterval, report.pollingInterval <= former / 2 * 3 { pollingInterval = former }
         let longest = min(pollingInterval > 0 ? pollingInterval / 2 * 3 : .max, StreamCoverage.pollingIntervalMax)
         pollingInterval = max(min(report.pollingInterval, longest), pollingInterval / 8 * 7, Nanoseconds.second)
         firstPort = min(firstPort, report.firstPort)
@@ -154,7 +180,7 @@ struct StreamCoverage: Sendable {
         let seconds = max(1e-3, Double(span.interval.count) / 1e9)
         lastArrival = span.interval.upperBound
         recent.add(report, seconds: seconds)
-        let lost = Double(max(0, report.lostDatagrams)) * recent.sampled / recent.datagrams
+        let lost = Double(max(0, report.lostDatagrams)) * recent.sampled / max(1, recent.datagrams)
         let explained = lost + report.droppedPackets
         let missing = min(max(explained, report.sampled.x * shortfall), StreamCoverage.amountMax)
         recent.missing += missing

@@ -265,11 +265,6 @@ package struct StoredInventory: Sendable {
         changed.insert(agent)
     }
 
-    /// The addresses that switches have left lately.
-    package var vacatedAddresses: Set<IPAddress> {
-        Set(retired.filter { $0.value.reason == StoredInventory.newAddressReason }.keys)
-    }
-
     /// Call it after retiring switches.
     package mutating func removeLinksToRetiredSwitches() {
         guard !retired.isEmpty else { return }

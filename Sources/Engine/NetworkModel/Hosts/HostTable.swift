@@ -11,6 +11,9 @@ package struct KnownHost: Equatable, Sendable {
     /// Those that were sampled at its NICs and at no other host's. The first is its primary address, which stands for
     /// it in flows: that of an agent is often on a management network.
     package fileprivate(set) var sampledAddresses: [IPAddress] = []
+    /// Those of them that no other host has used before either. Only they are grouped, since queries about the past
+    /// use the same groups.
+    package fileprivate(set) var groupedAddresses: [IPAddress] = []
     package var name: String?, nameSource: NameSource?
     package fileprivate(set) var agent: IPAddress?
 
@@ -79,7 +82,10 @@ package struct HostTable: Sendable {
         guard let any = all.first else { return nil }
         var host = KnownHost(any)
         host.addresses = all.ordered { ($0.isIPv6 ? 1 : 0, $0) < ($1.isIPv6 ? 1 : 0, $1) }
-        host.sampledAddresses = sampled.filter { !isShared($0) }.ordered { ($0.rank, $0) < ($1.rank, $1) }
+        let own = sampled.filter { !isShared($0) }.ordered { ($0.rank, $0) < ($1.rank, $1) }
+        let grouped = own.filter { usesByOtherHosts(of: $0).isEmpty }
+        host.groupedAddresses = grouped
+        host.sampledAddresses = grouped + own.filter { !grouped.contains($0) }
         host.agent = agent?.address
         if let name = agent?.name {
             (host.name, host.nameSource) = (name, .agent)
@@ -115,11 +121,17 @@ package struct HostTable: Sendable {
     /// Whether several hosts use it at the same time, as with anycast.
     private func isShared(_ address: IPAddress) -> Bool {
         guard observations.macs(of: address).count > 1, let latest = latestUse(of: address) else { return false }
-        let owner = agents.owners[latest.key.mac]
         let since = max(latest.resumed, latest.last - Self.addressLifetime)
-        return uses(of: address).contains { use in
+        return usesByOtherHosts(of: address).contains { $0.last >= since }
+    }
+
+    /// By others than the host that has used it last.
+    private func usesByOtherHosts(of address: IPAddress) -> [HostObservation] {
+        guard observations.macs(of: address).count > 1, let latest = latestUse(of: address) else { return [] }
+        let owner = agents.owners[latest.key.mac]
+        return uses(of: address).filter { use in
             let isSameHost = use.key.mac == latest.key.mac || owner != nil && agents.owners[use.key.mac] == owner
-            return !isSameHost && use.last >= since
+            return !isSameHost
         }
     }
 
@@ -202,8 +214,8 @@ package struct HostTable: Sendable {
 extension KnownHost {
     /// nil if the address stands for itself.
     func primaryAddress(for address: IPAddress) -> IPAddress? {
-        let isExclusive = address == agent || sampledAddresses.contains(address)
-        return isExclusive && address != sampledAddresses.first ? sampledAddresses.first : nil
+        let isExclusive = address == agent || groupedAddresses.contains(address)
+        return isExclusive && address != groupedAddresses.first ? groupedAddresses.first : nil
     }
 }
 

@@ -19,6 +19,7 @@ struct InstanceTable: ~Copyable {
     /// Their number is a power of two.
     private var hints = Slab(repeating: SeriesHint.none, count: 16)
     var drops = DroppedSamples()
+    var sampledPorts = SampledPorts()
 
     /// Random per process: agents choose the keys and must not be able to choose collisions.
     private static let seed = UInt64.random(in: .min ... .max)

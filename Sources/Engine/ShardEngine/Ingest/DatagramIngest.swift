@@ -107,7 +107,7 @@ struct DatagramIngest: DatagramVisitor, ~Copyable {
         traffic.add(samplingRate: sample.samplingRate, isIngress: sample.direction == .ingress)
         traffic.add(frameLength: sample.frameLength)
         guard let place = countPlain(sample, memory.ahead.hints[index]) else { return true }
-        source = sample.dataSource.isInterface ? place : agent.openPort(sample.input) ?? place
+        source = sample.dataSource.isInterface ? place : agent.openSampledPort(sample.input) ?? place
         guard isWatched else { return true }
         isIngress = sample.direction == .ingress
         findHosts(at: sample.dataSource.isInterface ? sample.dataSource.index : sample.input)
@@ -169,7 +169,7 @@ struct DatagramIngest: DatagramVisitor, ~Copyable {
         guard let series = complete(&sample) else { return }
         source = agent.instanceTable.source(of: series)
         if isTapped { tapped = (sample, source) }
-        if !sample.dataSource.isInterface, let port = agent.openPort(sample.port ?? 0) { source = port }
+        if !sample.dataSource.isInterface, let port = agent.openSampledPort(sample.port ?? 0) { source = port }
         isIngress = sample.direction == .ingress
         findHosts(at: sample.port ?? 0)
     }

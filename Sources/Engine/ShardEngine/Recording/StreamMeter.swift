@@ -50,11 +50,15 @@ struct StreamMeter: Sendable, BitwiseCopyable {
         if traffic.ingressPackets < traffic.packets { samplesEgress = true }
     }
 
-    fileprivate mutating func count(_ port: PortReading, share: Double, at arrival: Int64) {
+    fileprivate func traffic(of port: PortReading) -> StreamReport.Traffic {
         var rate = samplesEgress ? port.output : port.input
         // With samples of both directions, each port may still have only one.
         if samplesIngress { rate = pointwiseMin(rate, port.input) }
-        report.counted += rate * (share * Double(port.interval) / 1e9)
+        return rate * (Double(port.interval) / 1e9)
+    }
+
+    fileprivate mutating func count(_ port: PortReading, share: Double, at arrival: Int64) {
+        report.counted += traffic(of: port) * share
         report.countedSince = min(report.countedSince, arrival - port.interval)
     }
 
@@ -88,7 +92,9 @@ extension Agent {
             subAgents[stream].meter = StreamMeter()
             subAgents[stream].meter.report.continuity = .unknown(uptimeMilliseconds: datagram.header.uptimeMilliseconds)
         }
-        subAgents[stream].meter.add(traffic, check.verdict, weight: max(1, Int(datagram.weight)), at: arrival)
+        var verdict = check.verdict
+        if case .gap = verdict, !instanceTable.drops.acceptDatagramGap() { verdict = .inOrder }
+        subAgents[stream].meter.add(traffic, verdict, weight: max(1, Int(datagram.weight)), at: arrival)
         subAgents[stream].meter.report.droppedPackets += instanceTable.drops.takePackets()
         if !recording.ports.isEmpty { meterPolls(of: stream, at: arrival, recording) }
         if isEstablished, isReportDue(stream, at: arrival) { report(stream, at: arrival, to: recording) }
@@ -103,27 +109,47 @@ extension Agent {
     private func meterPolls(of stream: Int, at arrival: Int64, _ recording: Recording) {
         for port in recording.ports where port.interval > 0 {
             subAgents[stream].meter.report.note(poll: port)
-            if let (sampler, rate) = sampler(of: port.ifIndex) {
+            if let (sampler, series) = sampler(of: port.ifIndex) {
+                let rate = instanceTable.series[series].sampling.declared
                 subAgents[sampler].meter.samplesByPort = true
                 subAgents[sampler].meter.report.samplingRate = max(subAgents[sampler].meter.report.samplingRate, rate)
-                subAgents[sampler].meter.count(port, share: 1, at: arrival)
+                let isBusy = subAgents[sampler].meter.traffic(of: port).x >= Double(max(1, rate))
+                let samples = instanceTable.series[series].samples
+                if instanceTable.sampledPorts.notePoll(of: series, samples: samples, busy: isBusy ? port.interval : 0) {
+                    subAgents[sampler].meter.count(port, share: 1, at: arrival)
+                }
                 if sampler != stream, isReportDue(sampler, at: arrival) { report(sampler, at: arrival, to: recording) }
-            } else if !subAgents[stream].meter.samplesByPort {
+            } else if maySample(port.ifIndex, stream: stream) {
                 subAgents[stream].meter.count(port, share: 1 / StreamMeter.countsPerPacketMax, at: arrival)
             }
         }
     }
 
+    /// For a port that is not a data source of samples.
+    private func maySample(_ ifIndex: UInt32, stream: Int) -> Bool {
+        guard !subAgents[stream].meter.samplesByPort else { return false }
+        let hasSampled = subAgents[stream].meter.samplesIngress || subAgents[stream].meter.samplesEgress
+        guard hasSampled, let source = self.source(ofInterface: ifIndex) else { return true }
+        return instanceTable.sampledPorts.mayInclude(source: source)
+    }
+
+    /// The index in `sources` of the port at which a device-wide data source has taken a sample.
+    func openSampledPort(_ ifIndex: UInt32) -> Int? {
+        guard let source = openPort(ifIndex) else { return nil }
+        instanceTable.sampledPorts.insert(source: source)
+        return source
+    }
+
     /// The sub-agent that has sampled a port since its start. A collision of hints only leaves the port unchecked.
-    private func sampler(of ifIndex: UInt32) -> (stream: Int, samplingRate: UInt32)? {
+    private func sampler(of ifIndex: UInt32) -> (stream: Int, series: Int)? {
         let source = DataSource(classNumber: 0, index: ifIndex)
-        guard let series = instanceTable.series[ifThere: instanceTable.hint(.flow, source).place],
-            series.key.dataSource == source
+        let index = instanceTable.hint(.flow, source).place
+        guard let series = instanceTable.series[ifThere: index], series.key.dataSource == source
         else { return nil }
         let stream = subAgents.indices.first {
             subAgents[$0].number == series.key.subAgent && subAgents[$0].run == series.run
         }
-        return stream.map { ($0, series.sampling.declared) }
+        return stream.map { ($0, index) }
     }
 
     @inline(never)
@@ -145,8 +171,21 @@ extension StreamReport {
 struct DroppedSamples: BitwiseCopyable {
     private var highestTotal: UInt32 = 0
     private var packets: Float = 0
+    /// The gaps in datagram sequence numbers since those of the samples last allowed for a loss.
+    private var unconfirmedGaps: UInt8 = 0
+
+    /// A loss shows only in the next sample of the same data source, which may be several datagrams later.
+    private static var unconfirmedGapsMax: UInt8 { 8 }
+
+    /// Whether a gap stands for lost samples. Some agents share one sequence among collectors or sub-agents.
+    fileprivate mutating func acceptDatagramGap() -> Bool {
+        guard unconfirmedGaps < DroppedSamples.unconfirmedGapsMax else { return false }
+        unconfirmedGaps += 1
+        return true
+    }
 
     mutating func note(_ sample: FlowSample, increase: UInt32, after verdict: SequenceVerdict) {
+        if verdict != .inOrder || sample.sequenceNumber == 0 { unconfirmedGaps = 0 }
         if case .restart = verdict { highestTotal = 0 }
         let growth = sample.drops - min(sample.drops, highestTotal)
         highestTotal += growth
@@ -154,4 +193,42 @@ struct DroppedSamples: BitwiseCopyable {
     }
 
     fileprivate mutating func takePackets() -> Double { Double(exchange(&packets, with: 0)) }
+}
+
+/// The ports of an agent at which sampling is enabled, as far as its samples show.
+struct SampledPorts {
+    private struct Progress {
+        /// The low bits of the number of samples at the last poll.
+        var samples: UInt16 = 0
+        /// For how long samples have been due since the last one.
+        var overdueSeconds: UInt16 = 0
+    }
+
+    /// For device-wide data sources, by the index in the agent's `sources`.
+    private var wasSampled: [Bool] = []
+    /// For ports that are data sources, by the index of the series.
+    private var progress: [Progress] = []
+
+    /// After this time, sampling is assumed to have been disabled on purpose.
+    private static var overdueSecondsMax: UInt16 { 900 }
+
+    fileprivate mutating func insert(source: Int) {
+        while wasSampled.count <= source { wasSampled.append(false) }
+        wasSampled[source] = true
+    }
+
+    fileprivate func mayInclude(source: Int) -> Bool {
+        wasSampled.isEmpty || source < wasSampled.count && wasSampled[source]
+    }
+
+    /// - Parameter busy: the time since the last poll if a sample was due in it, or 0. Unit: nanoseconds.
+    /// - Returns: whether samples are still expected.
+    fileprivate mutating func notePoll(of series: Int, samples: UInt64, busy: Int64) -> Bool {
+        while progress.count <= series { progress.append(Progress()) }
+        let samples = UInt16(truncatingIfNeeded: samples)
+        let last = progress[series]
+        let overdue = samples == last.samples ? Int64(last.overdueSeconds) + (busy + 500_000_000) / 1_000_000_000 : 0
+        progress[series] = Progress(samples: samples, overdueSeconds: UInt16(clamping: overdue))
+        return overdue < SampledPorts.overdueSecondsMax
+    }
 }

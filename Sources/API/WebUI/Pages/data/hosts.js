@@ -7,8 +7,8 @@ import { AddressCache, hostName, lookUp } from './names.js';
 import { loadOwners, ownerText } from './workloads.js';
 
 /**
- * @typedef {{id: string, name?: string, source?: string, addresses: string[], sampledAddresses?: string[], agent?:
- *   string}} Host
+ * @typedef {{id: string, name?: string, source?: string, addresses: string[], sampledAddresses?: string[],
+ * groupedAddresses?: string[], agent?: string}} Host
  */
 
 /** Reverse DNS names arrive with a later request. Unit: milliseconds. */
@@ -32,8 +32,9 @@ export const hostOf = (address) =>
 
 /** The addresses that a value of `hostaddress:` stands for, beginning with itself. @param {string} value */
 export function groupedAddresses(value) {
-  const sampled = hostOf(value).sampledAddresses ?? [];
-  return sampled[0] === value.toUpperCase() ? sampled : [value];
+  const host = hostOf(value);
+  const grouped = host.groupedAddresses ?? host.sampledAddresses ?? [];
+  return grouped[0] === value.toUpperCase() ? grouped : [value];
 }
 
 /** The source or destination of a path. A name stands for all addresses of its host. @param {string[]} addresses */

@@ -42,6 +42,19 @@ extension StoredInventory {
         return Dictionary(pairs, uniquingKeysWith: min)
     }
 
+    /// The addresses that switches have left lately, each with the time for which its switch was then silent.
+    /// That is `Int64.max` if it is unknown. Unit: nanoseconds.
+    package var vacatedAddresses: [IPAddress: Int64] {
+        var downtimes = retired.filter { hasLeft($0.key) }.mapValues { _ in Int64.max }
+        guard !downtimes.isEmpty else { return [:] }
+        for record in switches.values {
+            guard let former = record.formerAddresses.last, hasLeft(former.address) else { continue }
+            let downtime = max(former.until, record.returned ?? 0) - former.until
+            downtimes[former.address] = former.reused == nil ? downtime : nil
+        }
+        return downtimes
+    }
+
     /// Whether a switch has left this address so recently that shards may still have its state.
     package func hasLeft(_ agent: IPAddress) -> Bool { retired[agent]?.reason == StoredInventory.newAddressReason }
 
@@ -92,7 +105,8 @@ extension StoredInventory {
                 byMAC[mac, default: []].insert(agent)
             }
         }
-        let shared = sharedAddresses(without: Set(newcomers.map(\.agent)))
+        let new = Set(newcomers.map(\.agent))
+        let shared = (local: sharedAddresses(\.local, without: new), remote: sharedAddresses(\.remote, without: new))
         var successors = UniqueIndex<IPAddress, Int>()
         var predecessors = UniqueIndex<Int, IPAddress>()
         for (index, device) in newcomers.enumerated() where !device.isHost || device.node != nil {
@@ -111,27 +125,31 @@ extension StoredInventory {
         return found
     }
 
-    private func sharedAddresses(without newcomers: Set<IPAddress>) -> Set<MACAddress> {
+    private func sharedAddresses(_ end: (Fingerprint.Cable) -> MACAddress, without newcomers: Set<IPAddress>) -> Set<
+        MACAddress
+    > {
         var seen: Set<MACAddress> = []
         var shared: Set<MACAddress> = []
         for (agent, record) in switches where !newcomers.contains(agent) {
-            for mac in Set(record.fingerprint.cables.map(\.local)) where !seen.insert(mac).inserted {
+            for mac in Set(record.fingerprint.cables.map(end)) where !seen.insert(mac).inserted {
                 shared.insert(mac)
             }
         }
         return shared
     }
 
-    private func isSame(_ record: Switch, _ device: DeviceState, shared: Set<MACAddress>) -> Bool {
+    private func isSame(
+        _ record: Switch, _ device: DeviceState, shared: (local: Set<MACAddress>, remote: Set<MACAddress>)
+    ) -> Bool {
         let start = start(of: device)
         guard start + StoredInventory.overlapMax > record.lastSeen else { return false }
         // Its name and all its counters have arrived after one round of polls.
         guard device.pollingInterval > 0 else { return false }
-        let hasOwnAddresses = record.fingerprint.hasOwnAddresses(of: device, shared: shared)
-        let hasNeighbors = record.fingerprint.hasNeighbors(of: device)
-        if hasOwnAddresses == false, hasNeighbors == false { return false }
+        let hasOwnAddresses = record.fingerprint.hasOwnAddresses(of: device, shared: shared.local)
+        let hasNeighbors = record.fingerprint.hasNeighbors(of: device, shared: shared.remote)
         let names = [record.hostName, device.hostName].compactMap(StoredInventory.distinctive)
         let hasName: Bool? = names.count == 2 ? names[0] == names[1] : nil
+        if hasOwnAddresses == false, hasName != true || hasNeighbors == false { return false }
         let attributes = [hasName, hasOwnAddresses, hasNeighbors, record.fingerprint.isContinued(by: device)]
         return attributes.count { $0 == true } >= StoredInventory.attributesMin + (hasName == false ? 1 : 0)
     }

@@ -42,7 +42,13 @@ struct Fingerprint: Equatable, Sendable {
     }
 
     /// Whether most ports of a device have the same neighbor as before; nil if none can be compared.
-    func hasNeighbors(of device: DeviceState) -> Bool? { majority(of: device) { $0.remote == $1.remote } }
+    /// - Parameter shared: addresses that several switches see, such as that of a spine with one for all its ports.
+    func hasNeighbors(of device: DeviceState, shared: Set<MACAddress> = []) -> Bool? {
+        majority(of: device) { cable, pair in
+            guard cable.remote == pair.remote else { return false }
+            return shared.contains(cable.remote) ? nil : true
+        }
+    }
 
     /// Whether the counters of a device have grown from these by about what their rates explain.
     func isContinued(by device: DeviceState) -> Bool {

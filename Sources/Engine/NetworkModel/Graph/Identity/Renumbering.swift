@@ -52,7 +52,7 @@ extension StoredInventory {
 
     /// - Parameter devices: as their shards have just reported them.
     package mutating func followPorts(of devices: [DeviceState], topology: Topology, at now: Int64) {
-        var moved: [IPAddress: [UInt32: UInt32]] = [:]
+        var moved: [IPAddress: PortMoves] = [:]
         for device in devices {
             let earlier = unsettled.removeValue(forKey: device.agent)
             guard let record = switches[device.agent], !device.isSilent(at: now) else { continue }
@@ -71,7 +71,7 @@ extension StoredInventory {
                 if mayHaveMoved, !changes.moves.isEmpty {
                     let renumbering = Renumbering(period: since...max(since, device.lastPoll), moves: changes.moves)
                     change(device.agent) { $0.apply(renumbering) }
-                    moved[device.agent] = changes.moves
+                    moved[device.agent] = PortMoves(changes.moves)
                 }
             }
             change(device.agent) { names.record(in: &$0) }
@@ -183,16 +183,24 @@ struct PortNames {
     }
 }
 
-extension [UInt32: UInt32] {
+private struct PortMoves {
+    private let moves: [UInt32: UInt32]
+    private let taken: Set<UInt32>
+
+    init(_ moves: [UInt32: UInt32]) {
+        self.moves = moves
+        taken = Set(moves.values)
+    }
+
     /// The ifIndex of a port after these moves; nil if another port has taken it.
-    fileprivate func following(_ ifIndex: UInt32) -> UInt32? {
-        self[ifIndex] ?? (values.contains(ifIndex) ? nil : ifIndex)
+    func following(_ ifIndex: UInt32) -> UInt32? {
+        moves[ifIndex] ?? (taken.contains(ifIndex) ? nil : ifIndex)
     }
 }
 
 extension StoredInventory.Switch {
     fileprivate mutating func apply(_ renumbering: Renumbering) {
-        let moves = renumbering.moves
+        let moves = PortMoves(renumbering.moves)
         func moved<Value>(_ values: [UInt32: Value]) -> [UInt32: Value] {
             var result: [UInt32: Value] = [:]
             for (ifIndex, value) in values { if let new = moves.following(ifIndex) { result[new] = value } }
