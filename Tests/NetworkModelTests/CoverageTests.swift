@@ -18,7 +18,7 @@ private struct ReportedLog {
     }
 
     /// 100 datagrams per second, each for 1,000 packets.
-    mutating func send(_ seconds: Range<Int64>, lost: Int = 0, agent: UInt32 = 1) {
+    mutating func send(_ seconds: Range<Int64>, lost: Int = 0, agent: UInt32 = 1, countedSeconds: Int64 = 0) {
         let listening = listening.map(times)
         for time in seconds {
             var report = StreamReport()
@@ -27,6 +27,8 @@ private struct ReportedLog {
             report.datagrams = 100 - lost
             report.lostDatagrams = lost
             report.sampled.x = 1_000 * Double(report.datagrams)
+            report.counted.x = 100_000 * Double(countedSeconds)
+            report.countedSince = (time - countedSeconds) * Nanoseconds.second
             report.samplingRate = 1_000
             report.pollingInterval = 20 * Nanoseconds.second
             log.add(report, of: StreamID(agent: IPAddress(v4: agent), subAgent: 0), bytesMax: bytesMax) { listening }
@@ -82,6 +84,15 @@ struct CoverageTests {
         reported.send(400..<500)
         #expect(reported.summary(100..<500).lostShare == (isListening ? 0.5 : 0))
         #expect(reported.summary(100..<500).unknownSteps == (isListening ? [1, 2] : []))
+    }
+
+    @Test func aReturningShardRevisesNothing() throws {
+        var reported = ReportedLog(listening: [0..<300, 340..<1_000])
+        reported.send(100..<300)
+        reported.log = try CoverageLog(wireBytes: reported.log.wireBytes)
+        // The first poll also counts packets whose samples another worker has.
+        reported.send(340..<341, countedSeconds: 20)
+        #expect(reported.summary(100..<341).lostShare == 0)
     }
 
     @Test func aCrashIsNoSilence() {

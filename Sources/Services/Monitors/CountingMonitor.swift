@@ -43,7 +43,7 @@ package actor CountingMonitor: PersistentService {
 
     private struct Inference {
         let request: Request
-        let rules: CountingRules
+        let periods: [CountingPeriod]
         /// Only for the present, and for workers of release 0.3.
         let roles: RoleSurvey?
         let needsRoles: Bool
@@ -105,7 +105,7 @@ package actor CountingMonitor: PersistentService {
         schedule.periods = known.periods.filter { $0.interval.overlaps(interval) }
         for window in CountingTimeline.windows(at: now).reversed() where !known.covers(window.clamped(to: interval)) {
             let inference = try await inference(scope, window)
-            schedule.windows.append(CountingPeriod(window, inference.rules))
+            schedule.windows += inference.periods.filter { $0.interval.overlaps(interval) }
             if inference.needsRoles { inference.roles?.update(&roles) }
         }
         return (schedule, roles)
@@ -150,9 +150,9 @@ package actor CountingMonitor: PersistentService {
     private nonisolated func infer(_ request: Request) async throws {
         guard await !isCurrent(request) else { return }
         let begin = ContinuousClock.now
-        let (collected, rules) = try await rules(request.scope, request.window)
+        let (collected, phases) = try await phases(request.scope, request.window)
         let needsRoles = collected.evidence.hasReleasedWorkers
-        let roles = needsRoles || request.includesPresent ? RoleSurvey(collected, rules) : nil
+        let roles = needsRoles || request.includesPresent ? RoleSurvey(collected, phases) : nil
         let duration = ContinuousClock.now - begin
         let reuse = request.includesPresent || isReplay() ? Self.presentReuse : Self.pastReuse
         // Rules that lack a shard would count its packets twice when it returns.
@@ -160,7 +160,7 @@ package actor CountingMonitor: PersistentService {
         let lifetime = isReusable ? min(duration * reuse.factor, reuse.limit) : .zero
         await retain(
             Inference(
-                request: request, rules: rules, roles: roles, needsRoles: needsRoles,
+                request: request, periods: phases.periods, roles: roles, needsRoles: needsRoles,
                 bgpAgents: collected.evidence.bgpAgents,
                 expiry: .now + lifetime, usableUntil: .now + lifetime * 2))
     }
@@ -172,9 +172,9 @@ package actor CountingMonitor: PersistentService {
     }
 
     @concurrent
-    private nonisolated func rules(
+    private nonisolated func phases(
         _ scope: CountingScope, _ window: Range<Int64>
-    ) async throws -> (CollectedEvidence, CountingRules) {
+    ) async throws -> (CollectedEvidence, CountingPhases) {
         // Gaps here are not those of the request that happened to start the inference.
         try await Completeness.$current.withValue(nil) {
             let collected = try await queries.history.countingEvidence(
@@ -188,7 +188,7 @@ package actor CountingMonitor: PersistentService {
                 // In a part of the network, packets also enter at fabric ports.
                 if scope == .network { known.statedKinds = survey.statedKinds }
             }
-            return (collected, CountingRules(inferredFrom: collected.evidence, known))
+            return (collected, CountingPhases(of: window, collected.evidence, collected.slots, known))
         }
     }
 
@@ -234,9 +234,9 @@ package actor CountingMonitor: PersistentService {
         topologyVersion = version
         defer { if timeline.periods != stored { writeBehind() } }
         for epoch in unexaminedEpochs {
-            if let rules = try await lastingRules(of: epoch, previous: timeline.rules(endingAt: epoch.lowerBound)) {
-                timeline.add(CountingPeriod(epoch, rules))
-                if !timeline.covers(epoch) {
+            for period in try await lastingPeriods(of: epoch, previous: timeline.rules(endingAt: epoch.lowerBound)) {
+                timeline.add(period)
+                if !timeline.covers(period.interval) {
                     logger.notice("The counting rules are too large to store; queries infer them from the history")
                 }
             }
@@ -244,16 +244,19 @@ package actor CountingMonitor: PersistentService {
         }
     }
 
-    /// The previous rules if they still fit; nil if better evidence may become available.
+    /// With the previous rules if they still fit. Empty if better evidence may become available.
     @concurrent
-    private nonisolated func lastingRules(of epoch: Range<Int64>, previous: CountingRules?) async throws
-        -> CountingRules?
-    {
-        let (collected, rules) = try await rules(.network, epoch)
-        guard collected.evidence.count > 0, collected.gap == nil, !collected.evidence.hasReleasedWorkers else {
-            return nil
+    private nonisolated func lastingPeriods(
+        of epoch: Range<Int64>, previous: CountingRules?
+    ) async throws -> [CountingPeriod] {
+        let (collected, phases) = try await phases(.network, epoch)
+        let evidence = collected.evidence
+        guard evidence.count > 0, collected.gap == nil, !evidence.hasReleasedWorkers else { return [] }
+        guard let previous, phases.periods.count == 1, previous.agree(with: phases.periods[0].rules, on: evidence)
+        else {
+            return phases.periods
         }
-        return previous?.agree(with: rules, on: collected.evidence) == true ? previous : rules
+        return [CountingPeriod(epoch, previous)]
     }
 
     // MARK: Storage

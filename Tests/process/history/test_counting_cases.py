@@ -145,3 +145,23 @@ def test_total(directory, build):
     check("the range has the truth", low <= site.packets <= high, (flow["range"], site.packets))
     if build in DECIDABLE:
         near("the total", flow["total"], site.packets)
+
+
+def test_an_interruption_leaves_other_times_certain(directory):
+    site = Site()
+
+    def path():
+        host = site.pick(1, 3)
+        return [
+            ("leaf", host, host, 49, site.frame(f"10.1.0.{host}", "10.2.0.1", 64, host, 101)),
+            ("spine", 1, 1, 2, site.frame(f"10.1.0.{host}", "10.2.0.1", 63, 101, 102)),
+        ]
+
+    for start in range(100, 400, 50):
+        site.send(200, (lambda: path()[1:]) if 200 <= start < 350 else path, during=(start, start + 50))
+    with replayed(site.write(pathlib.Path(directory, "site.pcap"))) as server:
+        query = "/history/flows/ALL/json?value=frames&aggMode=dedup&from=1700000{}000&to=1700000{}000"
+        before, during = server.json(query.format(100, 150)), server.json(query.format(250, 300))
+    near("the upper bound before it", before["range"][1], 200_000)
+    near("the spine counts meanwhile", during["flows"][0]["total"], 200_000)
+    check("within a useful range", during["range"][1] < 500_000, during["range"])

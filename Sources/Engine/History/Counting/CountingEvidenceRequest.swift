@@ -80,7 +80,7 @@ private struct EvidenceCollector: DatagramVisitor {
         guard let header = try? DatagramHeader(bytes, udpSource: entry.agent) else { return }
         self.agent = agent
         self.weight = weight
-        slot = UInt32(truncatingIfNeeded: entry.arrival / Int64(request.slotLength)) % 128
+        slot = UInt32(truncatingIfNeeded: entry.arrival / Int64(request.slotLength) % TimeSlots.countMax)
         inferred.read(payload)
         earlier.removeAll(keepingCapacity: true)
         decodeSamples(bytes, header, into: &self)

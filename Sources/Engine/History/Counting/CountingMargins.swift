@@ -10,7 +10,7 @@ struct CountingMargins: Sendable, WireCodable {
     private(set) var counted = FixedSum()
     private(set) var below = FixedSum()
     private(set) var above = FixedSum()
-    private(set) var uncountedSamples = 0
+    private(set) var uncounted = FixedSum()
 
     init() {}
 
@@ -20,7 +20,7 @@ struct CountingMargins: Sendable, WireCodable {
             below.add(amount * verdict.uncertainty, times: weight)
         } else {
             above.add(amount * verdict.uncertainty, times: weight)
-            uncountedSamples &+= 1
+            uncounted.add(amount, times: weight)
         }
     }
 
@@ -28,11 +28,11 @@ struct CountingMargins: Sendable, WireCodable {
         counted.add(other.counted)
         below.add(other.below)
         above.add(other.above)
-        uncountedSamples &+= other.uncountedSamples
+        uncounted.add(other.uncounted)
     }
 
     /// Differences below the resolution of the rules are in no margin. They need ports that repeat others.
-    var resolution: Double { uncountedSamples > 0 ? CountingRules.resolution : 0 }
+    var resolution: Double { uncounted.value > 0 ? CountingRules.resolution : 0 }
 
     func range(around total: Double, resolution: Double = 0) -> ClosedRange<Double> {
         let low = total - abs(below.value)
@@ -41,15 +41,14 @@ struct CountingMargins: Sendable, WireCodable {
     }
 
     func encode(into writer: inout WireWriter) {
-        for sum in [counted, below, above] { writer.write(sum) }
-        writer.write(uncountedSamples)
+        for sum in [counted, below, above, uncounted] { writer.write(sum) }
     }
 
     init(from reader: inout WireReader) throws(WireError) {
         counted = try reader.value()
         below = try reader.value()
         above = try reader.value()
-        uncountedSamples = try reader.value()
+        uncounted = try reader.value()
     }
 }
 

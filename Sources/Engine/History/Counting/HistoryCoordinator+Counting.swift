@@ -6,6 +6,7 @@ package import ShardEngine
 
 package struct CollectedEvidence: Sendable {
     package var evidence = CountingEvidence()
+    package var slots = TimeSlots(covering: 0..<0)
     /// See `CoverageSummary.lostShare`.
     var lostShare = 0.0
     /// Set if some shards are missing all the time.
@@ -49,11 +50,10 @@ extension ScanPlan {
         let gaps = unrecorded(in: interval, unreadable: Intervals()).filter { held.overlaps($0.interval) }
         let complete = held.subtracting(gaps.reduce(into: Intervals()) { $0.insert($1.interval) })
         let plan = gaps.isEmpty || complete.isEmpty ? self : restricted(to: complete)
-        // Between 8 and 16 slots, and long enough for the delay of datagrams: at least 17 seconds.
-        let slotLength = 1 << max(34, 60 - held.duration.leadingZeroBitCount)
-        var collected = CollectedEvidence(gap: complete.isEmpty ? gaps.last : nil)
+        let slots = TimeSlots(covering: held.bounds ?? 0..<0)
+        var collected = CollectedEvidence(slots: slots, gap: complete.isEmpty ? gaps.last : nil)
         _ = try await plan.scan {
-            CountingEvidenceRequest(selection: $0, source: source, slotLength: slotLength)
+            CountingEvidenceRequest(selection: $0, source: source, slotLength: Int(slots.length))
         } merge: {
             collected.evidence.merge($0)
         }

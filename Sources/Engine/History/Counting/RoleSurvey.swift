@@ -27,8 +27,9 @@ package struct RoleSurvey: Sendable {
     /// At a quiet port, these few samples are a larger share.
     fileprivate static let negligibleSamples = (count: 16.0, shareMax: 0.1)
 
-    package init(_ collected: CollectedEvidence, _ rules: CountingRules) {
-        let sampled = zip(collected.evidence.points, rules.verdicts(at: collected.evidence))
+    package init(_ collected: CollectedEvidence, _ phases: CountingPhases) {
+        let rules = phases.periods.last?.rules ?? .unknown
+        let sampled = zip(phases.latestEvidence.points, rules.verdicts(at: phases.latestEvidence))
         points = sampled.map { Point(id: $0.id, role: $1.role(at: $0), packets: $1.packets, hasLink: $0.peer != nil) }
             .ordered { $0.id < $1.id }
         gap = collected.gap

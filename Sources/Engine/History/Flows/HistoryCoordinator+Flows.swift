@@ -118,7 +118,8 @@ private struct FlowQueryRun {
     private func describe(_ margins: CountingMargins, in result: inout HistoryFlows) {
         let total = margins.counted.value
         result.uncertainty = CountingUncertainty(of: total, within: margins.range(around: total))
-        result.matchesOnlyRepeats = total == 0 && margins.uncountedSamples > 0
+        result.matchesOnlyRepeats = total == 0 && margins.uncounted.value > 0
+        if total > 0 { result.samplesPerPacket = 1 + margins.uncounted.value / total }
         if function == .rate { result.range = margins.range(around: total, resolution: margins.resolution) }
     }
 

@@ -73,6 +73,8 @@ package struct HistoryFlows: Sendable {
     package var uncertainty: CountingUncertainty?
     /// The bounds of the sum of all flows; see ``HistoryFlow/range``.
     package var range: ClosedRange<Double>?
+    /// For `dedup`: the mean number of ports that sample a packet.
+    var samplesPerPacket = 1.0
     /// Whether samples match, but none at the port where its packet counts.
     package var matchesOnlyRepeats = false
     /// The coarsest downsampling of the datagrams that were read.

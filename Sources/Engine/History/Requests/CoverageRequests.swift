@@ -38,8 +38,12 @@ extension HistoryFlows {
     mutating func apply(_ summary: CoverageSummary) {
         coverage = summary
         coverage.removeGapsWithoutTraffic()
-        range = range.map(summary.includingLoss)
-        for flow in flows.indices { flows[flow].range = flows[flow].range.map(summary.includingLoss) }
+        let missing = summary.missingPerCounted(samplesPerPacket: samplesPerPacket)
+        func widened(_ range: ClosedRange<Double>?, of total: Double) -> ClosedRange<Double>? {
+            range.map { $0.lowerBound...$0.upperBound + max(0, missing * total) }
+        }
+        range = widened(range, of: flows.reduce(other?.total ?? 0) { $0 + $1.total })
+        for flow in flows.indices { flows[flow].range = widened(flows[flow].range, of: flows[flow].total) }
         guard let rest = other?.points else { return }
         for step in summary.unknownSteps where step < rest.count {
             guard rest[step] ?? 0 == 0, flows.allSatisfy({ $0.points[step] ?? 0 == 0 }) else { continue }

@@ -100,6 +100,16 @@ package struct CountingEvidence: Sendable {
         increase(&observations[observation, default: Amount()])
     }
 
+    func restricted(toSlots slots: Set<UInt32>) -> CountingEvidence {
+        var part = CountingEvidence()
+        for (var observation, amount) in observations where slots.contains(observation.slot) {
+            let point = points[Int(observation.point)]
+            observation.point = part.index(of: point.id, scale: point.scale, point)
+            part.observations[observation] = amount
+        }
+        return part
+    }
+
     package mutating func merge(_ other: CountingEvidence) {
         guard !points.isEmpty else {
             self = other

@@ -23,8 +23,6 @@ package struct CoverageSummary: Equatable, Sendable {
     private static let gapsMax = 100
     /// The switches on a path through three tiers.
     private static let samplesPerPacketMax = 5.0
-    /// Keeps ranges finite.
-    private static let deliveredShareMin = 1e-4
 
     package init() {}
 
@@ -36,10 +34,11 @@ package struct CoverageSummary: Equatable, Sendable {
         max(lostShare, min(worstShare, lostShare * CoverageSummary.samplesPerPacketMax))
     }
 
-    /// The range of a total, widened by what its samples lack.
-    package func includingLoss(_ range: ClosedRange<Double>) -> ClosedRange<Double> {
-        let delivered = max(1 - lostShareMax, CoverageSummary.deliveredShareMin)
-        return range.lowerBound...max(range.upperBound, range.upperBound / delivered)
+    /// The most packets that are missing for each one that was counted once: all loss may be at first hops, but none of
+    /// those lacks more than the worst sub-agent.
+    package func missingPerCounted(samplesPerPacket: Double) -> Double {
+        guard sampled > 0 else { return 0 }
+        return min(samplesPerPacket * missing / sampled, worstShare / (1 - worstShare))
     }
 
     /// The steps in which gaps hide most of the traffic, so that a lack of samples is not a rate of zero.

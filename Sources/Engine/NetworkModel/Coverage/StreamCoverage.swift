@@ -99,9 +99,10 @@ struct StreamCoverage: Sendable {
         var explained = 0.0
         if report.datagrams > 0 {
             let pause = report.firstArrival - lastArrival
+            let wasListening = wasListening(until: max(lastArrival, report.firstArrival), listening)
             // The gap has the estimate for the datagrams that were lost in it.
             if closePause(before: report, listening: listening) {
-                adoptInterval(pause, before: report)
+                if wasListening { adoptInterval(pause, before: report) }
                 report.lostDatagrams = 0
             }
             if unsampledSince == nil { retired = nil }
@@ -117,6 +118,8 @@ struct StreamCoverage: Sendable {
     /// Nothing is known about the time that a crash has lost, unless the sub-agent was silent before it.
     mutating func skip(_ unsaved: Range<Int64>) {
         if unsaved.lowerBound - lastArrival <= pauseMax { lastArrival = max(lastArrival, unsaved.upperBound) }
+        check = CounterCheck(start: lastArrival)
+        checkSinceSample = check
     }
 
     /// - Returns: whether the time before the report was an interruption.
@@ -127,7 +130,7 @@ struct StreamCoverage: Sendable {
         switch report.continuity {
         case .continued:
             let wasIdle = pollingInterval == 0 && report.lostDatagrams <= 0
-            if silences.isEmpty || wasIdle { return false }
+            if silences.isEmpty || wasIdle, wasListening(until: end, listening) { return false }
         case .unknown(let uptime):
             hasRestarted = uptime > 0 && Int64(uptime) * 1_000_000 <= end - lastArrival
             firstPort = .max
@@ -162,6 +165,12 @@ struct StreamCoverage: Sendable {
         guard pollingInterval > 0 else { return }
         formerPollingInterval = pollingInterval
         pollingInterval = min(pause, StreamCoverage.pollingIntervalMax)
+    }
+
+    /// While another worker has the shard, the sub-agent's sequence numbers and counters continue without this log.
+    private func wasListening(until end: Int64, _ listening: () -> [Range<Int64>]) -> Bool {
+        let pause = lastArrival..<end
+        return pause.count <= StreamReport.period || listening().contains { $0.clamped(to: pause) == pause }
     }
 
     /// Lost polls lengthen an interval, and changes of status shorten it, so the estimate follows both gradually.
@@ -247,6 +256,8 @@ extension StreamCoverage: WireCodable {
     init(from reader: inout WireReader) throws(WireError) {
         self.init(firstArrival: try reader.coveredTime())
         lastArrival = try reader.coveredTime()
+        check = CounterCheck(start: lastArrival)
+        checkSinceSample = check
         heardSince = try reader.coveredTime()
         pollingInterval = min(try reader.coveredTime(), StreamCoverage.pollingIntervalMax)
         if case let time = try reader.coveredTime(), time > 0 { unsampledSince = time }
