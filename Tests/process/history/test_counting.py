@@ -84,5 +84,7 @@ def test_random_networks():
 
 def test_lost_datagrams():
     with replayed(input_file("sites/lost-datagrams.pcap")) as server:
-        response = server.json(f"{TOTAL}&from=-299s")
-        near("the upper bound", response["range"][1] / response["recordedSeconds"], 100_000, 0.1)
+        response = server.json(f"{TOTAL}&keys=ipsource&from=-299s")
+        near(
+            "the upper bound of a source", response["flows"][0]["range"][1] / response["recordedSeconds"], 100_000, 0.1
+        )

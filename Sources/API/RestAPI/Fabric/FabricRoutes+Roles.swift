@@ -18,9 +18,9 @@ struct TopologyCoverage {
     private init(_ roles: RoleSurvey, _ survey: FabricSurvey, hasLink: (RoleSurvey.Point) -> Bool) {
         // The cables of servers are not links.
         let ports = roles.points.filter { $0.id.isIngress && $0.id.source.isInterface && !survey.isServer($0.id.agent) }
-        transit = ports.filter { $0.role == .transit || hasLink($0) }
+        transit = ports.filter { $0.hasTransit || hasLink($0) }
         linked = ports.filter(hasLink)
-        unknownCount = ports.count { $0.role == .unknown && !hasLink($0) }
+        unknownCount = ports.count { $0.role == .unknown && !$0.hasTransit && !hasLink($0) }
     }
 
     init(configured roles: RoleSurvey, _ survey: FabricSurvey) { self.init(roles, survey, hasLink: \.hasLink) }

@@ -14,6 +14,8 @@ package struct RoleSurvey: Sendable {
         package let packets: Double
         /// Whether a configured link ends at the port.
         package let hasLink: Bool
+        /// Whether it receives from other switches, even if they may not have sampled all of its packets.
+        package let hasTransit: Bool
     }
 
     /// Those with samples, in order.
@@ -30,8 +32,13 @@ package struct RoleSurvey: Sendable {
     package init(_ collected: CollectedEvidence, _ phases: CountingPhases) {
         let rules = phases.periods.last?.rules ?? .unknown
         let sampled = zip(phases.latestEvidence.points, rules.verdicts(at: phases.latestEvidence))
-        points = sampled.map { Point(id: $0.id, role: $1.role(at: $0), packets: $1.packets, hasLink: $0.peer != nil) }
-            .ordered { $0.id < $1.id }
+        points = zip(sampled, rules.transitPackets(at: phases.latestEvidence)).map { sampled, transit in
+            let (point, verdicts) = sampled
+            let role = verdicts.role(at: point)
+            return Point(
+                id: point.id, role: role, packets: verdicts.packets, hasLink: point.peer != nil,
+                hasTransit: role == .transit || 2 * transit > verdicts.packets)
+        }.ordered { $0.id < $1.id }
         gap = collected.gap
         var edge = 0.0
         var unknown = 0.0

@@ -90,6 +90,17 @@ extension CountingRules {
         return mixes
     }
 
+    /// By point: the uncounted packets of local hosts that have passed a router or are in a tunnel.
+    package func transitPackets(at evidence: CountingEvidence) -> [Double] {
+        var packets = Array(repeating: 0.0, count: evidence.points.count)
+        for (observation, amount) in evidence.observations {
+            let origin = TrafficClass(of: observation.packet, .ingress, localNetworks: localNetworks).origin
+            guard origin == .local, !verdict(for: observation, in: evidence).isCounted else { continue }
+            packets[Int(observation.point)] += Double(amount.packets)
+        }
+        return packets
+    }
+
     /// Whether both count the samples of this evidence alike.
     package func agree(with other: CountingRules, on evidence: CountingEvidence) -> Bool {
         var total = 0.0

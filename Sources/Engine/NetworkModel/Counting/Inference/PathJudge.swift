@@ -175,7 +175,9 @@ struct PathJudge {
             traits.hostPortCounts[agent($0)] > 1 && traits[$0.port].leadsToHosts
         }
         // A host may spray a flow over several NICs. With one MAC address, only `Conservation` shows that.
-        if stop.flows.isMatched { return mayBeMLAG && !stop.sharesSourceMAC ? .probablyRepeated : repeated(stop) }
+        if stop.flows.isMatched {
+            return (mayBeMLAG || stop.position.isInitial) && !stop.sharesSourceMAC ? .probablyRepeated : repeated(stop)
+        }
         if mayBeMLAG || traits[stop.port].isExit { return .first }
         // The switches of an MLAG are alike, and a hypervisor and its switch are not.
         let areAlike = (traits.hostPortCounts[agent(stop)] > 1) == (traits.hostPortCounts[agent(entry)] > 1)
