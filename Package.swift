@@ -345,7 +345,7 @@ let package = Package(
         .testTarget(
             name: "HistoryTests",
             dependencies: [
-                "Bytes", "Capture", "DataFiles", "DatagramBuilding", "FlowLanguage", "History", "HistoryStorage", "NetworkTopology",
+                "Bytes", "Capture", "DataFiles", "DatagramBuilding", "FlowLanguage", "History", "HistoryStorage", "NetworkModel", "NetworkTopology",
                 "PacketBuilding", "Packets", "Queries", "SeededRandom", "SFlow", "ShardEngine", "Wire", logging,
             ], swiftSettings: common),
         .testTarget(

@@ -114,7 +114,7 @@ extension RecordedHistory {
         store.compact()
         #expect(store.usage.sampleBytes > 0)
         for (query, expected) in zip(queries, expected) {
-            let isEqual = "\(try await flows(query))" == "\(expected)"
+            let isEqual = try await flows(query).isIdentical(to: expected)
             #expect(isEqual, "\(query.definition.keys) \(query.definition.value) \(query.mode)")
         }
     }

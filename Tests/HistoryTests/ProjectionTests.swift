@@ -116,7 +116,7 @@ private struct HistoryPair {
         for query in queries {
             let expected = try await original.flows(query)
             let found = try await compact.flows(query)
-            let isEqual = "\(found)" == "\(expected)"
+            let isEqual = found.isIdentical(to: expected)
             let filter = query.definition.filter ?? ""
             #expect(isEqual, "\(query.definition.keys) \(query.definition.value) \(filter)")
             if !expected.flows.isEmpty { count += 1 }

@@ -23,6 +23,7 @@ private struct Sample {
         observation.packet.destinationNetwork = 1
         observation.packet.flow = flow
         observation.packet.sourceMAC = mac
+        observation.packet.destinationMAC = 10_000 + agent
         observation.packet.position = PathPosition(ttl: ttl, tunnelTTL: nil)
     }
 }

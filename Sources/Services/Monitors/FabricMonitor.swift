@@ -60,6 +60,8 @@ package actor FabricMonitor: PersistentService {
     /// These bound the work while much changes, as after a start: the pages that one poll reads, and the ports per
     /// second that updates of the graph process.
     private static let changedPagesMax = 5, graphPortsPerSecond = 40_000
+    /// An update that finds no link postpones the next one further, by at most 20 seconds.
+    private static let backoff = (factor: 8, portsMax: 20 * graphPortsPerSecond)
     /// Number of ports whose samples are compared with their counters in one run.
     private static let comparedPorts = 3_000
     /// Unit: nanoseconds.
@@ -197,7 +199,11 @@ package actor FabricMonitor: PersistentService {
                 devices, isComplete: isComplete, topology: topology, reported: reported, at: instant.nanoseconds)
         } else if isComplete, report.survey.isComplete, tracker.builder.hasChanges, graphDebt == 0 {
             let reported = await reportedNeighbors()
+            let linkCount = report.survey.graph.links.count
             graphDebt = tracker.applyChanges(devices, reported: reported, at: instant.nanoseconds)
+            if report.survey.graph.links.count == linkCount {
+                graphDebt += min(FabricMonitor.backoff.factor * graphDebt, FabricMonitor.backoff.portsMax)
+            }
         }
         var status = collector()
         status.isComplete = isComplete
@@ -244,6 +250,9 @@ package actor FabricMonitor: PersistentService {
 
     private func readChanges(_ reader: DeviceReader) async throws {
         let pages = reader.pages(of: tracker.changedAgents(among: reader.summary.devices))
+        // Many changes at once are read shortly before the graph can take them, because more will follow.
+        let pollsUntilUpdate = graphDebt / (FabricMonitor.intervalSeconds * FabricMonitor.graphPortsPerSecond)
+        guard pages.count <= 1 || pollsUntilUpdate <= pages.count / FabricMonitor.changedPagesMax else { return }
         // The first page rotates, so that agents that keep changing cannot crowd out others.
         for _ in 0..<min(pages.count, FabricMonitor.changedPagesMax) {
             changedPagesRead += 1

@@ -46,8 +46,9 @@ package actor HostMonitor {
     /// Bounds the size of a response.
     private static let slice = 20 * second
     private static let expiryPeriod = 300 * second
-    /// Datagrams beyond this rate, about 100,000 samples/s, are downsampled.
-    private static let bytesPerSecond = 24 << 20
+    /// Datagrams beyond a rate are downsampled: a sample per port every five seconds, but at least about 20,000 and at
+    /// most 100,000 samples/s.
+    private static let bytesPerSecond = (perPort: 48, min: 4 << 20, max: 24 << 20)
     /// Up to this number of observations and of samples per second, each request sees the latest samples.
     private static let smallNetwork = 5_000
 
@@ -174,6 +175,10 @@ package actor HostMonitor {
     /// - Parameter covered: the times that have been read before.
     /// - Returns: whether any shard is missing at the end of the interval.
     private func read(_ interval: Range<Int64>, after covered: Range<Int64>) async throws -> Bool {
+        let wanted = await fabric.report.survey.portCount * Self.bytesPerSecond.perPort
+        // Until the ports are known, the fabric may be large.
+        let budget =
+            wanted == 0 ? Self.bytesPerSecond.max : min(max(wanted, Self.bytesPerSecond.min), Self.bytesPerSecond.max)
         let serverMACs = state.table.agents.serverMACs
         // Samples count when they are read for the last time, which includes those that arrived late.
         let countedFrom = max(0, covered.upperBound - Self.overlap)
@@ -185,7 +190,7 @@ package actor HostMonitor {
             let seconds = Int(min(end - start, Self.slice) / Self.second) + 1
             let found = try await queries.history.hostObservations(
                 in: start..<end, counted: counted, serverMACs: serverMACs,
-                bytesMax: seconds * Self.bytesPerSecond)
+                bytesMax: seconds * budget)
             state.table.add(found.all)
             state.covered = covered.lowerBound..<max(end, covered.upperBound)
             state.lastRead[found.oneIn] = end

@@ -48,6 +48,7 @@ struct CountingInference {
         judgeRareSources()
         allowForUnsampledEntries()
         checkConservation()
+        allowForHairpins()
         for (index, share) in translation.repeatedShares where verdicts[index].isCounted {
             verdicts[index] = verdicts[index].uncertain(byAtLeast: share)
         }
@@ -153,6 +154,15 @@ struct CountingInference {
         }
         var judge = PathJudge(traffic, traits, hasTranslation: translation.exits != nil)
         return Dictionary(uniqueKeysWithValues: zip(path.map(\.key), judge.verdicts(for: path.map(\.value))))
+    }
+
+    /// An agent that samples in both directions has such packets twice, and the two samples cannot be told apart.
+    private mutating func allowForHairpins() {
+        let agents = Set(zip(traffic.ports, traffic.repeatsIngress).filter(\.1).map(\.0.agent))
+        for (index, sighting) in traffic.sightings.enumerated() where verdicts[index].isCounted {
+            guard agents.contains(traffic.agent(of: sighting)) else { continue }
+            verdicts[index] = verdicts[index].uncertain(byAtLeast: traffic.hairpinShare(of: sighting) / 2)
+        }
     }
 
     // MARK: Entries without sampling

@@ -103,7 +103,9 @@ struct PathJudge {
         if stop.flows.isMatched || entry.position.isInitial { return repeated(stop) }
         if mayBeTranslated { return .probablyRepeated }
         // Another provider, whose path from the source is longer.
-        if port.isExit || entryAgents.contains(agent(stop)) { return .first }
+        if entryAgents.contains(agent(stop)) { return .first }
+        // A border router that does not sample outbound packets makes the port before it look like an exit.
+        if port.isExit { return traits[entry.port].isExit ? .first : .probablyFirst }
         return traits.isConfigured ? .probablyFirst : .probablyRepeated
     }
 

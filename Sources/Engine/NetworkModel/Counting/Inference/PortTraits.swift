@@ -195,7 +195,9 @@ struct PortTraits {
             let lastAtEntry = path.lazy.filter { $0.port == first.port }.map(\.lastPosition).min() ?? first.position
             var isAlone = true
             for later in path where later.port != first.port {
-                let mayBeRewritten = traffic.sampling(at: later.port) == .forwarded || first.position.tunnelTTL != nil
+                let mayBeRewritten =
+                    traffic.sampling(at: later.port) == .forwarded || traffic.hairpinShare(of: later) == 1
+                    || first.position.tunnelTTL != nil
                 let mayBeEntry =
                     later.position >= lastAtEntry
                     || mayBeRewritten && later.position.isWithinOneDevice(of: first.position)

@@ -107,6 +107,14 @@ struct SampledTraffic {
     func sampling(at port: Int) -> Inlet.Sampling { ports[port].inlet.sampling }
     func packet(of sighting: Sighting) -> PacketIdentity { rows[sighting.rows.lowerBound].packet }
 
+    /// The share of packets that leave where they have arrived. Their samples look like ingress samples in any case.
+    func hairpinShare(of sighting: Sighting) -> Double {
+        let inlet = ports[sighting.port].inlet
+        guard inlet.sampling == .ingress, inlet.port != 0 else { return 0 }
+        let packets = rows[sighting.rows].reduce(0) { $0 + ($1.output == inlet.ifIndex ? $1.volume.packets : 0) }
+        return packets / sighting.volume.packets
+    }
+
     /// The index of an interface as an input, in whichever direction its packets are sampled.
     func port(_ ifIndex: UInt32, of agent: Int) -> Int? {
         indexOfPort[Port(agent: agent, inlet: Inlet(port: UInt64(ifIndex), sampling: .ingress))]
