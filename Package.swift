@@ -501,8 +501,8 @@ if isFuzzing {
     // A test run would spend far longer optimizing these than it spends fuzzing them.
     let unoptimized =
         excerpts.map(\.key) + [
-            "Alerts", "Definitions", "History", "HistoryStorage", "NetworkTopology", "Protection", "Queries", "Settings", "TopologyImport",
-            "YAML",
+            "Alerts", "Definitions", "History", "HistoryStorage", "NetworkModel", "NetworkTopology", "Protection", "Queries", "Settings",
+            "TopologyImport", "YAML",
         ]
     for target in package.targets where unoptimized.contains(target.name) {
         target.swiftSettings?.append(.unsafeFlags(instrumentation + ["-Onone", "-enable-testing"]))

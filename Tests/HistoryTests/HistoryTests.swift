@@ -3,6 +3,7 @@
 
 import Bytes
 import DatagramBuilding
+import NetworkModel
 import SFlow
 import SeededRandom
 import ShardEngine
@@ -88,8 +89,11 @@ private struct Traffic {
         var query = HistoryFlowsQuery(mode: mode)
         query.step = 100 * second
         let expected = try await single.flows(query)
-        let found = try await RecordedHistory.coordinator([new, old]).flows(query)
-        #expect("\(found)" == "\(expected)")
+        var found = try await RecordedHistory.coordinator([new, old]).flows(query)
+        // Each worker estimates the rates behind the coverage on its own. Responses show only what follows from them.
+        #expect(found.lostShare == expected.lostShare && found.coverage.gaps == expected.coverage.gaps)
+        found.coverage = expected.coverage
+        #expect(found.isIdentical(to: expected))
         let alone = try await new.flows(query)
         #expect(alone.gaps.map(\.interval) == [start..<traffic.datagrams[79].arrival + 1])
     }
