@@ -30,9 +30,9 @@ package struct RoleSurvey: Sendable {
     fileprivate static let negligibleSamples = (count: 16.0, shareMax: 0.1)
 
     package init(_ collected: CollectedEvidence, _ phases: CountingPhases) {
-        let rules = phases.periods.last?.rules ?? .unknown
-        let sampled = zip(phases.latestEvidence.points, rules.verdicts(at: phases.latestEvidence))
-        points = zip(sampled, rules.transitPackets(at: phases.latestEvidence)).map { sampled, transit in
+        let rules = phases.overall
+        let sampled = zip(collected.evidence.points, rules.verdicts(at: collected.evidence))
+        points = zip(sampled, rules.transitPackets(at: collected.evidence)).map { sampled, transit in
             let (point, verdicts) = sampled
             let role = verdicts.role(at: point)
             return Point(

@@ -23,8 +23,8 @@ package struct CountingPhases: Sendable {
 
     /// In order. Together they are the window.
     package private(set) var periods: [CountingPeriod]
-    /// The evidence for the rules of the last period.
-    package private(set) var latestEvidence: CountingEvidence
+    /// The rules for the window as a whole.
+    package let overall: CountingRules
 
     /// Rules with a narrower range than this share of the total are good enough for the whole window.
     private static let uncertainShareMax = 0.02
@@ -36,7 +36,7 @@ package struct CountingPhases: Sendable {
     ) {
         let rules = CountingRules(inferredFrom: evidence, known)
         periods = [CountingPeriod(window, rules)]
-        latestEvidence = evidence
+        overall = rules
         let phases = Self.phases(of: evidence, slots)
         guard Set(phases).count > 1, !evidence.isOverLimit, Self.isUncertain(rules, evidence) else { return }
 
@@ -45,7 +45,6 @@ package struct CountingPhases: Sendable {
             let numbers = zip(slots.numbers, phases).filter { $1 == phase }.map { UInt32($0.0 % TimeSlots.countMax) }
             let part = evidence.restricted(toSlots: Set(numbers))
             rulesOfPhase[phase] = part.count > 0 ? CountingRules(inferredFrom: part, known) : rules
-            if phase == phases.last { latestEvidence = part }
         }
         periods = []
         var start = window.lowerBound
