@@ -139,7 +139,9 @@ let package = Package(
             "Engine/ShardEngine",
             ["BGP", "Bytes", "CPrefetch", "FloodSampling", "FlowLanguage", "NetworkTopology", "Packets", "SFlow", "Wire", "Workloads"],
             pure + busy),
-        module("Engine/NetworkModel", ["Bytes", "JSON", "NetworkTopology", "Packets", "SFlow", "ShardEngine", "Wire"], pure, exclude: ["README.md"]),
+        module(
+            "Engine/NetworkModel", ["Bytes", "JSON", "NetworkTopology", "Packets", "SFlow", "ShardEngine", "Wire"], pure,
+            exclude: ["README.md"]),
         module(
             "Engine/Queries", ["Bytes", "ExactStatistics", "FloodSampling", "JSON", "NetworkTopology", "SFlow", "ShardEngine", "Wire"], pure
         ),
@@ -205,9 +207,11 @@ let package = Package(
         module(
             "Services/Monitors",
             [
-                "ActiveDefinitions", "Bytes", "Clocks", "ClusterStore", "Definitions", "EventLogs", "FabricHealth", "FlowLanguage", "GPUJobs",
+                "ActiveDefinitions", "Bytes", "Clocks", "ClusterStore", "Definitions", "EventLogs", "FabricHealth", "FlowLanguage",
+                "GPUJobs",
                 "History", "JSON", "NetworkModel", "SFlow",
-                "NetworkTopology", "Queries", "QueryDistribution", "RecordStorage", "ShardEngine", "Supervision", "Wire", "Workloads", logging,
+                "NetworkTopology", "Queries", "QueryDistribution", "RecordStorage", "ShardEngine", "Supervision", "Wire", "Workloads",
+                logging,
             ], common + requests),
         module(
             "Services/ClusterLeadership",
@@ -345,20 +349,23 @@ let package = Package(
         .testTarget(
             name: "HistoryTests",
             dependencies: [
-                "Bytes", "Capture", "DataFiles", "DatagramBuilding", "FlowLanguage", "History", "HistoryStorage", "NetworkModel", "NetworkTopology",
+                "Bytes", "Capture", "DataFiles", "DatagramBuilding", "FlowLanguage", "History", "HistoryStorage", "NetworkModel",
+                "NetworkTopology",
                 "PacketBuilding", "Packets", "Queries", "SeededRandom", "SFlow", "ShardEngine", "Wire", logging,
             ], swiftSettings: common),
         .testTarget(
             name: "FabricHealthTests",
             dependencies: [
-                "Bytes", "DatagramBuilding", "Definitions", "FabricHealth", "JSON", "NetworkModel", "NetworkTopology", "PacketBuilding", "Queries",
+                "Bytes", "DatagramBuilding", "Definitions", "FabricHealth", "JSON", "NetworkModel", "NetworkTopology", "PacketBuilding",
+                "Queries",
                 "SeededRandom", "SFlow", "ShardEngine",
             ], swiftSettings: common),
         .testTarget(name: "SNMPTests", dependencies: ["Bytes", "Queries", "SNMP", "SNMPPolling"], swiftSettings: common),
         .testTarget(
             name: "TopologyImportTests", dependencies: ["Definitions", "JSON", "NetworkTopology", "TopologyImport"], swiftSettings: common),
         .testTarget(
-            name: "NetworkModelTests", dependencies: ["Bytes", "NetworkModel", "SeededRandom", "SFlow", "ShardEngine", "Wire"], swiftSettings: common),
+            name: "NetworkModelTests", dependencies: ["Bytes", "NetworkModel", "SeededRandom", "SFlow", "ShardEngine", "Wire"],
+            swiftSettings: common),
         .testTarget(name: "BytesTests", dependencies: ["Bytes", "SeededRandom"], swiftSettings: common),
         .testTarget(name: "WorkloadsTests", dependencies: ["Bytes", "SeededRandom", "Wire", "Workloads"], swiftSettings: common),
         .testTarget(name: "WireTests", dependencies: ["Bytes", "SeededRandom", "Wire"], swiftSettings: common),

@@ -100,7 +100,6 @@ def test_disk_extends_memory(directory, memory_directory):
         (history / "index.backup").read_bytes(),
         {path.name: path.read_bytes() for path in history.glob("*.segment")},
     )
-    coverage = (history / "coverage").read_bytes()
     for name in ["index", "index.backup"]:
         (history / name).write_bytes(b"nonsense")
     with serving("--sflow-port", "0", *options) as server:
@@ -120,8 +119,9 @@ def test_disk_extends_memory(directory, memory_directory):
     )
     for name, path in aside.items():
         path.rename(history / name)
-    (history / "coverage").write_bytes(coverage)
     (history / "index").write_bytes(index)
+    # The coverage has started over, so the loss of those times is unknown.
+    expected = [one | {"lostShare": None} if "lostShare" in one else one for one in expected]
     with serving("--sflow-port", "0", *options) as server:
         equal("and are readable with an index from a backup", [server.json(query) for query in queries], expected)
 

@@ -120,7 +120,8 @@ enum FlowRoutes {
     }
 
     /// - Parameter error: nil unless it was requested.
-    private static func write(_ flow: ActiveFlowAnswer, key: String, error: Double??, range: ClosedRange<Double>?, _ json: inout JSONWriter) {
+    private static func write(_ flow: ActiveFlowAnswer, key: String, error: Double??, range: ClosedRange<Double>?, _ json: inout JSONWriter)
+    {
         json.object { json in
             json.member("key", key)
             json.member("value", flow.value)
