@@ -133,7 +133,9 @@ package actor FabricMonitor: PersistentService {
     package func current(needsSurvey: Bool = false) async -> FabricReport {
         let clock = clock ?? .machine
         if persistence.isAwaitingLoad(on: clock) {
-            await clock.wait(for: Task { _ = try? await load() }, atMost: .seconds(1))
+            // A replay has no time before its first datagram, and stored switches would look silent since 1970.
+            let hasTime = queries.now.nanoseconds > 0
+            if hasTime { await clock.wait(for: Task { _ = try? await load() }, atMost: .seconds(1)) }
             guard persistence.isLoaded else {
                 Completeness.current?.note(answered: 0, of: max(1, share?.all ?? 1), warming: 0)
                 return report

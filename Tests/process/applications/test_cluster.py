@@ -3,6 +3,7 @@ next one, with what they have stored; all coordinators answer for them."""
 
 import pytest
 from weirtest.clusters import *
+from weirtest.threads import children
 
 pytestmark = pytest.mark.timeout(240)
 
@@ -33,18 +34,12 @@ def test_cluster():
             leader = next(coordinator for coordinator in cluster.coordinators if coordinator.leads)
             other = next(coordinator for coordinator in cluster.coordinators if coordinator is not leader)
             wait_until("the other coordinator passes requests on", lambda: answers(other)["count"] > 5, 20.0)
-            equal("only one runs it", [len(children(coordinator)) for coordinator in [leader, other]], [1, 0])
+            equal(
+                "only one runs it", [len(children(coordinator.process.pid)) for coordinator in [leader, other]], [1, 0]
+            )
             before = answers(leader)["count"]
             leader.kill()
             wait_until("it goes on with what it has stored", lambda: answers(other)["count"] >= before, 60.0)
             count = answers(other)["count"]
             wait_until("and counts", lambda: answers(other)["count"] > count, 20.0)
             check("it did not begin again", count >= before, (before, count))
-
-
-def children(program):
-    return [
-        child
-        for task in pathlib.Path(f"/proc/{program.process.pid}/task").iterdir()
-        for child in (task / "children").read_text().split()
-    ]

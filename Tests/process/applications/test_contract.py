@@ -6,6 +6,7 @@ import shutil
 
 import pytest
 from weirtest import *
+from weirtest.threads import children
 
 pytestmark = pytest.mark.timeout(240)
 
@@ -155,14 +156,6 @@ def own_megabytes(server, script):
             text = pathlib.Path(f"/proc/{process}/smaps_rollup").read_text()
             return sum(int(line.split()[1]) for line in text.splitlines() if line.startswith("Private_Dirty")) / 1000
     return None
-
-
-def children(process):
-    return [
-        int(child)
-        for task in pathlib.Path(f"/proc/{process}/task").iterdir()
-        for child in (task / "children").read_text().split()
-    ]
 
 
 def is_running(process):

@@ -5,6 +5,7 @@ import shutil
 
 import pytest
 from weirtest import *
+from weirtest.threads import children
 
 pytestmark = pytest.mark.timeout(240)
 
@@ -84,7 +85,7 @@ def test_faults():
             equal("once", state()["restarts"], 1)
 
             process = next(
-                int(child)
+                child
                 for child in children(server.process.pid)
                 if "calls.js" in pathlib.Path(f"/proc/{child}/cmdline").read_text()
             )
@@ -96,11 +97,3 @@ def test_faults():
                 server.resident_megabytes() < resident + 30,
                 server.resident_megabytes(),
             )
-
-
-def children(process):
-    return [
-        child
-        for task in pathlib.Path(f"/proc/{process}/task").iterdir()
-        for child in (task / "children").read_text().split()
-    ]

@@ -32,6 +32,7 @@ from weirtest import (
     wait_until,
 )
 from weirtest.clusters import clustered
+from weirtest.threads import thread_files
 from weirtest.traffic import packet_sample
 
 
@@ -487,11 +488,8 @@ def test_cost(directory, sizes):
                 count,
             )
             equal("all were ingested too", server.check_books("forwarding")["sFlowDatagramsReceived"], count)
-            threads = [
-                task
-                for task in pathlib.Path(f"/proc/{server.process.pid}/task").iterdir()
-                if "weir-forward" in (task / "comm").read_text()
-            ]
+            names = thread_files(server.process.pid, "comm")
+            threads = [thread for thread, name in names.items() if "weir-forward" in name]
             figure(
                 f"forwarding_us_per_datagram_{sizes}_sizes",
                 round(int((threads[0] / "schedstat").read_text().split()[0]) / count / 1000, 2),
