@@ -209,10 +209,49 @@ private struct HistoryPair {
             let largest = try #require(result.flows.first)
             #expect(result.isTruncated, "\(value)")
             #expect(largest.key == "1" && largest.samples == 640, "\(value)")
-            guard value == "bytes" else { continue }
-            query.mode = .max
-            let other = try #require(try await history.flows(query).other)
-            #expect(other.error == nil, "the rest lacks the discarded flows")
+        }
+        // All samples are of one port, so every mode has the same totals.
+        for (mode, step) in [(.max, nil), (.max, 500 * second), (.avg, nil), (.sum, nil)]
+            as [(HistoryFlowsQuery.Mode, Int64?)]
+        {
+            var query = HistoryFlowsQuery(keys: "tcpsourceport", mode: mode)
+            query.count = 2
+            query.step = step
+            query.isExact = mode == .sum
+            let result = try await history.flows(query)
+            #expect(!result.isTruncated, "\(mode)")
+            #expect(result.flows.map(\.total) == [9_600_000, 1_000], "\(mode)")
+            #expect(result.other?.total == 18_559_000, "\(mode)")
+        }
+    }
+
+    /// Only compact frames are searched for addresses, so the originals are the reference.
+    @Test func filtersWithAddresses() async throws {
+        let pair = HistoryPair()
+        var filters: [String] = []
+        for key in ["ipsource", "ipdestination", "ip6source", "ip6destination", "macsource", "macdestination"] {
+            let rarest = try #require(try await pair.original.flows(HistoryFlowsQuery(keys: key)).flows.last).key
+            filters += ["\(key)=\(rarest)", "\(key)!=\(rarest)", "\(key)=\(rarest)|vlan=3", "\(key)=\(rarest),null"]
+            if key.hasPrefix("ip") { filters += ["\(key)=\(rarest)/28", "\(key)=\(rarest)/8"] }
+        }
+        let queries = (filters + ["ipsource=203.0.113.77"]).map { filter in
+            var query = HistoryFlowsQuery(keys: "stack", mode: .ports)
+            query.definition.filter = filter
+            return query
+        }
+        #expect(try await pair.expectSameResults(queries) == filters.count)
+    }
+
+    @Test func anAddressIsFoundAtEveryOffset() throws {
+        let addresses = try #require(RequiredAddresses(filter: "vlan=3&or:ipsource.1:arpipsender=10.1.2.3"))
+        for length in 10...40 {
+            for offset in 0...length - 3 {
+                for last in [3, 4] as [UInt8] {
+                    let bytes: [UInt8] = zeros(offset) + [1, 2, last] + zeros(length - offset - 3)
+                    let isFound = addresses.mayOccur(in: bytes.span.bytes)
+                    #expect(isFound == (last == 3))
+                }
+            }
         }
     }
 }

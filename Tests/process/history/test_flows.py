@@ -277,6 +277,8 @@ def test_many_keys(directory):
             (result["flows"][0]["key"], result["flows"][0]["total"], result["other"]["total"]),
             ("10.0.0.1", 3e9, 21e9),
         )
+        result = server.json("/history/flows/ALL/json?keys=ipsource&aggMode=max&n=1")
+        equal("a rest that depends on all keys", (result["truncated"], result["other"]["total"]), (False, 21e9))
         check(
             "distinct values are estimated",
             math.isclose(totals(server, "value=count:ipsource")[""], 21_001, rel_tol=0.1),

@@ -51,6 +51,22 @@ struct TableColumns: ~Copyable {
         }
     }
 
+    /// Whether any row has these consecutive bytes. The table must not be empty.
+    func hasRow(with bytes: [UInt8], at start: Int) -> Bool {
+        var varying: [(cells: BufferView<UInt8>, wanted: UInt8)] = []
+        for (offset, byte) in zip(start..., bytes) {
+            if let column = offsets.firstIndex(of: offset) {
+                varying.append((cells.view(from: column * count, count: count), byte))
+            } else if firstRow[offset, as: UInt8.self] != byte {
+                return false
+            }
+        }
+        guard let last = varying.popLast() else { return true }
+        return (0..<count).contains { row in
+            last.cells[row] == last.wanted && varying.allSatisfy { $0.cells[row] == $0.wanted }
+        }
+    }
+
     /// Appends a 32-bit number for each row. The loops are vectorized, which makes this much cheaper than rows.
     /// - Parameter bytes: the offsets of up to four bytes of the row, the least significant first.
     func appendNumbers(from bytes: [Int], to numbers: inout Buffer) {

@@ -2,6 +2,7 @@
 // keys read compact and original datagrams.
 
 internal import Bytes
+internal import FlowLanguage
 internal import SFlow
 internal import ShardEngine
 
@@ -28,6 +29,17 @@ final class SampleFrame {
 
     @inline(__always)
     func headerNumber(of index: Int) -> Int { Int(positions[row: index, as: Position.self].header) }
+
+    /// Whether the sample's header or records may have one of the addresses.
+    func sample(_ index: Int, mayHave addresses: RequiredAddresses) -> Bool {
+        let sample = self[index]
+        let header = headers[headerNumber(of: index)]
+        if sample.flags.contains(.named) { return true }
+        if headers.bytes.withBytes({ addresses.mayOccur(in: $0.extracting(header)) }) { return true }
+        guard sample.flags.contains(.hasRecords) else { return false }
+        let others = records[Int(sample.predicted.records)]
+        return records.bytes.withBytes { addresses.mayOccur(in: $0.extracting(others)) }
+    }
 
     func read(from reader: ColumnReader, sampleCount: Int, withRecords: Bool) throws {
         hasRecords = withRecords

@@ -76,7 +76,7 @@ extension FlowCells {
         let positions = Dictionary(uniqueKeysWithValues: zip(listed, listed.indices))
         var margins = listed.map { _ in CountingMargins() }
         for cell in 0..<index.count where index.origin(cell).kind != .anywhere {
-            if let position = index.numberOfKey(cell).flatMap({ positions[$0] }) {
+            if let position = index.numberOfKey(cell, of: index).flatMap({ positions[$0] }) {
                 margins[position].add(cell, of: self)
             }
         }

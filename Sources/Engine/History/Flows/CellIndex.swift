@@ -82,9 +82,9 @@ struct CellIndex: Sendable {
         return number < 0 ? nil : Int(number)
     }
 
-    /// The cell that has this one's flow key and no origin.
-    func numberOfKey(_ cell: Int) -> Int? {
-        withBytes(cell) { number(of: $0.extracting(origin(cell).nameBytes..<$0.byteCount), CellOrigin()) }
+    /// The cell that has no origin and the flow key of another index's cell.
+    func numberOfKey(_ cell: Int, of other: CellIndex) -> Int? {
+        other.withBytes(cell) { number(of: $0.extracting(droppingFirst: other.origin(cell).nameBytes), CellOrigin()) }
     }
 
     /// The number of a cell; a new one gets the next number.

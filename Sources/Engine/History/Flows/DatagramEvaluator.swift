@@ -17,8 +17,8 @@ struct SampleHit {
     let operand: FlowOperand
     /// The sampling rate.
     let scale: UInt32
-    /// The input interface; 0 if unknown.
-    let input: UInt32
+    /// The interfaces; 0 if unknown.
+    let input: UInt32, output: UInt32
     /// Only for a consumer that reads packets.
     let packet: PacketIdentity
 }
@@ -38,7 +38,7 @@ struct DatagramEvaluator<Consumer: HitConsumer>: DatagramVisitor, ~Copyable {
         /// Indices into `datagrams`, and into `sourceNames` for a custom flow.
         var datagram = 0, name: Int?
         var source = DataSource(classNumber: 0, index: 0), isIngress = false
-        var input: UInt32 = 0
+        var input: UInt32 = 0, output: UInt32 = 0
         var packet = PacketIdentity()
         var label = 0
     }
@@ -125,7 +125,8 @@ struct DatagramEvaluator<Consumer: HitConsumer>: DatagramVisitor, ~Copyable {
         let source =
             sample.dataSource.isInterface || sample.input == 0
             ? sample.dataSource : DataSource(classNumber: 0, index: sample.input)
-        origin = Origin(source: source, isIngress: sample.direction == .ingress, input: sample.input)
+        origin = Origin(
+            source: source, isIngress: sample.direction == .ingress, input: sample.input, output: sample.output)
         if let stack, let record = try? sample.records(in: datagram).header {
             origin.packet = stack.identify(sampledHeader: datagram.extracting(record))
         }
@@ -160,6 +161,7 @@ struct DatagramEvaluator<Consumer: HitConsumer>: DatagramVisitor, ~Copyable {
                 let sample = SampleHit(
                     source: origin.source, sourceName: origin.name.map { sourceNames[$0] }, isIngress: origin.isIngress,
                     operand: hits.operand(at: index, of: definition), scale: hit.scale, input: origin.input,
+                    output: origin.output,
                     packet: origin.packet)
                 consumer.consume(sample, key: keys.extracting(start..<start + hit.key.byteCount), label: origin.label)
             }
@@ -178,7 +180,8 @@ struct DatagramEvaluator<Consumer: HitConsumer>: DatagramVisitor, ~Copyable {
         var sample = inferred.completed(sample)
         if isInferredEgress { sample.isInferredEgress = true }
         origin = Origin(
-            source: sample.portOrDataSource, isIngress: sample.direction == .ingress, input: sample.input.ifIndex ?? 0)
+            source: sample.portOrDataSource, isIngress: sample.direction == .ingress, input: sample.input.ifIndex ?? 0,
+            output: sample.output.ifIndex ?? 0)
         facts = rows.nextFacts
         facts.with { $0.beginPacketSample(sample) }
         return true

@@ -48,6 +48,16 @@ struct FlowCells: Sendable {
         }
     }
 
+    /// Adds those of the other cells that have the key of a listed one.
+    mutating func merge(_ other: FlowCells, keysOf listed: [Int]) {
+        var keys = CellIndex()
+        for cell in listed { _ = keys.insertKey(cell, of: other.index) }
+        for number in 0..<other.index.count where keys.numberOfKey(number, of: other.index) != nil {
+            if isFull { shrink() }
+            add(number, of: other)
+        }
+    }
+
     private mutating func add(_ number: Int, of other: FlowCells) {
         let own = index.insert(number, of: other.index)
         if own == tallies.items.count { tallies.append() }

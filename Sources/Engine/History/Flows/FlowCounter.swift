@@ -91,10 +91,12 @@ final class FlowCounter: HitConsumer {
         let inlet = Inlet(source: hit.source, isIngress: hit.isIngress, input: hit.input)
         // A custom flow is reported once.
         let verdict = hit.sourceName == nil ? period.rules.verdict(for: hit.packet, at: inlet, exceptions) : .first
-        add(hit.operand, scale: hit.scale, to: verdict.isCounted ? cell(of: key, CellOrigin()) : nil)
-        guard stepCount == 0 else { return }
         let isRate = cells.tallies.function == .rate
-        let value = isRate ? min(abs(hit.operand.number), FixedSum.termMax) : 1
+        var operand = hit.operand
+        if isRate, exceptions.isSampledTwice(at: inlet, output: hit.output) { operand.number /= 2 }
+        add(operand, scale: hit.scale, to: verdict.isCounted ? cell(of: key, CellOrigin()) : nil)
+        guard stepCount == 0 else { return }
+        let value = isRate ? min(abs(operand.number), FixedSum.termMax) : 1
         cells.margins?.add(value * Double(hit.scale), times: datagram.weight, verdict)
         guard isRate, verdict.uncertainty > 0 else { return }
         var uncertain = hit.operand
@@ -174,6 +176,7 @@ final class FlowCounter: HitConsumer {
     }
 
     private func cell(of key: RawSpan, _ origin: CellOrigin) -> Int? {
+        if scan.partition?.contains(key.extracting(droppingFirst: origin.nameBytes)) == false { return nil }
         guard stepCount > 0, let count = series?.count else { return cells.insert(key, origin) }
         let listed = series?.cells.number(of: key, origin)
         // By role, the rest is the traffic at edge ports whose flows are not listed.

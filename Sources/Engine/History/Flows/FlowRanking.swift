@@ -41,6 +41,14 @@ struct FlowRanking {
         rest = candidates.dropFirst(count) + rows.filter { $0.value < least }
     }
 
+    var sumOfRest: FixedSum { rest.reduce(into: FixedSum()) { $0.add($1.value) } }
+
+    var withoutTop: FlowRanking {
+        var ranking = self
+        ranking.top = []
+        return ranking
+    }
+
     private func combined(_ mode: HistoryFlowsQuery.Mode) -> [Row] {
         var keys = CellIndex()
         var rows: [Row] = []

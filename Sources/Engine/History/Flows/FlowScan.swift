@@ -29,6 +29,8 @@ struct FlowScan: Sendable {
     /// For the grouping `role`. Nodes of release 0.3 know only the roles.
     var schedule: CountingSchedule?
     var roles = PortRoles()
+    /// nil for all keys. Not part of the message; see ``PartitionTotalsRequest``.
+    var partition: KeyPartition?
 
     fileprivate func run(
         _ selection: Selection, _ context: ScanContext, _ counter: FlowCounter, _ compiled: CompiledFlow
@@ -40,7 +42,12 @@ struct FlowScan: Sendable {
         var evaluator = DatagramEvaluator(compiled, context, consumer: counter)
         var ofFrames = DatagramEvaluator(compiled, context, consumer: frames)
         let projected = ProjectedEvaluator(compiled, context, counter: counter)
+        let search = RequiredAddresses(filter: definition.filter).map(AddressSearch.init)
         let consumer = HistorySnapshot.FrameConsumer(records: inputs.records) { entries, sampleCount, reader, part in
+            if try search?.mayOccurInHeaders(of: reader) == false {
+                scan.skip(entries, of: part)
+                return true
+            }
             // The counter takes one datagram at a time.
             evaluator.flush()
             return try projected?.count(entries, sampleCount: sampleCount, from: reader, of: part, in: scan) ?? false

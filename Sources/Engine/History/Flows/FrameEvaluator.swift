@@ -24,6 +24,7 @@ final class FrameEvaluator: HitConsumer {
 
     private let counter: FlowCounter
     private let inputs: FlowInputs
+    private let addresses: RequiredAddresses?
     private let isForNotifications: Bool, isCount: Bool
     private var datagrams: [(datagram: ScannedDatagram, samples: Range<Int>, agent: Int32)] = []
     /// The number of the result of each sample of these datagrams, and that of each header plus one.
@@ -47,6 +48,7 @@ final class FrameEvaluator: HitConsumer {
         self.periods = periods
         self.counter = counter
         inputs = FlowInputs(definition)
+        addresses = RequiredAddresses(filter: definition.definition.filter)
         isCount = definition.valueFunction == .count
         isForNotifications = definition.definition.dropped
     }
@@ -71,7 +73,7 @@ final class FrameEvaluator: HitConsumer {
         finish(frame, &evaluator)
     }
 
-    /// Negative for a sample of another kind than the definition's.
+    /// Negative for a sample of another kind than the definition's, or without the addresses that it requires.
     @inline(__always)
     private func result(
         of index: Int, in frame: SampleFrame, agent: Int32, _ evaluator: inout DatagramEvaluator<FrameEvaluator>
@@ -83,6 +85,7 @@ final class FrameEvaluator: HitConsumer {
         }
         let known = resultOfHeader[row: header, as: Int32.self] &- 1
         if known >= 0, sample.isCommon, agrees(sample, of: agent, with: Int(known), in: frame) { return known }
+        if let addresses, !frame.sample(index, mayHave: addresses) { return -1 }
         let number = Int32(truncatingIfNeeded: results.count / MemoryLayout<Result>.size)
         if sample.isCommon { resultOfHeader[row: header] = number &+ 1 }
         results.append(Result(sample: Int32(truncatingIfNeeded: index), agent: agent))
@@ -201,7 +204,8 @@ final class FrameEvaluator: HitConsumer {
         if readsPackets {
             let hit = SampleHit(
                 source: source, sourceName: nil, isIngress: isIngress, operand: operand, scale: sample.scale,
-                input: sample.flowSample.input.ifIndex ?? 0, packet: packets[row: number])
+                input: sample.flowSample.input.ifIndex ?? 0, output: sample.flowSample.output.ifIndex ?? 0,
+                packet: packets[row: number])
             return keys.withBytes { counter.consume(hit, key: $0.extracting(key), label: 0) }
         }
         if result.context != context(isIngress: isIngress) || result.agent != agent || result.source != source {

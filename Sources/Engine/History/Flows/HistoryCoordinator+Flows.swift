@@ -29,6 +29,11 @@ private struct FlowQueryRun {
     private let needsPayload: Bool
     let needsNames: Bool
 
+    /// They give a total within about 1 %.
+    private static let sufficientSamples = 40_000
+    /// Passing over a sample costs a small part of evaluating it.
+    private static let selectiveCostMax = 32 * ScanPlan.costMax
+
     init(_ query: HistoryFlowsQuery) throws {
         guard (0...query.countMax).contains(query.count) else {
             throw QueryError("n must be between 0 and \(query.countMax)")
@@ -66,16 +71,13 @@ private struct FlowQueryRun {
             if cells == nil { cells = part } else { cells?.merge(part) }
         }
         if let readable = plan.excluding(report.unreadable) { return try await result(readable) }
-        let ranking = FlowRanking(cells ?? FlowCells(function), mode: mode, count: query.count)
-        let points: Tallies
-        if steps.count > 1 || ranking.cells.isTruncated || mode == .avg {
-            (points, report) = try await recount(ranking, plan)
-        } else {
-            points = totals(ranking)
-        }
+        if let finer = refined(plan, after: cells) { return try await result(finer) }
         let combinable = plan.combinable(in: steps.interval)
-        let combined = combinable == plan.held ? nil : try await recount(ranking, plan.restricted(to: combinable))
-        if let combined { report.merge(combined.1) }
+        var counts = FlowCounts(scan, mode: mode, function: function, steps: steps, count: query.count, plan)
+        let ranking = try await counts.rank(cells ?? FlowCells(function), isExact: query.isExact)
+        let points = counts.points
+        let combined = counts.combinablePoints
+        report.merge(counts.report)
         if let readable = plan.excluding(report.unreadable) { return try await result(readable) }
 
         let coverage = plan.coverage(steps, unreadable: report.unreadable)
@@ -85,7 +87,7 @@ private struct FlowQueryRun {
                 series, of: points, divisor: divisor,
                 agent.map { coverage.limited(to: plan.held(of: $0), steps) } ?? coverage)
             guard agent == nil, let combined else { return all }
-            let complete = flow(series, of: combined.0, divisor: divisor, coverage.limited(to: combinable, steps))
+            let complete = flow(series, of: combined, divisor: divisor, coverage.limited(to: combinable, steps))
             all.points = complete.points
             all.rate = complete.samples > 0 || all.samples == 0 ? complete.rate : nil
             return all
@@ -107,11 +109,11 @@ private struct FlowQueryRun {
         result.flows = result.flows.ordered { $0.total > $1.total }
         guard function == .rate else { return result }
         // The other flows have different numbers of data sources: scale their sum to the sum of their means.
-        let means = ranking.rest.reduce(into: FixedSum()) { $0.add($1.value) }.value
+        let means = counts.sumOfRest.value
         let sum = measured(ranking.top.count, divisor: 1)
         result.other = mode == .avg && means != 0 ? measured(ranking.top.count, divisor: sum.total / means) : sum
         // Without the discarded flows it is only a lower bound.
-        if result.isTruncated, ![.sum, .ports, .dedup].contains(mode) { result.other?.error = nil }
+        if result.isTruncated, !mode.isAdditive { result.other?.error = nil }
         return result
     }
 
@@ -123,28 +125,13 @@ private struct FlowQueryRun {
         if function == .rate { result.range = margins.range(around: total, resolution: margins.resolution) }
     }
 
-    /// The totals of the first scan in the form of the second one's result.
-    private func totals(_ ranking: FlowRanking) -> Tallies {
-        var totals = Tallies(function, count: ranking.top.count + 1)
-        for (series, row) in ranking.top.enumerated() { totals.merge(ranking.cells.tallies, row.cell, into: series) }
-        guard function == .rate else { return totals }
-        for row in ranking.rest { totals.merge(ranking.cells.tallies, row.cell, into: ranking.top.count) }
-        return totals
-    }
-
-    private func recount(_ ranking: FlowRanking, _ plan: ScanPlan) async throws -> (Tallies, ScanReport) {
-        var scan = scan
-        var listed = CellIndex()
-        let countsAll = [.sum, .avg, .ports, .dedup].contains(mode)
-        if mode == .avg { scan.grouping = .none }
-        for row in ranking.top + (countsAll || function != .rate ? [] : ranking.rest) {
-            _ =
-                mode == .avg
-                ? listed.insertKey(row.cell, of: ranking.cells.index) : listed.insert(row.cell, of: ranking.cells.index)
-        }
-        let layout = SeriesLayout(
-            steps: steps, cells: listed, count: ranking.top.count, restHasAll: countsAll && function == .rate)
-        return try await plan.series(scan, layout, function)
+    /// A finer plan for a selective query that has found too few samples.
+    private func refined(_ plan: ScanPlan, after cells: FlowCells?) -> ScanPlan? {
+        let isSelective = query.definition.dropped || RequiredAddresses(filter: query.definition.filter) != nil
+        guard isSelective, !needsPayload, let cells, !cells.isTruncated else { return nil }
+        let samples = max(1, cells.tallies.items.reduce(0) { $0 + $1.samples })
+        let levels = Layer.ranks.count { samples * Layer.oneIn(level: $0, rarity: 0) < Self.sufficientSamples }
+        return plan.refined(by: levels, costMax: Self.selectiveCostMax)
     }
 
     private func flow(_ series: Int, of points: Tallies, divisor: Double, _ coverage: Coverage) -> HistoryFlow {

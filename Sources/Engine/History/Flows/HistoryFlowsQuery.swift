@@ -13,6 +13,9 @@ package struct HistoryFlowsQuery: Sendable {
         case agent
         /// Not combined: a flow is listed once for each data source.
         case ports
+
+        /// Whether the sum of all flows follows from the samples without their keys.
+        var isAdditive: Bool { self == .sum || self == .ports || self == .dedup }
     }
 
     /// Only the keys, the value, the filter, `dropped` and `fs` are used.

@@ -41,6 +41,8 @@ struct ScanPlan: Sendable {
     /// are read.
     private(set) var outages = Intervals()
     private let shardCount: Int
+    /// The work of each level that is finer than the one that is read.
+    private var finerCosts: [Double] = []
 
     /// The work of one scan, as a number of bytes in memory. A query has two scans and should take less than a second.
     static let costMax = 96 << 20
@@ -87,6 +89,7 @@ struct ScanPlan: Sendable {
         }
         let levels = 0..<min(max(1, surveys.map(\.survey.costs.count).max() ?? 1), Layer.ranks.count)
         let level = costMax.map { limit in levels.first { cost($0) <= Double(limit) } ?? levels.upperBound - 1 } ?? 0
+        finerCosts = (0..<level).map(cost)
         for (index, one) in surveys.enumerated() where shares[index].read > 0 {
             parts.append((one.host, Selection(agents: agents, times: times[index], level: level)))
         }
@@ -108,6 +111,16 @@ struct ScanPlan: Sendable {
             a.holding.isPrimary != b.holding.isPrimary
                 ? a.holding.isPrimary : a.holding.interval.lowerBound > b.holding.interval.lowerBound
         }
+    }
+
+    /// The plan that reads up to so many levels more finely; nil if that costs too much or reads no more.
+    func refined(by levels: Int, costMax: Int) -> ScanPlan? {
+        let affordable = finerCosts.indices.suffix(levels).first { finerCosts[$0] <= Double(costMax) }
+        guard let level = affordable else { return nil }
+        var plan = self
+        plan.finerCosts.removeSubrange(level...)
+        for index in parts.indices { plan.parts[index].selection.level = level }
+        return plan
     }
 
     /// The plan for only those datagrams that arrived at these times.

@@ -69,7 +69,12 @@ final class DatagramScan {
         return ScannedDatagram(entry: entry, agent: agent.object.at(entry.arrival), weight: weight)
     }
 
-    /// The same without the agent.
+    /// For entries that have nothing of interest. Their downsampling still belongs in the report.
+    func skip(_ entries: [CompactEntry], of part: HistorySnapshot.Part) {
+        for one in entries { _ = weight(of: one.entry, in: part) }
+    }
+
+    /// As ``select(_:of:)``, without the agent.
     func weight(of entry: Entry, in part: HistorySnapshot.Part) -> Int? {
         if agent?.with({ $0.address == entry.agent }) != true { agent = agents[entry.agent].map(Uncounted.init) }
         return agent?.with { weight(of: entry, $0, part) }

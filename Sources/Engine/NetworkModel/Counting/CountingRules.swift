@@ -22,16 +22,25 @@ package struct CountingRules: Equatable, Sendable {
     /// The rules of one agent, which a scan looks up once for many samples.
     package struct Exceptions: Sendable {
         fileprivate var verdicts: [Selector: CountingVerdict] = [:]
+        fileprivate var doubledHairpins: [UInt64] = []
 
         package init() {}
+
+        /// Whether the port takes two samples of such packets, which cannot be told apart. Each then counts half.
+        package func isSampledTwice(at inlet: Inlet, output: UInt32) -> Bool {
+            inlet.isHairpin(output: output) && doubledHairpins.contains(inlet.port)
+        }
     }
 
     var localNetworks: Set<UInt32> = []
     var byClass = TrafficClass.all.map(\.presumedVerdict)
     var byAgent: [IPAddress: [Selector: CountingVerdict]] = [:]
+    /// The ports that sample in both directions, and return packets to where they came from.
+    var doubledHairpins: [IPAddress: [UInt64]] = [:]
 
     /// These bound the encoded rules at about 700 kB.
     static let exceptionsMax = 30_000
+    static let hairpinPortsMax = 30_000
     static let localNetworksMax = 8_192
     /// A smaller share of uncertain packets gets no rule of its own.
     package static let resolution = 0.015
@@ -55,6 +64,7 @@ package struct CountingRules: Equatable, Sendable {
     package func exceptions(of agent: IPAddress) -> Exceptions {
         var exceptions = Exceptions()
         exceptions.verdicts = byAgent[agent] ?? [:]
+        exceptions.doubledHairpins = doubledHairpins[agent] ?? []
         return exceptions
     }
 
@@ -112,9 +122,19 @@ extension CountingRules {
             let packets = Double(amount.packets)
             if theirs.isCounted { total += packets }
             if own.isCounted != theirs.isCounted { miscounted += packets }
+            if isHalved(observation, in: evidence) != other.isHalved(observation, in: evidence) {
+                miscounted += packets / 2
+            }
             shift += packets * (abs(own.low - theirs.low) + abs(own.high - theirs.high))
         }
         return miscounted <= Self.miscountedShareMax * total && shift <= Self.boundsShiftMax * total
+    }
+
+    private func isHalved(_ observation: FlowObservation, in evidence: CountingEvidence) -> Bool {
+        guard !doubledHairpins.isEmpty else { return false }
+        let point = evidence.points[Int(observation.point)].id
+        let inlet = Inlet(source: point.source, isIngress: point.isIngress, input: observation.input)
+        return exceptions(of: point.agent).isSampledTwice(at: inlet, output: observation.output)
     }
 
     private func verdict(for observation: FlowObservation, in evidence: CountingEvidence) -> CountingVerdict {
@@ -141,12 +161,14 @@ extension CountingRules: WireCodable {
         writer.write(localNetworks.ordered())
         writer.write(byClass)
         writer.write(byAgent)
+        writer.write(doubledHairpins)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
         localNetworks = Set(try reader.value([UInt32].self))
         byClass = try reader.value()
         byAgent = try reader.value()
+        doubledHairpins = try reader.value()
         guard byClass.count == TrafficClass.all.count else { throw reader.fault(.badValue) }
     }
 }

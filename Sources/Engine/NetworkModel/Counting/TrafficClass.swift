@@ -18,6 +18,9 @@ package struct Inlet: Hashable, Sendable, BitwiseCopyable {
     let sampling: Sampling
 
     var ifIndex: UInt32? { UInt32(exactly: port) }
+
+    /// Whether the packet leaves where it has arrived.
+    func isHairpin(output: UInt32) -> Bool { sampling == .ingress && output != 0 && output == ifIndex }
 }
 
 extension Inlet {

@@ -56,7 +56,8 @@ struct AddressTranslation {
             let first = traffic.sightings[traits.order[source.lowerBound]]
             let isLocal = traffic.streams[first.stream].trafficClass.origin == .local
             let isMissedHost = isLocal && first.volume.samples < SampledTraffic.conclusiveSamples
-            let routers = isMissedHost ? 0 : first.position.routersPassed
+            let isRoutedByHypervisor = first.position.routersPassed == 1 && traits[first.port].hasTunnelEndpoint
+            let routers = isMissedHost || isRoutedByHypervisor ? 0 : first.position.routersPassed
             guard routers < levels.count, let start = path.first.map({ traffic.sightings[$0] }) else { continue }
             levels[routers].sightings += path
             for index in path where !isMissedHost && traffic.sightings[index].position == start.position {

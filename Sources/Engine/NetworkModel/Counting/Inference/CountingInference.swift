@@ -48,7 +48,6 @@ struct CountingInference {
         judgeRareSources()
         allowForUnsampledEntries()
         checkConservation()
-        allowForHairpins()
         for (index, share) in translation.repeatedShares where verdicts[index].isCounted {
             verdicts[index] = verdicts[index].uncertain(byAtLeast: share)
         }
@@ -89,15 +88,16 @@ struct CountingInference {
     private func isEntryKnown(_ path: ArraySlice<Int>, coarsestEdge: Double) -> Bool {
         let first = traffic.sightings[path[path.startIndex]]
         guard traffic.packet(of: first).hasHeader else { return false }
+        let isAttached = first.position.routersPassed <= 1 && !traits[first.port].isInner
         var volume = first.volume
         for index in path.dropFirst() where traffic.sightings[index].position == first.position {
             if !first.position.isInitial, !recurrence[index].sharesMACPair { volume += traffic.sightings[index].volume }
         }
-        for index in path where traffic.sightings[index].volume.packets > volume.packets && first.position.isInitial {
+        let isAtHost = first.position.isInitial || isAttached
+        for index in path where isAtHost && traffic.sightings[index].volume.packets > volume.packets {
             volume = traffic.sightings[index].volume
         }
         guard volume.samples >= SampledTraffic.conclusiveSamples else { return false }
-        let isAttached = first.position.isInitial && !traits[first.port].isInner
         return isAttached || volume.packets >= Double(SampledTraffic.conclusiveSamples) * coarsestEdge
     }
 
@@ -154,15 +154,6 @@ struct CountingInference {
         }
         var judge = PathJudge(traffic, traits, hasTranslation: translation.exits != nil)
         return Dictionary(uniqueKeysWithValues: zip(path.map(\.key), judge.verdicts(for: path.map(\.value))))
-    }
-
-    /// An agent that samples in both directions has such packets twice, and the two samples cannot be told apart.
-    private mutating func allowForHairpins() {
-        let agents = Set(zip(traffic.ports, traffic.repeatsIngress).filter(\.1).map(\.0.agent))
-        for (index, sighting) in traffic.sightings.enumerated() where verdicts[index].isCounted {
-            guard agents.contains(traffic.agent(of: sighting)) else { continue }
-            verdicts[index] = verdicts[index].uncertain(byAtLeast: traffic.hairpinShare(of: sighting) / 2)
-        }
     }
 
     // MARK: Entries without sampling

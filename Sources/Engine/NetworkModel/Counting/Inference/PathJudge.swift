@@ -94,7 +94,8 @@ struct PathJudge {
         if isFedByEarlierStop(stop) { return repeated(stop) }
         if mayFollowMiddlebox(stop, entry) || mayBeOtherTenant(stop, entry) { return .probablyRepeated }
         if port.isInner { return verdict(atInnerPort: stop, after: entry) }
-        if let verdict = entryPorts[stop.port], !stop.flows.isMatched { return verdict }
+        let hasReturned = stop.flows.isMatched && !traffic.doubledHairpins.contains(stop.port)
+        if let verdict = entryPorts[stop.port], !hasReturned { return verdict }
         if stop.position.depth == entry.position.depth
             || port.leadsToHosts && traits.isNextToHost(entry.port, entry.position)
         {
@@ -111,7 +112,7 @@ struct PathJudge {
 
     private func mayBeTranslated(_ stop: PathStop, after entry: PathStop) -> Bool {
         guard isFar(entry), stop.position != entry.position else { return false }
-        let gainsLocalDestinations = traits[entry.port].localShare == 0 && traits[stop.port].localShare > 0
+        let gainsLocalDestinations = traits[entry.port].localShare == 0 && traits[stop.port].localShare > 0.5
         return gainsLocalDestinations && entry.volume.samples >= SampledTraffic.conclusiveSamples
             || hasTranslation && !traits[stop.port].isExit
     }
@@ -176,11 +177,13 @@ struct PathJudge {
         let mayBeMLAG = [stop, entry].allSatisfy {
             traits.hostPortCounts[agent($0)] > 1 && traits[$0.port].leadsToHosts
         }
+        let areUnrelated = traits[stop.port].isUnfed && traits[entry.port].isUnfed
+        if mayBeMLAG, areUnrelated, traits[stop.port].hasOneHost { return .first }
         // A host may spray a flow over several NICs. With one MAC address, only `Conservation` shows that.
         if stop.flows.isMatched {
             return (mayBeMLAG || stop.position.isInitial) && !stop.sharesSourceMAC ? .probablyRepeated : repeated(stop)
         }
-        if mayBeMLAG || traits[stop.port].isExit { return .first }
+        if mayBeMLAG || traits[stop.port].isUnfed || traits[stop.port].isExit { return .first }
         // The switches of an MLAG are alike, and a hypervisor and its switch are not.
         let areAlike = (traits.hostPortCounts[agent(stop)] > 1) == (traits.hostPortCounts[agent(entry)] > 1)
         return stop.position.isInitial && areAlike ? .probablyFirst : .probablyRepeated

@@ -34,6 +34,10 @@ struct PortTraits {
         var isExit = false
         /// Whether some of its hosts are seen at no other port before a router.
         var hasOwnHosts = false
+        /// Whether none of the other agents that sample its sources sends what it receives.
+        var isUnfed = false
+        /// Whether it receives tunnels that no router has forwarded, as from a hypervisor.
+        var hasTunnelEndpoint = false
 
         var isStatedEdge: Bool { statedKind == .host || statedKind == .external }
         var statedVerdict: CountingVerdict? { isStatedEdge ? .first : statedKind == .fabric ? .repeated : nil }
@@ -67,6 +71,7 @@ struct PortTraits {
         isConfigured = evidence.points.allSatisfy { $0.node != nil }
         countSources()
         addLinks(evidence, known)
+        addSampledLinks()
         addRoutersByMAC()
         findTrunksBetweenRouters()
         rank()
@@ -97,6 +102,9 @@ struct PortTraits {
                 ports[port].packetsToLocalNetworks += row.volume.packets
             }
             for row in traffic.rows[sighting.rows] { ports[port].outputs |= 1 &<< row.output }
+            if traffic.streams[sighting.stream].trafficClass.tunnel == .beforeRouter {
+                ports[port].hasTunnelEndpoint = true
+            }
             let current = (traffic.packet(of: sighting).source, port)
             guard previous.map({ $0 != current }) ?? true else { continue }
             previous = current
@@ -129,6 +137,8 @@ struct PortTraits {
         var fromRouters = Array(repeating: 0.0, count: ports.count)
         for sighting in traffic.sightings where sighting.position.depth > 1 {
             let port = sighting.port
+            let leadsToHypervisor = self[port].isUnfed && self[port].hasTunnelEndpoint
+            guard !leadsToHypervisor else { continue }
             guard let router = segments.router(with: traffic.packet(of: sighting).sourceMAC),
                 router != traffic.agent(of: sighting)
             else { continue }
@@ -136,6 +146,12 @@ struct PortTraits {
             if 2 * fromRouters[port] > self[port].volume.packets { ports[port].facesSampling = true }
             if self[port].macCount == 1, self[port].neighbor == nil { ports[port].neighbor = router }
         }
+    }
+
+    private mutating func addSampledLinks() {
+        let links = SampledLinks(traffic, ports: ports)
+        for (port, neighbor) in links.neighbors where ports[port].neighbor == nil { ports[port].neighbor = neighbor }
+        for port in links.unfed { ports[port].isUnfed = true }
     }
 
     /// As at an internet exchange, where the sources are distant but the routers' MAC addresses recur.
@@ -221,9 +237,9 @@ struct PortTraits {
         }
     }
 
-    /// Some switches report the TTL after routing.
+    /// Some switches report the TTL after routing, and a hypervisor routes for its guests.
     func isNextToHost(_ port: Int, _ position: PathPosition) -> Bool {
-        position.routersPassed <= (self[port].hasOneHost ? 1 : 0)
+        position.routersPassed <= (self[port].hasOneHost || self[port].hasTunnelEndpoint ? 1 : 0)
     }
 
     /// A quiet link between switches can have fewer MAC addresses than a hypervisor's port, but not all of its packets.

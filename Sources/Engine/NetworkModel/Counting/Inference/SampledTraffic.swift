@@ -49,7 +49,7 @@ struct SampledTraffic {
         let packet: PacketIdentity
         let output: UInt32
         let slot: UInt32
-        let amount: CountingEvidence.Amount
+        var amount: CountingEvidence.Amount
         var stream: Int
 
         var volume: Volume { Volume(amount) }
@@ -81,6 +81,8 @@ struct SampledTraffic {
     private(set) var streams: [Stream] = []
     /// By port: whether it has egress samples of packets that the same agent samples on ingress. They have no rows.
     private(set) var repeatsIngress: [Bool] = []
+    /// The ports that sample a packet twice if it leaves where it has arrived. Such rows have half their packets.
+    private(set) var doubledHairpins: Set<Int> = []
     /// By source, stream, destination and flow.
     private(set) var rows: [Row] = []
     private(set) var sightings: [Sighting] = []
@@ -110,8 +112,9 @@ struct SampledTraffic {
     /// The share of packets that leave where they have arrived. Their samples look like ingress samples in any case.
     func hairpinShare(of sighting: Sighting) -> Double {
         let inlet = ports[sighting.port].inlet
-        guard inlet.sampling == .ingress, inlet.port != 0 else { return 0 }
-        let packets = rows[sighting.rows].reduce(0) { $0 + ($1.output == inlet.ifIndex ? $1.volume.packets : 0) }
+        let packets = rows[sighting.rows].reduce(0) {
+            $0 + (inlet.isHairpin(output: $1.output) ? $1.volume.packets : 0)
+        }
         return packets / sighting.volume.packets
     }
 
@@ -189,7 +192,18 @@ struct SampledTraffic {
             let mostlySamplesIngress = 2 * ingress[port.agent].packets > forwarded[port.agent].packets
             return mostlySamplesIngress && samples[index] < Self.conclusiveSamples
         }
+        halveHairpins()
         rows.removeAll { [repeatsIngress, streams] in repeatsIngress[streams[$0.stream].port] }
+    }
+
+    private mutating func halveHairpins() {
+        let sampledOnEgress = Set(rows.filter { repeatsIngress[streams[$0.stream].port] }.map(output))
+        for index in rows.indices where sampledOnEgress.contains(output(of: rows[index])) {
+            let port = streams[rows[index].stream].port
+            guard ports[port].inlet.isHairpin(output: rows[index].output) else { continue }
+            doubledHairpins.insert(port)
+            rows[index].amount.packets /= 2
+        }
     }
 
     /// By port: its egress samples whose source or source MAC address the same agent has sampled on ingress.

@@ -1,0 +1,148 @@
+// The scans that follow the first one of a flow query: they give the points of the largest flows and of the rest. If
+// the first scan had too many keys, the query is repeated for partitions of them.
+
+internal import FlowLanguage
+internal import ShardEngine
+
+struct FlowCounts {
+    /// The steps of each of the largest flows, and then those of the rest.
+    private(set) var points: Tallies
+    /// The same for the times at which no shard is missing; nil if those are all times.
+    private(set) var combinablePoints: Tallies?
+    /// Of the values by which the remaining flows were ranked.
+    private(set) var sumOfRest = FixedSum()
+    private(set) var report = ScanReport()
+
+    private let scan: FlowScan
+    private let mode: HistoryFlowsQuery.Mode
+    private let function: ValueFunction
+    private let steps: Steps
+    private let count: Int
+    private let plan: ScanPlan
+
+    /// With so many cells for each key, no key was discarded, and partitions would hardly be smaller.
+    private static let cellsPerKeyMax = 1_024
+
+    init(
+        _ scan: FlowScan, mode: HistoryFlowsQuery.Mode, function: ValueFunction, steps: Steps, count: Int,
+        _ plan: ScanPlan
+    ) {
+        self.scan = scan
+        self.mode = mode
+        self.function = function
+        self.steps = steps
+        self.count = count
+        self.plan = plan
+        points = Tallies(function)
+    }
+
+    /// Whether a scan can count the rest without a list of its cells.
+    private var restHasAll: Bool { function == .rate && (mode.isAdditive || mode == .avg) }
+    private var listsRest: Bool { function == .rate && !restHasAll }
+
+    /// - Parameter cells: of the first scan.
+    /// - Returns: the flows to which the points belong.
+    mutating func rank(_ cells: FlowCells, isExact: Bool) async throws -> FlowRanking {
+        let first = FlowRanking(cells, mode: mode, count: count)
+        let needsAllKeys = isExact || function == .rate && !mode.isAdditive
+        let hasManyKeys = (first.top.count + first.rest.count) * Self.cellsPerKeyMax > cells.index.count
+        if cells.isTruncated, needsAllKeys, hasManyKeys, let complete = try await rankByPartitions() { return complete }
+        try await countPoints(of: first, hasAllKeys: !cells.isTruncated)
+        return first
+    }
+
+    // MARK: Partitions
+
+    /// nil if even the smallest partition has too many keys, or a worker's release has no partitions.
+    private mutating func rankByPartitions() async throws -> FlowRanking? {
+        var pending = KeyPartition.all.parts ?? []
+        var candidates = FlowCells(function)
+        var rests: [FlowCounts] = []
+        while let partition = pending.popLast() {
+            guard let cells = try await cells(of: partition) else { return nil }
+            if cells.isTruncated {
+                guard let parts = partition.parts else { return nil }
+                pending += parts
+                continue
+            }
+            let ranking = FlowRanking(cells, mode: mode, count: count)
+            candidates.merge(cells, keysOf: ranking.top.map(\.cell))
+            guard !candidates.isTruncated else { return nil }
+            rests.append(try await rest(of: ranking))
+        }
+        let ranking = FlowRanking(candidates, mode: mode, count: count)
+        try await countPoints(of: ranking, hasAllKeys: !restHasAll)
+        for rest in rests { add(rest, at: ranking.top.count * steps.count) }
+        return ranking
+    }
+
+    private mutating func cells(of partition: KeyPartition) async throws -> FlowCells? {
+        var cells = FlowCells(function)
+        do {
+            let own = try await plan.scan { [scan] in
+                PartitionTotalsRequest(totals: FlowTotalsRequest(selection: $0, scan: scan), partition: partition)
+            } merge: { part in
+                guard part.tallies.function == cells.tallies.function else { throw HistoryError.invalidResponse }
+                cells.merge(part)
+            }
+            report.merge(own)
+        } catch HistoryError.unsupported {
+            return nil
+        }
+        return cells
+    }
+
+    /// What the final scan cannot count of a partition's remaining flows.
+    private func rest(of ranking: FlowRanking) async throws -> FlowCounts {
+        var counts = self
+        if listsRest {
+            try await counts.countPoints(of: ranking.withoutTop, hasAllKeys: true)
+        } else if function == .rate {
+            counts.sumOfRest = ranking.sumOfRest
+        }
+        return counts
+    }
+
+    private mutating func add(_ rest: FlowCounts, at offset: Int) {
+        sumOfRest.add(rest.sumOfRest)
+        report.merge(rest.report)
+        for step in rest.points.items.indices {
+            points.merge(rest.points, step, into: offset + step)
+            if let combinable = rest.combinablePoints { combinablePoints?.merge(combinable, step, into: offset + step) }
+        }
+    }
+
+    // MARK: Points
+
+    /// - Parameter hasAllKeys: whether the ranking's cells have all samples that are to be counted.
+    private mutating func countPoints(of ranking: FlowRanking, hasAllKeys: Bool) async throws {
+        if function == .rate { sumOfRest = ranking.sumOfRest }
+        let needsScan = steps.count > 1 || !hasAllKeys || mode == .avg
+        points = needsScan ? try await recount(ranking, plan) : totals(ranking)
+        let combinable = plan.combinable(in: steps.interval)
+        if combinable != plan.held { combinablePoints = try await recount(ranking, plan.restricted(to: combinable)) }
+    }
+
+    /// The totals of the first scan in the form of the second one's result.
+    private func totals(_ ranking: FlowRanking) -> Tallies {
+        var totals = Tallies(function, count: ranking.top.count + 1)
+        for (series, row) in ranking.top.enumerated() { totals.merge(ranking.cells.tallies, row.cell, into: series) }
+        guard function == .rate else { return totals }
+        for row in ranking.rest { totals.merge(ranking.cells.tallies, row.cell, into: ranking.top.count) }
+        return totals
+    }
+
+    private mutating func recount(_ ranking: FlowRanking, _ plan: ScanPlan) async throws -> Tallies {
+        var scan = scan
+        var listed = CellIndex()
+        let index = ranking.cells.index
+        if mode == .avg { scan.grouping = .none }
+        for row in ranking.top + (listsRest ? ranking.rest : []) {
+            _ = mode == .avg ? listed.insertKey(row.cell, of: index) : listed.insert(row.cell, of: index)
+        }
+        let layout = SeriesLayout(steps: steps, cells: listed, count: ranking.top.count, restHasAll: restHasAll)
+        let series = try await plan.series(scan, layout, function)
+        report.merge(series.report)
+        return series.points
+    }
+}
