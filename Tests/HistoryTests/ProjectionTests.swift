@@ -242,6 +242,22 @@ private struct HistoryPair {
         #expect(try await pair.expectSameResults(queries) == filters.count)
     }
 
+    @Test func queriesShareAScan() async throws {
+        let history = HistoryPair().compact
+        let coordinator = RecordedHistory.coordinator([history])
+        let queries = [
+            HistoryFlowsQuery(keys: "ipsource"), HistoryFlowsQuery(keys: "vlan", mode: .max),
+            HistoryFlowsQuery(keys: "stack"),
+        ]
+        var expected: [[String: Double]] = []
+        for query in queries { expected.append(try await history.flows(query).totals) }
+        for (var query, totals) in zip(coordinator.sharingScan(queries), expected) {
+            // A scan of its own would find nothing.
+            if query.ticket?.companions.isEmpty == true { query.definition.filter = "vlan=4000" }
+            #expect(try await coordinator.flows(query).totals == totals && !totals.isEmpty)
+        }
+    }
+
     @Test func anAddressIsFoundAtEveryOffset() throws {
         let addresses = try #require(RequiredAddresses(filter: "vlan=3&or:ipsource.1:arpipsender=10.1.2.3"))
         for length in 10...40 {

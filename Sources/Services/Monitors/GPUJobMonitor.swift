@@ -33,7 +33,7 @@ package actor GPUJobMonitor {
     package static let lengthMax = 3_600 * second
     /// Requests for other intervals than the default, each of which has a window.
     private static let requestsMax = 4
-    /// Datagrams beyond this rate, about 10,000 samples/s, are downsampled.
+    /// RDMA samples beyond this rate, about 10,000 per second, are downsampled.
     private static let bytesPerSecond = 2 << 20
     /// The analysis is repeated at most at this rate, which bounds its share of the CPU.
     private static let samplesPerSecond = 200_000

@@ -19,8 +19,10 @@ struct RecordedTraffic {
     private var isTruncated = false
     /// nil before the first query.
     private var recorded: (seconds: Double, hasGaps: Bool, oneIn: Int)?
+    private var sharedQueries: [HistoryFlowsQuery] = []
 
     private static let ports = ["null:inputifindex:0", "null:outputifindex:0"], ttl = "null:[or:ipttl:ip6ttl]:-"
+    private static let dropKeys = ports + ["reason", "null:direction:-"] + FlowTuple.keys
     /// The number of ports whose counters locate and weigh drops, even if fewer are listed.
     static let discardingPorts = 1_000
 
@@ -45,16 +47,22 @@ struct RecordedTraffic {
         }
     }
 
+    private func query(_ definition: FlowDefinition, agents: AgentSelector = .all) -> HistoryFlowsQuery {
+        var query = HistoryFlowsQuery(definition, agents: agents, interval: interval)
+        query.mode = .ports
+        return query
+    }
+
     /// One row for each key and port, largest first.
     /// - Parameter count: nil for all.
     private mutating func rows(
         _ keys: [String], value: String, filter: String?, dropped: Bool = false, agents: AgentSelector = .all,
         count: Int? = nil
     ) async throws -> [(fields: [String], place: Place, flow: HistoryFlow)] {
-        var query = HistoryFlowsQuery(
-            FlowDefinition(keys: keys, value: value, filter: filter, dropped: dropped), agents: agents,
-            interval: interval)
-        (query.mode, query.count) = (.ports, count ?? HistoryFlowsQuery.countMax)
+        let definition = FlowDefinition(keys: keys, value: value, filter: filter, dropped: dropped)
+        let shared = sharedQueries.first { $0.definition == definition && $0.agents == agents }
+        var query = shared ?? query(definition, agents: agents)
+        query.count = count ?? HistoryFlowsQuery.countMax
         let result: HistoryFlows? = try await readingHistory { [history, query] in
             do { return try await history.flows(query) } catch HistoryError.disabled { return nil }
         }
@@ -72,10 +80,14 @@ struct RecordedTraffic {
         }
     }
 
+    /// Its scan also counts the drops with the same filter.
     mutating func pathSamples(filter: String) async throws -> [PathSamples] {
-        try await rows(
-            RecordedTraffic.ports + ["null:direction:-", RecordedTraffic.ttl], value: "bytes", filter: filter
-        ).map {
+        let hops = FlowDefinition(keys: Self.ports + ["null:direction:-", Self.ttl], value: "bytes", filter: filter)
+        let drops = [true, false].map {
+            FlowDefinition(keys: Self.dropKeys, value: "frames", filter: filter, dropped: $0)
+        }
+        sharedQueries = history.sharingScan(([hops] + drops).map { query($0) })
+        return try await rows(hops.keys, value: hops.value, filter: filter).map {
             PathSamples(
                 agent: $0.place.agent, input: UInt32($0.fields[0]) ?? 0, output: UInt32($0.fields[1]) ?? 0,
                 isIngress: $0.fields[2] == "ingress",
@@ -90,9 +102,8 @@ struct RecordedTraffic {
     {
         var drops: [Drop] = []
         for isNotification in [true, false] {
-            let keys = RecordedTraffic.ports + ["reason", "null:direction:-"] + FlowTuple.keys
             for (fields, place, flow) in try await rows(
-                keys, value: "frames", filter: filter, dropped: isNotification, agents: agents)
+                Self.dropKeys, value: "frames", filter: filter, dropped: isNotification, agents: agents)
             {
                 let output = !isNotification && fields[3] == "egress" ? place.ifIndex : UInt32(fields[1])
                 var drop = Drop(

@@ -103,13 +103,17 @@ package struct ComparisonRoute {
         let all =
             ComparisonRoute.dimensions
             + (during.definition.keys.isEmpty ? [] : [Dimension(name: "keys", keys: during.definition.keys)])
-        let first = try await compare(all[0])
+        let baselines = try await read(all, of: before)
+        let results = try await read(all, of: during)
+        let first = (
+            before: baselines[0], during: results[0], rates: try await compare(all[0], [baselines[0], results[0]])
+        )
         let isComparable = first.before.seconds > 0 && first.during.seconds > 0
         var warnings =
             warnings(about: "baseline", before, first.before) + warnings(about: "interval", during, first.during)
         var dimensions = JSONObject()
-        for dimension in all where isComparable {
-            let rates = dimension.name == all[0].name ? first.rates : try await compare(dimension).rates
+        for (index, dimension) in all.enumerated() where isComparable {
+            let rates = index == 0 ? first.rates : try await compare(dimension, [baselines[index], results[index]])
             let changes = rates.significant
             func rows(_ changes: [RateComparison.Change]) -> JSONValue {
                 .array(changes.prefix(rowCount).map { json(of: $0, in: dimension) })
@@ -138,24 +142,31 @@ package struct ComparisonRoute {
         ])
     }
 
-    private func compare(_ dimension: Dimension) async throws -> (
-        before: HistoryFlows, during: HistoryFlows, rates: RateComparison
-    ) {
+    /// In the order of the dimensions.
+    private func read(_ dimensions: [Dimension], of query: HistoryFlowsQuery) async throws -> [HistoryFlows] {
+        let history = context.queries.history
         var results: [HistoryFlows] = []
-        var queries: [HistoryFlowsQuery] = []
-        for var query in [before, during] {
-            query.definition.keys = dimension.keys
-            if groupsByHost, dimension.hasAddresses {
-                query.definition.keys = dimension.keys.map { "hostaddress:[\($0)]" }
-            }
-            // The traffic to a port is sampled at many others.
-            if dimension.isPort { query.mode = .sum }
-            queries.append(query)
-            results.append(try await readingHistory { try await context.queries.history.flows(query) })
+        for one in history.sharingScan(dimensions.map { self.query(query, by: $0) }) {
+            results.append(try await readingHistory { try await history.flows(one) })
             guard results[0].other != nil else {
                 throw HTTPProblem.badRequest("value: only rates can be compared; remove the function")
             }
         }
+        return results
+    }
+
+    private func query(_ query: HistoryFlowsQuery, by dimension: Dimension) -> HistoryFlowsQuery {
+        var query = query
+        let isByHost = groupsByHost && dimension.hasAddresses
+        query.definition.keys = isByHost ? dimension.keys.map { "hostaddress:[\($0)]" } : dimension.keys
+        // The traffic to a port is sampled at many others.
+        if dimension.isPort { query.mode = .sum }
+        return query
+    }
+
+    /// - Parameter results: of the baseline and of the interval.
+    private func compare(_ dimension: Dimension, _ results: [HistoryFlows]) async throws -> RateComparison {
+        let queries = [before, during].map { query($0, by: dimension) }
         let isSubset = during.definition.filter != nil || during.source != nil
         let isSum = queries[0].mode == .sum
         func side(_ result: HistoryFlows) -> RateComparison.Side {
@@ -165,11 +176,10 @@ package struct ComparisonRoute {
             }
         }
         let sides = results.map(side)
-        let rates = RateComparison(
+        return RateComparison(
             before: sides[0], during: sides[1],
             beforeAtOutliers: try await flows(of: queries[0], at: sides[1].outliers).map(side),
             duringAtOutliers: try await flows(of: queries[1], at: sides[0].outliers).map(side))
-        return (results[0], results[1], rates)
     }
 
     /// All that some agents have sampled of a query's flows; nil without agents.

@@ -13,6 +13,8 @@ struct FlowCells: Sendable {
     private(set) var generation = 0
     /// Of all flows, including dropped ones; nil unless the scan had counting rules.
     var margins: CountingMargins?
+    /// One tally of the flows that hosts have not sent; nil if they have sent all. See ``CellExcerpt``.
+    var omitted: Tallies?
     private let countMax: Int
 
     /// A cell takes about 200 bytes, so this is 50 MB.
@@ -42,6 +44,19 @@ struct FlowCells: Sendable {
 
     mutating func merge(_ other: FlowCells) {
         isTruncated = isTruncated || other.isTruncated
+        if var sum = other.margins {
+            if let margins { sum.merge(margins) }
+            margins = sum
+        }
+        if var sum = other.omitted {
+            if let omitted { sum.merge(omitted, 0, into: 0) }
+            omitted = sum
+        }
+        guard index.count > 0 else {
+            index = other.index
+            tallies = other.tallies
+            return
+        }
         for number in 0..<other.index.count {
             if isFull { shrink() }
             add(number, of: other)
@@ -58,12 +73,23 @@ struct FlowCells: Sendable {
         }
     }
 
+    func keeping(_ numbers: [Int]) -> FlowCells {
+        var kept = self
+        kept.index = CellIndex()
+        kept.tallies = Tallies(tallies.function)
+        for number in numbers { kept.add(number, of: self) }
+        return kept
+    }
+
     private mutating func add(_ number: Int, of other: FlowCells) {
         let own = index.insert(number, of: other.index)
         if own == tallies.items.count { tallies.append() }
         tallies.merge(other.tallies, number, into: own)
     }
 
+    var samples: Int { tallies.items.reduce(omitted?.items[0].samples ?? 0) { $0 &+ $1.samples } }
+    /// From 0 to 1.
+    var fullness: Double { Double(max(index.count, (index.keyBytes + tallies.sketchBytes) / 64)) / Double(countMax) }
     var isFull: Bool { index.count >= countMax || index.keyBytes + tallies.sketchBytes >= 64 * countMax }
 
     @inline(never)

@@ -45,7 +45,8 @@ struct FlowCounts {
     mutating func rank(_ cells: FlowCells, isExact: Bool) async throws -> FlowRanking {
         let first = FlowRanking(cells, mode: mode, count: count)
         let needsAllKeys = isExact || function == .rate && !mode.isAdditive
-        let hasManyKeys = (first.top.count + first.rest.count) * Self.cellsPerKeyMax > cells.index.count
+        let hasManyKeys =
+            mode.isAdditive || (first.top.count + first.rest.count) * Self.cellsPerKeyMax > cells.index.count
         if cells.isTruncated, needsAllKeys, hasManyKeys, let complete = try await rankByPartitions() { return complete }
         try await countPoints(of: first, hasAllKeys: !cells.isTruncated)
         return first
@@ -77,19 +78,16 @@ struct FlowCounts {
     }
 
     private mutating func cells(of partition: KeyPartition) async throws -> FlowCells? {
-        var cells = FlowCells(function)
+        var scan = scan
+        scan.partition = partition
         do {
-            let own = try await plan.scan { [scan] in
-                PartitionTotalsRequest(totals: FlowTotalsRequest(selection: $0, scan: scan), partition: partition)
-            } merge: { part in
-                guard part.tallies.function == cells.tallies.function else { throw HistoryError.invalidResponse }
-                cells.merge(part)
-            }
-            report.merge(own)
+            let found = try await CellCollection(
+                scan, function, largest: mode.isAdditive ? count : nil, from: plan.parts)
+            report.merge(found.report)
+            return found.cells
         } catch HistoryError.unsupported {
             return nil
         }
-        return cells
     }
 
     /// What the final scan cannot count of a partition's remaining flows.
@@ -129,6 +127,7 @@ struct FlowCounts {
         for (series, row) in ranking.top.enumerated() { totals.merge(ranking.cells.tallies, row.cell, into: series) }
         guard function == .rate else { return totals }
         for row in ranking.rest { totals.merge(ranking.cells.tallies, row.cell, into: ranking.top.count) }
+        if let omitted = ranking.cells.omitted { totals.merge(omitted, 0, into: ranking.top.count) }
         return totals
     }
 

@@ -29,35 +29,22 @@ struct FlowScan: Sendable {
     /// For the grouping `role`. Nodes of release 0.3 know only the roles.
     var schedule: CountingSchedule?
     var roles = PortRoles()
-    /// nil for all keys. Not part of the message; see ``PartitionTotalsRequest``.
+    /// nil for all keys. Not part of the message; see ``CellsRequest``.
     var partition: KeyPartition?
 
-    fileprivate func run(
-        _ selection: Selection, _ context: ScanContext, _ counter: FlowCounter, _ compiled: CompiledFlow
-    ) -> ScanReport {
-        let inputs = FlowInputs(compiled)
-        let scan = DatagramScan(selection, context, for: inputs.readsPayload ? .payload : .frames)
-        let periods = compiled.usesWorkloads ? selection.bounds.flatMap(context.workloads.periods) : nil
-        let frames = FrameEvaluator(compiled, counter: counter, periods: periods)
-        var evaluator = DatagramEvaluator(compiled, context, consumer: counter)
-        var ofFrames = DatagramEvaluator(compiled, context, consumer: frames)
-        let projected = ProjectedEvaluator(compiled, context, counter: counter)
-        let search = RequiredAddresses(filter: definition.filter).map(AddressSearch.init)
-        let consumer = HistorySnapshot.FrameConsumer(records: inputs.records) { entries, sampleCount, reader, part in
-            if try search?.mayOccurInHeaders(of: reader) == false {
-                scan.skip(entries, of: part)
-                return true
-            }
-            // The counter takes one datagram at a time.
-            evaluator.flush()
-            return try projected?.count(entries, sampleCount: sampleCount, from: reader, of: part, in: scan) ?? false
-        } body: { frame, entries, part in
-            evaluator.flush()
-            frames.count(entries, of: frame, with: &ofFrames) { scan.select($0, of: part) }
+    /// The first scan, for several queries at once.
+    static func totals(of scans: [FlowScan], _ selection: Selection, _ context: ScanContext) throws -> [Scanned<
+        FlowCells
+    >] {
+        let countMax = min(max(context.store.bytesMax / 2048, 1 << 14), FlowCells.countMax)
+        let flows = try scans.map { scan in
+            let compiled = try scan.compiled(for: context)
+            let cells = FlowCells(compiled.valueFunction, countMax: countMax)
+            let counter = FlowCounter(scan, selection, cells: cells, series: nil)
+            return CountedFlow(scan: scan, compiled: compiled, counter: counter)
         }
-        let report = scan.run(frames: consumer) { evaluator.add($0, $1) }
-        evaluator.flush()
-        return report
+        let report = flows.count(selection, context)
+        return flows.map { Scanned(report: report, result: $0.counter.cells) }
     }
 
     fileprivate func compiled(for context: ScanContext) throws -> CompiledFlow {
@@ -73,6 +60,7 @@ struct FlowScan: Sendable {
     }
 }
 
+/// What releases before 0.4 use instead of ``CellsRequest``.
 struct FlowTotalsRequest: HistoryRequest {
     let selection: Selection
     let scan: FlowScan
@@ -81,11 +69,7 @@ struct FlowTotalsRequest: HistoryRequest {
     var contentVersion: Int { scan.definition.protocolVersion }
 
     func respond(_ context: ScanContext) throws -> Scanned<FlowCells> {
-        let compiled = try scan.compiled(for: context)
-        let countMax = min(max(context.store.bytesMax / 2048, 1 << 14), FlowCells.countMax)
-        let counter = FlowCounter(
-            scan, selection, cells: FlowCells(compiled.valueFunction, countMax: countMax), series: nil)
-        return Scanned(report: scan.run(selection, context, counter, compiled), result: counter.cells)
+        try FlowScan.totals(of: [scan], selection, context)[0]
     }
 }
 
@@ -111,7 +95,8 @@ struct FlowSeriesRequest: HistoryRequest {
         let compiled = try scan.compiled(for: context)
         let selection = selection.clamped(to: layout.steps.interval)
         let counter = FlowCounter(scan, selection, cells: FlowCells(compiled.valueFunction), series: layout)
-        return Scanned(report: scan.run(selection, context, counter, compiled), result: counter.points)
+        let report = [CountedFlow(scan: scan, compiled: compiled, counter: counter)].count(selection, context)
+        return Scanned(report: report, result: counter.points)
     }
 }
 

@@ -12,11 +12,31 @@ extension HistoryCoordinator {
         return try await admitted {
             let survey = SurveyRequest(
                 agents: query.agents, interval: query.interval, reading: .datagrams, needsNames: run.needsNames)
-            let plan = try await plan(survey, isExact: query.isExact)
+            let plan = try await plan(survey, isExact: query.isExact, past: query.past)
             var result = try await run.result(plan)
             result.apply(try await plan.agentCoverage(run.steps))
             return result
         }
+    }
+
+    /// Prepares queries of the same agents and interval, so that the first one's scan also counts the others. Run them
+    /// in their order.
+    package func sharingScan(_ queries: [HistoryFlowsQuery]) -> [HistoryFlowsQuery] {
+        var queries = queries
+        var ticket = ScanTicket()
+        var members: [(index: Int, scan: FlowScan)] = []
+        let past = past
+        for index in queries.indices.prefix(ScanTicket.companionsMax) {
+            // Payload is in other layers, and names are updated only by a query's own survey.
+            guard let run = try? FlowQueryRun(queries[index]), !run.needsPayload else { continue }
+            guard members.isEmpty || !run.needsNames else { continue }
+            queries[index].ticket = ticket.following(by: members.count)
+            queries[index].past = past
+            members.append((index, run.scan))
+        }
+        ticket.companions = members.dropFirst().map(\.scan)
+        if let first = members.first { queries[first.index].ticket = ticket }
+        return queries
     }
 }
 
@@ -25,8 +45,8 @@ private struct FlowQueryRun {
     let steps: Steps
     private let function: ValueFunction
     private let mode: HistoryFlowsQuery.Mode
-    private var scan: FlowScan
-    private let needsPayload: Bool
+    private(set) var scan: FlowScan
+    let needsPayload: Bool
     let needsNames: Bool
 
     /// They give a total within about 1 %.
@@ -61,20 +81,17 @@ private struct FlowQueryRun {
     }
 
     func result(_ plan: ScanPlan) async throws -> HistoryFlows {
-        var cells: FlowCells?
-        var margins = CountingMargins()
-        var report = try await plan.scan {
-            FlowTotalsRequest(selection: $0, scan: scan)
-        } merge: { part in
-            guard part.tallies.function == function else { throw HistoryError.invalidResponse }
-            if mode == .dedup { margins.merge(part.margins ?? part.marginsOfCells) }
-            if cells == nil { cells = part } else { cells?.merge(part) }
-        }
+        let first = try await CellCollection(
+            scan, function, largest: mode.isAdditive ? query.count : nil, ticket: query.ticket ?? ScanTicket(),
+            from: plan.parts)
+        let cells = first.cells
+        let margins = cells.margins ?? CountingMargins()
+        var report = first.report
         if let readable = plan.excluding(report.unreadable) { return try await result(readable) }
         if let finer = refined(plan, after: cells) { return try await result(finer) }
         let combinable = plan.combinable(in: steps.interval)
         var counts = FlowCounts(scan, mode: mode, function: function, steps: steps, count: query.count, plan)
-        let ranking = try await counts.rank(cells ?? FlowCells(function), isExact: query.isExact)
+        let ranking = try await counts.rank(cells, isExact: query.isExact)
         let points = counts.points
         let combined = counts.combinablePoints
         report.merge(counts.report)
@@ -126,10 +143,10 @@ private struct FlowQueryRun {
     }
 
     /// A finer plan for a selective query that has found too few samples.
-    private func refined(_ plan: ScanPlan, after cells: FlowCells?) -> ScanPlan? {
+    private func refined(_ plan: ScanPlan, after cells: FlowCells) -> ScanPlan? {
         let isSelective = query.definition.dropped || RequiredAddresses(filter: query.definition.filter) != nil
-        guard isSelective, !needsPayload, let cells, !cells.isTruncated else { return nil }
-        let samples = max(1, cells.tallies.items.reduce(0) { $0 + $1.samples })
+        guard isSelective, !needsPayload, !cells.isTruncated else { return nil }
+        let samples = max(1, min(cells.samples, Self.sufficientSamples))
         let levels = Layer.ranks.count { samples * Layer.oneIn(level: $0, rarity: 0) < Self.sufficientSamples }
         return plan.refined(by: levels, costMax: Self.selectiveCostMax)
     }

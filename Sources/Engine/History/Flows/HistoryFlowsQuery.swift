@@ -39,6 +39,10 @@ package struct HistoryFlowsQuery: Sendable {
     /// The limit of `count`.
     package var countMax = HistoryFlowsQuery.countMax
 
+    /// Set for queries that share a scan, which must end at the same present.
+    var ticket: ScanTicket?
+    var past: Range<Int64>?
+
     package static let countMax = 10_000
 
     package init(_ definition: FlowDefinition, agents: AgentSelector, interval: Range<Int64>) {

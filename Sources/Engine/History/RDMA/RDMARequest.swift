@@ -37,14 +37,25 @@ package struct RDMASamples: Sendable {
 }
 
 extension HistoryCoordinator {
-    /// - Parameter bytesMax: a coarser tier is read if the interval has more bytes of datagrams.
+    private static let bytesPerSample = 200
+    private static let otherTrafficFactor = 32
+
+    /// - Parameter bytesMax: a coarser tier is read if the interval has more bytes of RDMA samples.
     package func rdmaSamples(in interval: Range<Int64>, bytesMax: Int = .max) async throws -> RDMASamples {
         let survey = SurveyRequest(agents: .all, interval: interval, reading: .datagrams)
         let steps = try Steps(interval, step: nil)
         return try await admitted {
-            let plan = try await plan(survey, isExact: false, costMax: min(bytesMax, ScanPlan.costMax))
+            let costMax = min(bytesMax, ScanPlan.costMax)
+            let plan = try await plan(survey, isExact: false, costMax: costMax)
             var all: [RDMASample] = []
-            let report = try await plan.scan(RDMARequest.init(selection:)) { all += $0 }
+            var report = try await plan.scan(RDMARequest.init(selection:)) { all += $0 }
+            // Other traffic costs only the workers' time, so it should not thin the jobs' samples.
+            let bytes = all.count * Self.bytesPerSample
+            let levels = Layer.ranks.dropFirst().count { bytes * Layer.oneIn(level: $0, rarity: 0) <= costMax }
+            if let finer = plan.refined(by: levels, costMax: Self.otherTrafficFactor * costMax) {
+                all = []
+                report = try await finer.scan(RDMARequest.init(selection:)) { all += $0 }
+            }
             let keys = all.indices.map { (arrival: all[$0].arrival, index: $0) }.sorted { a, b in
                 if a.arrival != b.arrival { return a.arrival < b.arrival }
                 return (all[a.index].agent, all[a.index].sequenceNumber) < (

@@ -88,9 +88,11 @@ package final class HistoryCoordinator: Sendable {
         return try await body()
     }
 
-    func plan(_ request: SurveyRequest, isExact: Bool, costMax: Int = ScanPlan.costMax) async throws -> ScanPlan {
+    func plan(_ request: SurveyRequest, isExact: Bool, costMax: Int = ScanPlan.costMax, past: Range<Int64>? = nil)
+        async throws -> ScanPlan
+    {
         // Read the time first, so that all scans of the query see the same datagrams.
-        let interval = request.interval.clamped(to: past)
+        let interval = request.interval.clamped(to: past ?? self.past)
         return ScanPlan(
             try await survey(request), agents: request.agents, interval: interval, outages: await outages(),
             costMax: isExact ? nil : costMax)

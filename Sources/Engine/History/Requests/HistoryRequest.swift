@@ -61,7 +61,7 @@ package struct AnyHistoryRequest: WireCodable, Sendable {
         CoverageRequest.self, StreamStatusRequest.self, RetireStreamRequest.self, FilteredPortsRequest.self,
         HostObservationsRequest.self, PrimaryAddressesRequest.self,
         SurveyRequest.self, FlowTotalsRequest.self, FlowSeriesRequest.self, PortsRequest.self, DatagramsRequest.self,
-        PinRequest.self, PartitionTotalsRequest.self,
+        PinRequest.self, CellsRequest.self,
         CountingEvidenceRequest.self, SamplingRequest.self, RestoredDatagramsRequest.self, PayloadTiersRequest.self,
         RDMARequest.self,
     ]

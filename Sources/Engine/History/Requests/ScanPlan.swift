@@ -30,7 +30,9 @@ struct Coverage {
 }
 
 struct ScanPlan: Sendable {
-    private(set) var parts: [(host: any HistoryHost, selection: Selection)] = []
+    typealias Part = (host: any HistoryHost, selection: Selection)
+
+    private(set) var parts: [Part] = []
     /// The times that any host holds of any needed shard.
     private(set) var held = Intervals()
     /// For each needed shard, the times that no host holds.

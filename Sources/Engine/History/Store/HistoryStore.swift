@@ -12,6 +12,7 @@ package final class HistoryStore: Sendable {
     let memory: BlockMemory
     let encoder = Mutex(ChunkEncoder())
     let state = Mutex(State())
+    let retainedTotals = RetainedTotals()
     let coverage = Mutex(CoverageLog())
     let queuedReports = Mutex<[(stream: StreamID, report: StreamReport)]>([])
     let requestCompaction: (@Sendable () -> Void)?

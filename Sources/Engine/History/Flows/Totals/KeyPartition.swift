@@ -44,30 +44,3 @@ struct KeyPartition: Sendable, WireCodable {
         index = try reader.integer(in: 0...count - 1)
     }
 }
-
-/// A ``FlowTotalsRequest`` for some of the keys.
-struct PartitionTotalsRequest: HistoryRequest {
-    let totals: FlowTotalsRequest
-    let partition: KeyPartition
-
-    static let number: UInt8 = 110
-    static let protocolVersion = 6
-    var contentVersion: Int { totals.contentVersion }
-
-    func respond(_ context: ScanContext) throws -> Scanned<FlowCells> {
-        var scan = totals.scan
-        scan.partition = partition
-        return try FlowTotalsRequest(selection: totals.selection, scan: scan).respond(context)
-    }
-}
-
-extension PartitionTotalsRequest {
-    func encode(into writer: inout WireWriter) {
-        writer.write(totals)
-        writer.write(partition)
-    }
-
-    init(from reader: inout WireReader) throws(WireError) {
-        self.init(totals: try reader.value(), partition: try reader.value())
-    }
-}

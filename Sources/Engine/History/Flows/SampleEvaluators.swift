@@ -1,0 +1,72 @@
+// Counts the samples of one scan for one or more definitions, which then share the reading and decoding.
+
+internal import FlowLanguage
+internal import SFlow
+internal import Workloads
+
+/// A definition and what it has counted.
+struct CountedFlow {
+    let scan: FlowScan
+    let compiled: CompiledFlow
+    let counter: FlowCounter
+}
+
+extension [CountedFlow] {
+    func count(_ selection: Selection, _ context: ScanContext) -> ScanReport {
+        let inputs = map { FlowInputs($0.compiled) }
+        let scan = DatagramScan(selection, context, for: inputs.contains(where: \.readsPayload) ? .payload : .frames)
+        let all = map { SampleEvaluators($0, selection, context) }
+        let search = commonAddresses.map(AddressSearch.init)
+        var records = FlowLayoutSet()
+        for one in inputs { records.formUnion(one.records) }
+
+        var unprojected: [SampleEvaluators]?
+        let consumer = HistorySnapshot.FrameConsumer(records: records) { entries, sampleCount, reader, part in
+            if try search?.mayOccurInHeaders(of: reader) == false {
+                scan.skip(entries, of: part)
+                return true
+            }
+            let left = try all.filter { one in
+                // The counter takes one datagram at a time.
+                one.datagrams.flush()
+                return try reader.peek {
+                    try one.projected?.count(entries, sampleCount: sampleCount, from: reader, of: part, in: scan)
+                        != true
+                }
+            }
+            unprojected = left.isEmpty ? nil : left
+            return left.isEmpty
+        } body: { frame, entries, part in
+            for one in unprojected.take() ?? all {
+                one.datagrams.flush()
+                one.frames.count(entries, of: frame, with: &one.ofFrames) { scan.select($0, of: part) }
+            }
+        }
+        let report = scan.run(frames: consumer) { datagram, payload in
+            for one in all { one.datagrams.add(datagram, payload) }
+        }
+        for one in all { one.datagrams.flush() }
+        return report
+    }
+
+    private var commonAddresses: RequiredAddresses? {
+        let filter = first?.scan.definition.filter
+        return allSatisfy { $0.scan.definition.filter == filter } ? RequiredAddresses(filter: filter) : nil
+    }
+}
+
+/// Of one definition, for each form in which samples are stored.
+private final class SampleEvaluators {
+    var datagrams: DatagramEvaluator<FlowCounter>
+    let frames: FrameEvaluator
+    var ofFrames: DatagramEvaluator<FrameEvaluator>
+    let projected: ProjectedEvaluator?
+
+    init(_ flow: CountedFlow, _ selection: Selection, _ context: ScanContext) {
+        let periods = flow.compiled.usesWorkloads ? selection.bounds.flatMap(context.workloads.periods) : nil
+        datagrams = DatagramEvaluator(flow.compiled, context, consumer: flow.counter)
+        frames = FrameEvaluator(flow.compiled, counter: flow.counter, periods: periods)
+        ofFrames = DatagramEvaluator(flow.compiled, context, consumer: frames)
+        projected = ProjectedEvaluator(flow.compiled, context, counter: flow.counter)
+    }
+}

@@ -1,0 +1,94 @@
+// Collects the cells of a flow query from all hosts. The largest sums need only a few of them: up to three requests
+// give the same ranking and the same rest as all cells would (Cao and Wang, "Efficient top-K query calculation in
+// distributed networks", 2004).
+
+internal import FlowLanguage
+
+struct CellCollection {
+    private(set) var cells: FlowCells
+    private(set) var report = ScanReport()
+    private let scan: FlowScan
+    private var ticket: ScanTicket
+    /// The hosts that have omitted cells, and what the others have sent.
+    private var pending: [ScanPlan.Part]
+    private var complete: FlowCells
+    /// The most that any cell lacks, including those that no host has sent.
+    private var missingMax = 0.0
+
+    /// Most queries have fewer cells, and need only one request.
+    private static let firstCountMin = 1_024
+
+    /// - Parameter count: the number of largest sums that are needed; nil for all cells.
+    init(
+        _ scan: FlowScan, _ function: ValueFunction, largest count: Int?, ticket: ScanTicket = ScanTicket(),
+        from parts: [ScanPlan.Part]
+    ) async throws {
+        self.scan = scan
+        self.ticket = ticket
+        pending = parts
+        cells = FlowCells(function)
+        complete = cells
+        let hasOnlyRoles = scan.grouping == .role && scan.schedule == nil
+        guard let count, function == .rate, !hasOnlyRoles, pending.count > 1 else {
+            try await request(.all)
+            return
+        }
+        try await request(.largest(max(2 * count, Self.firstCountMin)))
+        if !pending.isEmpty, missingMax >= cells.value(atRank: count) {
+            try await request(.atLeast(cells.value(atRank: count) / Double(pending.count)))
+        }
+        if !pending.isEmpty { try await request(.listed(candidates(forLargest: count))) }
+    }
+
+    private func candidates(forLargest count: Int) -> CellIndex {
+        let least = cells.value(atRank: count) - missingMax
+        var listed = CellIndex()
+        for cell in cells.tallies.items.indices where cells.tallies.value(cell) >= least {
+            _ = listed.insert(cell, of: cells.index)
+        }
+        return listed
+    }
+
+    private mutating func request(_ choice: CellChoice) async throws {
+        let parts = pending
+        var partial = FlowCells(cells.tallies.function)
+        cells = partial
+        pending = []
+        missingMax = 0
+        try await withThrowingTaskGroup(of: (Int, Scanned<CellExcerpt>).self) { group in
+            for (index, part) in parts.enumerated() {
+                let request = CellsRequest(selection: part.selection, scan: scan, ticket: ticket, choice: choice)
+                group.addTask { (index, try await part.host.cells(request)) }
+            }
+            for try await (index, response) in group {
+                let excerpt = response.result
+                var own = excerpt.cells
+                guard own.tallies.function == cells.tallies.function else { throw HistoryError.invalidResponse }
+                if scan.grouping == .role, own.margins == nil { own.margins = own.marginsOfCells }
+                report.merge(response.report)
+                if excerpt.isComplete {
+                    complete.merge(own)
+                } else {
+                    partial.merge(own)
+                    pending.append(parts[index])
+                    missingMax += excerpt.cutoff
+                }
+            }
+        }
+        ticket.companions = []
+        cells = complete
+        cells.merge(partial)
+    }
+}
+
+extension HistoryHost {
+    /// Workers of earlier releases send all cells.
+    fileprivate func cells(_ request: CellsRequest) async throws -> Scanned<CellExcerpt> {
+        do {
+            return try await respond(to: request)
+        } catch HistoryError.unsupported where request.scan.partition == nil {
+            let all = try await respond(to: FlowTotalsRequest(selection: request.selection, scan: request.scan))
+            return Scanned(report: all.report, result: CellExcerpt(of: all.result, .all))
+        }
+    }
+}

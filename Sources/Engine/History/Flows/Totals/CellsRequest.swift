@@ -1,0 +1,67 @@
+// The first scan of a flow query, of which only the chosen cells are returned.
+
+internal import FlowLanguage
+internal import Wire
+
+/// Names a scan, so that several requests can use it.
+struct ScanTicket: Sendable {
+    var id = UInt64.random(in: .min ... .max)
+    /// They are counted in the same pass, for the tickets that follow.
+    var companions: [FlowScan] = []
+
+    static let companionsMax = 8
+
+    func following(by distance: Int) -> ScanTicket { ScanTicket(id: id &+ UInt64(distance)) }
+}
+
+struct CellsRequest: HistoryRequest {
+    let selection: Selection
+    let scan: FlowScan
+    let ticket: ScanTicket
+    let choice: CellChoice
+
+    static let number: UInt8 = 110
+    static let protocolVersion = 6
+    var contentVersion: Int { scan.definition.protocolVersion }
+
+    func respond(_ context: ScanContext) throws -> Scanned<CellExcerpt> {
+        let retained = context.store.retainedTotals
+        let key = RetainedTotals.Key(ticket.id, selection)
+        let totals = try retained.take(key) ?? count(context)
+        let excerpt = CellExcerpt(of: totals.result, choice)
+        let isLast = if case .listed = choice { true } else { excerpt.isComplete }
+        if !isLast, !context.isCancelled() { retained.retain(totals, as: key) }
+        return Scanned(report: totals.report, result: excerpt)
+    }
+
+    private func count(_ context: ScanContext) throws -> Scanned<FlowCells> {
+        let all = try FlowScan.totals(of: [scan] + ticket.companions, selection, context)
+        // A cancelled scan is incomplete.
+        for index in all.indices.dropFirst() where !context.isCancelled() {
+            let key = RetainedTotals.Key(ticket.following(by: index).id, selection)
+            context.store.retainedTotals.retain(all[index], as: key)
+        }
+        return all[0]
+    }
+}
+
+extension CellsRequest {
+    func encode(into writer: inout WireWriter) {
+        writer.write(scan)
+        writer.write(scan.partition)
+        writer.write(selection)
+        writer.write(word: ticket.id)
+        writer.write(ticket.companions)
+        writer.write(choice)
+    }
+
+    init(from reader: inout WireReader) throws(WireError) {
+        var scan: FlowScan = try reader.value()
+        scan.partition = try reader.value()
+        self.scan = scan
+        selection = try reader.value()
+        ticket = ScanTicket(id: try reader.word(), companions: try reader.value())
+        choice = try reader.value()
+        guard ticket.companions.count <= ScanTicket.companionsMax else { throw reader.fault(.badValue) }
+    }
+}

@@ -1,0 +1,41 @@
+// The cells of recent scans that the coordinator is about to request again. Whatever is missing here is scanned again.
+
+internal import Synchronization
+internal import Wire
+
+final class RetainedTotals: Sendable {
+    struct Key: Equatable {
+        private let id: UInt64
+        private let selection: [UInt8]
+
+        init(_ id: UInt64, _ selection: Selection) {
+            self.id = id
+            self.selection = selection.encoded(.tagged)
+        }
+    }
+
+    /// The oldest first.
+    private let entries = Mutex<[(key: Key, totals: Scanned<FlowCells>)]>([])
+
+    /// For queries that were cancelled.
+    private static let lifetime = Duration.seconds(10)
+    private static let fullScansMax = 4.0
+    private static let entriesMax = 64
+
+    func take(_ key: Key) -> Scanned<FlowCells>? {
+        entries.withLock { entries in
+            entries.firstIndex { $0.key == key }.map { entries.remove(at: $0).totals }
+        }
+    }
+
+    func retain(_ totals: Scanned<FlowCells>, as key: Key) {
+        entries.withLock { entries in
+            entries = entries.suffix(Self.entriesMax - 1) + [(key, totals)]
+            while entries.reduce(0, { $0 + $1.totals.result.fullness }) > Self.fullScansMax { entries.removeFirst() }
+        }
+        Task { [weak self] in
+            try? await Task.sleep(for: Self.lifetime)
+            _ = self?.take(key)
+        }
+    }
+}

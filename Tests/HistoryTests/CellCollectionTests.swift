@@ -1,0 +1,72 @@
+// Hosts that send only some of their cells give the same ranking as all cells do.
+
+import Bytes
+import FlowLanguage
+import Queries
+import SeededRandom
+import Synchronization
+import Testing
+import Wire
+
+@testable import History
+
+/// Has counted these values, by key.
+private final class CountedHost: HistoryHost {
+    let cells: FlowCells
+    let sent = Atomic(0)
+
+    init(_ values: [Int]) {
+        var cells = FlowCells(.rate)
+        for (key, value) in values.enumerated() where value != 0 {
+            let bytes = Array("\(key)".utf8)
+            let cell = cells.insert(bytes.span.bytes, CellOrigin())
+            cells.addRates(0..<1, of: CountedDatagram()) { _ in RateTerm(cell: cell, value: Double(value), scale: 1) }
+        }
+        self.cells = cells
+    }
+
+    func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response {
+        let excerpt = CellExcerpt(of: cells, try CellsRequest(wireBytes: request.wireBytes).choice)
+        sent.add(excerpt.cells.index.count, ordering: .relaxed)
+        return try Request.Response(wireBytes: Scanned(report: ScanReport(), result: excerpt).wireBytes)
+    }
+}
+
+@Suite struct CellCollectionTests {
+    private static let keyCount = 6_000
+
+    /// - Returns: the number of cells that were sent.
+    @discardableResult
+    private func expectExactRanking(of values: [[Int]], count: Int) async throws -> Int {
+        let hosts = values.map(CountedHost.init)
+        let parts: [ScanPlan.Part] = hosts.map { ($0, Selection(agents: .all, times: [Intervals()])) }
+        let definition = FlowDefinition(keys: [], value: "bytes")
+        let scan = FlowScan(definition: definition, grouping: .none, isEdge: false, isCore: false, source: nil)
+        let cells = try await CellCollection(scan, .rate, largest: count, from: parts).cells
+        let ranking = FlowRanking(cells, mode: .sum, count: count)
+        let sums = values[0].indices.map { key in Double(values.reduce(0) { $0 + $1[key] }) }.sorted(by: >)
+        #expect(ranking.top.map(\.value) == Array(sums.prefix(count)))
+        #expect(ranking.sumOfRest.value + (cells.omitted?.value(0) ?? 0) == sums.dropFirst(count).reduce(0, +))
+        return hosts.reduce(0) { $0 + $1.sent.load(ordering: .relaxed) }
+    }
+
+    @Test(arguments: [0, 1, 20])
+    func skewedFlowsNeedFewCells(count: Int) async throws {
+        var random = SeededGenerator(seed: UInt64(count))
+        let values = (0..<3).map { _ in (1...Self.keyCount).map { 1_000_000 / $0 }.shuffled(using: &random) }
+        #expect(try await expectExactRanking(of: values, count: count) < Self.keyCount)
+    }
+
+    @Test func theLargestSumMayBeSmallAtEveryHost() async throws {
+        let values = (0..<3).map { host in
+            (0..<Self.keyCount).map { key in key == 0 ? 9_000 : key % 5 == host ? 10_000 + key : 1 }
+        }
+        try await expectExactRanking(of: values, count: 2)
+    }
+
+    @Test func equalAndNegativeValues() async throws {
+        let equal = Array(repeating: 7, count: Self.keyCount)
+        try await expectExactRanking(of: [equal, equal], count: 5)
+        try await expectExactRanking(of: [[900, 500] + equal, [-800, 0] + equal], count: 1)
+    }
+}
