@@ -120,6 +120,7 @@ let package = Package(
         module("Protocols/BGP", ["Bytes"], pure + busy),
         module("Protocols/Capture", ["Bytes", "DataFiles"], pure),
         module("Protocols/OutboundHTTP", ["CCurl", "COpenSSL", "DataFiles", "Datagrams"], common + requests),
+        module("Protocols/ObjectStorage", ["COpenSSL", "OutboundHTTP", "Timestamps"], common + requests),
         module("Protocols/Packets", ["Bytes"], pure + busy),
         module("Protocols/SFlow", ["Bytes"], pure + busy),
         module("Protocols/SNMP", ["Bytes", "Clocks", "CSNMP"], common + requests),
@@ -168,8 +169,8 @@ let package = Package(
             common + requests),
 
         module(
-            "Services/HistoryStorage", ["Bytes", "Clocks", "CZlib", "DataFiles", "Datagrams", "History", "Wire", logging], common + requests
-        ),
+            "Services/HistoryStorage",
+            ["Bytes", "Clocks", "CZlib", "DataFiles", "Datagrams", "History", "ObjectStorage", "Wire", logging], common + requests),
         module("Services/FlowExport", ["Bytes", "DataFiles", "Datagrams", "FlowLanguage", "Resolver", "ShardEngine"], pure),
         module(
             "Services/ActiveDefinitions",
@@ -308,7 +309,7 @@ let package = Package(
                 "Access", "ActiveDefinitions", "AlertService", "Applications", "Benchmarks", "BGP", "BGPSpeaker", "Bytes", "Capture",
                 "Clocks",
                 "ClusterLeadership", "ClusterRPC", "ClusterStore", "CSocket", "DataFiles", "DatagramForwarding", "Datagrams", "Definitions",
-                "Diagnosis", "EventLogs", "FabricHealth", "FlowExport", "FlowLanguage", "History", "HistoryStorage",
+                "Diagnosis", "EventLogs", "FabricHealth", "FlowExport", "FlowLanguage", "History", "HistoryStorage", "ObjectStorage",
                 "HTTPRouter", "Ingest",
                 "JSON", "Membership", "Monitors", "NetworkTopology", "Notifications", "OutboundHTTP", "Prometheus",
                 "ProtectionService", "Queries", "QueryDistribution", "RecordStorage", "Resolver", "RestAPI", "ScriptRuntime", "Secrets",
@@ -350,7 +351,7 @@ let package = Package(
             name: "HistoryTests",
             dependencies: [
                 "Bytes", "Capture", "DataFiles", "DatagramBuilding", "FlowLanguage", "History", "HistoryStorage", "NetworkModel",
-                "NetworkTopology",
+                "NetworkTopology", "ObjectStorage",
                 "PacketBuilding", "Packets", "Queries", "SeededRandom", "SFlow", "ShardEngine", "Wire", logging,
             ], swiftSettings: common),
         .testTarget(

@@ -73,6 +73,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Workload names from {{ $labels.source }} are not updated: the incident in Weir has the error"
+      - alert: WeirHistoryStorageFailing
+        expr: sflow_history_storage_up == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The history's {{ $labels.storage }} is failing: /history/json has the error"
       - alert: WeirDefinitionsDamaged
         expr: sflow_definitions_damaged > 0
         labels: { severity: critical }

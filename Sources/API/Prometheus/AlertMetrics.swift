@@ -7,14 +7,23 @@ internal import Notifications
 internal import Queries
 
 extension AlertService {
-    func workloadSourceText() async -> String {
-        let name = "sflow_workload_source_up"
-        var text = PrometheusText.family(name, help: "0 while a source of workload names fails.", type: "gauge")
-        for source in await workloadSources() {
-            guard let isUp = source.isUp else { continue }
-            text += "\(name){\(PrometheusText.labels([("source", source.name)]))} \(isUp ? 1 : 0)\n"
+    func dependencyText() async -> String {
+        let dependencies = await dependencies()
+        func gauge(_ name: String, of kind: Dependency.Kind, label: String, help: String) -> String {
+            var text = PrometheusText.family(name, help: help, type: "gauge")
+            for dependency in dependencies where dependency.kind == kind {
+                guard let isUp = dependency.isUp else { continue }
+                text += "\(name){\(PrometheusText.labels([(label, dependency.name)]))} \(isUp ? 1 : 0)\n"
+            }
+            return text
         }
-        return text
+        let workloads = gauge(
+            "sflow_workload_source_up", of: .workloadSource, label: "source",
+            help: "0 while a source of workload names fails.")
+        let storage = gauge(
+            "sflow_history_storage_up", of: .historyStorage, label: "storage",
+            help: "0 while the history's disk or bucket fails on any node.")
+        return workloads + storage
     }
 
     /// - Parameter destinations: those that are defined. They start at 0, so that a first failure is an increase.

@@ -103,10 +103,10 @@ package enum PrometheusRoutes {
             answer: .text(example: "sflow_analyzer_agents 22")
         ) { _ in
             let alerts = await context.alerts?.prometheusText(destinations: context.definitions().names(of: .notification))
-            let workloads = await context.alerts?.workloadSourceText() ?? ""
+            let dependencies = await context.alerts?.dependencyText() ?? ""
             let losses = await definitions?.prometheusText() ?? ""
             let server = AnalyzerText(try await snapshot(context, process)).text
-            return .text(server + forwardingText(context.forwarding) + workloads + losses + (alerts ?? ""))
+            return .text(server + forwardingText(context.forwarding) + dependencies + losses + (alerts ?? ""))
         }
     }
 

@@ -78,7 +78,7 @@ package actor AlertService: PersistentService {
     /// The periods in which switches sent nothing, by agent address. Followers have them too.
     package nonisolated var silences: [String: [Range<Int64>]] { knownSilences.withLock { $0 } }
 
-    package func workloadSources() async -> [WorkloadSource] { await sources.workloadSources() }
+    package func dependencies() async -> [Dependency] { await sources.dependencies() }
 
     package func incident(_ id: String) throws -> Incident? {
         let found = incomplete.contains(id) ? nil : tracker.incident(id)

@@ -37,7 +37,7 @@ package struct AlertSources: Sendable {
     }
 
     /// Those that are enabled.
-    package var workloadSources: @Sendable () async -> [WorkloadSource] = { [] }
+    package var dependencies: @Sendable () async -> [Dependency] = { [] }
     let queries: QueryCoordinator
     private let thresholds: ThresholdRules
     private let fabricMonitor: FabricMonitor
@@ -60,10 +60,10 @@ package struct AlertSources: Sendable {
         let report = await fabricMonitor.report
         let found = await thresholds.rules(in: set, firstEvent: firstEvent, naming: report, at: instant)
         let problems = report.rules(for: set.notifications.dictionary.compactMapValues(\.problems))
-        let workloadRule = WorkloadSource.rule(for: await workloadSources(), in: set)
+        let dependencyRules = Dependency.rules(for: await dependencies(), in: set)
         return Observation(
             set: set, instant: instant, report: report,
-            rules: found.rules + problems + [attackRule(set), workloadRule],
+            rules: found.rules + problems + [attackRule(set)] + dependencyRules,
             nextEvent: found.nextEvent)
     }
 
@@ -112,10 +112,10 @@ package struct AlertSources: Sendable {
         for rule in observation.rules {
             guard let symptoms = byRule[rule.key] else { continue }
             switch rule.key.source {
-            case .problem where rule.key.name == WorkloadSource.kind:
-                let sources = await workloadSources()
+            case .problem where Dependency.Kind(rawValue: rule.key.name) != nil:
+                let current = await dependencies()
                 for symptom in symptoms {
-                    found[symptom.key] = WorkloadSource.recovery(of: symptom, among: sources, at: now)
+                    found[symptom.key] = Dependency.recovery(of: symptom, among: current, at: now)
                 }
             case .problem: for symptom in symptoms { found[symptom.key] = report.recovery(of: symptom) }
             case .attack, .test:

@@ -11,6 +11,8 @@ struct RemoteHistoryHost: HistoryHost {
     let client: PeerClient
     let name: String
 
+    var nodeName: String? { name }
+
     func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response {
         // A scan has no time limit: the connection's pings detect a dead worker.
         let reply: HistoryReply<Request.Response>?

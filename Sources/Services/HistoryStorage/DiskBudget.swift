@@ -16,7 +16,7 @@ struct DiskBudget {
     /// `Int.max` if the file system does not report its size.
     var totalBytes: Int { directory.space?.total ?? .max }
 
-    private static func reserve(of totalBytes: Int) -> Int { min(totalBytes / 20, 1 << 30) }
+    static func reserve(of totalBytes: Int) -> Int { min(totalBytes / 20, 1 << 30) }
 
     /// The size to which the history may grow. From there on, it replaces its oldest segments.
     /// - Parameter bytes: its current size.

@@ -16,6 +16,8 @@ package final class HistoryService: Sendable {
         package var requiresDirectory = true
         /// Whether datagrams are written in their original form too.
         package var writesPayload = false
+        /// Requires a directory.
+        package var bucket: HistoryBucket.Configuration?
         /// Unit: seconds.
         package var retention: Int?
         /// The clock by which data expires.
@@ -48,9 +50,12 @@ package final class HistoryService: Sendable {
     private let stopping = Semaphore(), stopped = Semaphore()
     private let compactions = DeferringQueue<Void>()
     private let logger: Logger
+    private let uploads: UploadThread?
 
     /// Time between two writes, which is what a crash loses; longer while there is nothing to write. Unit: nanoseconds.
     private static let flushInterval: Int64 = 2_000_000_000, idleFlushInterval: Int64 = 30_000_000_000
+    /// With the time for draining, these fit into the 40 seconds that a pod has to stop.
+    private static let handoverWaitMax = Duration.seconds(5), stopWaitMax = Duration.seconds(10)
 
     /// Throws if the directory cannot be used.
     package init(_ configuration: Configuration, logger: Logger) throws {
@@ -73,7 +78,17 @@ package final class HistoryService: Sendable {
             }
         }
         (isPersistent, clock) = (writer != nil, configuration.clock)
-        let retention = configuration.retention.map { Retention(period: Int64($0) * 1_000_000_000) }
+        let period = configuration.retention.map { Int64($0) * 1_000_000_000 }
+        let retention = period.map(Retention.init)
+        if let settings = configuration.bucket, let writer {
+            let bucket = HistoryBucket(
+                settings, directory: writer.directory, claim: writer.claim, retention: period, logger: logger
+            ) { configuration.clock.now }
+            store.archives = bucket
+            uploads = UploadThread(bucket, store: store)
+        } else {
+            uploads = nil
+        }
         maintenance = Mutex(Maintenance(tasks: HistoryMaintenance(store), writer: writer, retention: retention))
         maintenance.withLock { _ = expire(&$0) }
         startThread(named: "weir-compaction") { [self] in
@@ -92,6 +107,17 @@ package final class HistoryService: Sendable {
     package func stop() {
         compactions.close()
         stopped.wait()
+        if uploads?.upload(within: HistoryService.stopWaitMax) == false {
+            logger.error("Failed to upload the history before stopping; its latest part is only in the directory")
+        }
+        uploads?.stop()
+    }
+
+    /// Uploads everything, so that others can serve it from the moment that this process leaves the cluster. Blocks.
+    package func handOver() {
+        guard let uploads else { return }
+        maintenance.withLock { $0.writer?.flush(isLast: true) }
+        _ = uploads.upload(within: HistoryService.handoverWaitMax)
     }
 
     /// Does what is due. A replay calls this as well, because it may be much faster than the thread. Blocks.

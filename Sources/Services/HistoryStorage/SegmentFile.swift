@@ -1,6 +1,5 @@
 // Reads the batches of one segment; see SegmentFormat.swift.
 
-internal import DataFiles
 internal import History
 
 struct SegmentFile {
@@ -9,14 +8,14 @@ struct SegmentFile {
         let offset: Int
     }
 
-    private let file: Descriptor
+    private let file: SegmentBytes
     private let byteCount: Int
     private let isTruncated: Bool
 
     /// - Parameter byteCount: the valid part of the file; nil for all.
-    init(_ name: String, byteCount: Int? = nil, in files: SegmentFiles) throws {
-        file = try files.open(name)
-        self.byteCount = min(byteCount ?? .max, try file.identity.sizeBytes)
+    init(_ name: String, byteCount: Int? = nil, in files: any SegmentSource) throws {
+        file = try files.bytes(of: name, byteCount: byteCount)
+        self.byteCount = min(byteCount ?? .max, file.count)
         isTruncated = self.byteCount < byteCount ?? 0
     }
 
@@ -49,8 +48,8 @@ struct SegmentFile {
         return stored
     }
 
-    private func bytes(_ count: Int, at offset: Int) throws -> [UInt8] {
-        guard count <= byteCount - offset, let bytes = try file.read(count, at: offset) else { throw DamagedSegment() }
+    func bytes(_ count: Int, at offset: Int) throws -> [UInt8] {
+        guard count <= byteCount - offset, let bytes = try file.read(count, offset) else { throw DamagedSegment() }
         return bytes
     }
 }
@@ -59,7 +58,7 @@ extension Segment {
     /// Calls `body` with each batch of entries.
     /// - Returns: the times of those that cannot be found.
     func forEachBatch(
-        of layer: Int, in files: SegmentFiles, onError: (any Error) -> Void = { _ in },
+        of layer: Int, in files: any SegmentSource, onError: (any Error) -> Void = { _ in },
         _ body: (SegmentFile, SegmentFile.Batch, FrameEncoding) throws -> Bool
     ) -> Intervals {
         var readUntil = extent.interval.lowerBound
@@ -75,6 +74,7 @@ extension Segment {
             }
             return Intervals()
         } catch {
+            files.note(error, reading: name)
             onError(error)
             return Intervals(from: readUntil, to: extent.interval.upperBound)
         }

@@ -3,14 +3,28 @@
 internal import DataFiles
 internal import Synchronization
 
-final class SegmentFiles: Sendable {
+final class SegmentFiles: SegmentSource {
+    private let damage: DamageLog?
     private let directory: DataDirectory
     /// The files that the next index has replaced.
     private let successor = Mutex<(files: SegmentFiles, replaced: [String: Descriptor])?>(nil)
 
-    init(_ directory: DataDirectory) { self.directory = directory }
+    init(_ directory: DataDirectory, damage: DamageLog? = nil) {
+        self.directory = directory
+        self.damage = damage
+    }
 
-    func open(_ name: String) throws(SystemError) -> Descriptor {
+    func bytes(of name: String, byteCount: Int?) throws -> SegmentBytes {
+        let file = try open(name)
+        return SegmentBytes(count: try file.identity.sizeBytes) { try file.read($0, at: $1) }
+    }
+
+    func note(_ error: any Error, reading name: String) {
+        let cause = (error as? SystemError).map { StoreError(cannot: "read it", $0) as any Error } ?? error
+        damage?.note(cause, reading: "\(directory.path)/\(name)")
+    }
+
+    private func open(_ name: String) throws(SystemError) -> Descriptor {
         do { return try directory.open(name) } catch {
             var files = self
             while let next = files.successor.withLock({ $0 }) {
@@ -24,7 +38,7 @@ final class SegmentFiles: Sendable {
     /// The files of the next index. Must be called before the replaced ones are deleted.
     func replacing(_ names: [String]) -> SegmentFiles {
         guard !names.isEmpty else { return self }
-        let next = SegmentFiles(directory)
+        let next = SegmentFiles(directory, damage: damage)
         let replaced = names.reduce(into: [String: Descriptor]()) { $0[$1] = try? directory.open($1) }
         successor.withLock { $0 = (next, replaced) }
         return next

@@ -113,7 +113,9 @@ struct Frame {
     }
 }
 
-struct DamagedSegment: Error {}
+struct DamagedSegment: Error, CustomStringConvertible {
+    var description: String { "the data is damaged or missing" }
+}
 
 func checksum(_ bytes: [UInt8]) -> UInt32 { UInt32(truncatingIfNeeded: crc32(0, bytes, uInt(bytes.count))) }
 

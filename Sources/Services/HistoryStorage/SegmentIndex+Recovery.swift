@@ -79,7 +79,7 @@ extension SegmentIndex {
     }
 
     /// Segments may have some entries beyond the recorded time. That time is recorded again, so they must not be read.
-    private mutating func discardIncomplete() {
+    mutating func discardIncomplete() {
         for layer in 0..<Layer.count {
             let complete = 0..<metadata.end(of: layer, until: until)
             missing[layer] = missing[layer].clamped(to: complete)

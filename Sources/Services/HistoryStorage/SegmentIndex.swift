@@ -55,7 +55,7 @@ struct VersionedFile {
     let contents: [UInt8]
 
     static let version: UInt8 = 3
-    private static let bytesMax = 256 << 20
+    static let bytesMax = 256 << 20
 
     static func bytes(_ contents: [UInt8]) -> [UInt8] {
         var bytes = [version] + contents

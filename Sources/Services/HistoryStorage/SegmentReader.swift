@@ -4,7 +4,7 @@
 internal import History
 
 struct SegmentReader: DiskSnapshot {
-    let files: SegmentFiles
+    let files: any SegmentSource
     let index: SegmentIndex
     let bytesMax: Int
     let error: String?
@@ -55,16 +55,21 @@ struct SegmentReader: DiskSnapshot {
             let rest = segment.forEachBatch(of: layer, in: files) { file, batch, encoding in
                 let times = batch.header.interval.clamped(to: wanted)
                 guard !times.isEmpty else { return true }
+                func note(_ error: any Error) {
+                    files.note(error, reading: segment.name)
+                    unreadable.insert(times)
+                }
                 do {
                     for frame in try file.frames(of: batch) where frame.summary.mayContain(agentHashes) {
-                        guard let bytes = try? file.contents(of: frame, in: batch) else {
-                            unreadable.insert(times)
-                            continue
+                        do {
+                            let bytes = try file.contents(of: frame, in: batch)
+                            body(bytes.span.bytes, encoding, times)
+                        } catch {
+                            note(error)
                         }
-                        body(bytes.span.bytes, encoding, times)
                     }
                 } catch {
-                    unreadable.insert(times)
+                    note(error)
                 }
                 return !isCancelled()
             }

@@ -26,13 +26,13 @@ struct SegmentSet {
 
     /// Limits for the number of segments, which the index lists, and for the batches of one, which a scan walks
     /// through.
-    private static let segmentsMax = 16_384, batchesMax = 4_096
+    static let segmentsMax = 16_384, batchesMax = 4_096
 
     /// Throws if the directory cannot be used at all.
     init(path: String, bytesMax: Int, logger: Logger) throws {
         (self.bytesMax, self.logger) = (bytesMax, logger)
         directory = try DataDirectory(path: path)
-        files = SegmentFiles(directory)
+        files = SegmentFiles(directory, damage: DamageLog(logger))
         index = try SegmentIndex.recover(directory, logger: logger)
         budget = DiskBudget(directory, bytes: index.fileBytes)
         segmentBytes = min(max(min(bytesMax, budget.totalBytes) / 256, 16 << 10), 64 << 20)

@@ -18,6 +18,8 @@ final class SegmentWriter {
         var numbers: Set<Int> = []
     }
 
+    /// As at the start. It is checked even without a bucket, since one may be used again later.
+    let claim: ArchiveClaim
     private let store: HistoryStore
     private let writesPayload: Bool
     private let logger: Logger
@@ -30,7 +32,6 @@ final class SegmentWriter {
     private var flushesUntilCoverage = 0
     private var error: String?
 
-    private static let profilesName = "names", portsName = "ports", coverageName = "coverage"
     /// The coverage is written as a whole, so a larger one is written less often.
     private static let coverageBytesPerFlush = 64 << 10
     private static let flushesPerCheckpoint = 15
@@ -41,25 +42,11 @@ final class SegmentWriter {
         self.writesPayload = writesPayload
         self.logger = logger
         segments = try SegmentSet(path: path, bytesMax: bytesMax, logger: logger)
-        let index = segments.index
-        let names = try? VersionedFile(SegmentWriter.profilesName, in: segments.directory)
-        var profiles = names.flatMap { try? AgentProfiles(wireBytes: $0.contents) } ?? AgentProfiles()
-        read(SegmentWriter.portsName) { try profiles.restore(ports: $0) }
-        store.restore(segments.reader(error: nil), until: index.until, index.metadata, profiles)
-        read(SegmentWriter.coverageName) { try store.restore(coverage: $0) }
+        claim = try ArchiveClaim(in: segments.directory, index: segments.index)
+        store.restore(segments.reader(error: nil), logger: logger) { try VersionedFile($0.rawValue, in: directory) }
     }
 
-    /// Reads a file that earlier releases do not write.
-    private func read(_ name: String, _ restore: ([UInt8]) throws -> Void) {
-        do {
-            if let file = try VersionedFile(name, in: segments.directory) { try restore(file.contents) }
-        } catch {
-            logger.warning(
-                "Failed to read a file of the history; continuing without it",
-                metadata: ["file": "\(name)", "error": "\(error)"])
-        }
-    }
-
+    var directory: DataDirectory { segments.directory }
     var hasFailed: Bool { error != nil }
     var unsaved: UnsavedHistory { store.unsaved(withOriginals: writesPayload) }
 
@@ -176,8 +163,8 @@ final class SegmentWriter {
     private func writeProfiles() throws(StoreError) {
         let profiles = store.profiles
         guard profiles.version != profilesVersion else { return }
-        try replace(SegmentWriter.portsName, with: profiles.storedPorts)
-        try replace(SegmentWriter.profilesName, with: profiles.wireBytes)
+        try replace(.ports, with: profiles.storedPorts)
+        try replace(.names, with: profiles.wireBytes)
         profilesVersion = profiles.version
     }
 
@@ -186,10 +173,10 @@ final class SegmentWriter {
         guard isDue || flushesUntilCoverage < 0 else { return }
         let contents = store.storedCoverage
         flushesUntilCoverage = contents.count / SegmentWriter.coverageBytesPerFlush
-        try replace(SegmentWriter.coverageName, with: contents)
+        try replace(.coverage, with: contents)
     }
 
-    private func replace(_ name: String, with contents: [UInt8]) throws(StoreError) {
-        try segments.directory.replace(name, with: VersionedFile.bytes(contents), isPrivate: true)
+    private func replace(_ file: DetailFile, with contents: [UInt8]) throws(StoreError) {
+        try segments.directory.replace(file.rawValue, with: VersionedFile.bytes(contents), isPrivate: true)
     }
 }

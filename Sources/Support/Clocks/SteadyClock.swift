@@ -20,6 +20,8 @@ package struct SteadyTime: Sendable {
     private var offset: Int64?
     /// The same of the leader's clock; nil while the machine's clock is right.
     private var leader: Int64?
+    /// The latest reading of that, also if the machine's clock agreed; nil unless this node follows.
+    private var lastReading: Int64?
     private var hasFollowed = false
     private var last: Int64 = 0
 
@@ -30,6 +32,9 @@ package struct SteadyTime: Sendable {
     ///   - steady: time since the machine's start.
     ///   - machine: the machine's clock.
     package mutating func now(steady: Int64, machine: Int64) -> Int64 {
+        // A follower jumps only with its leader. If it jumped back until the next reading, workers would take that for
+        // a step of the cluster's time, and replace the history of those seconds.
+        if leader == nil, let offset, abs(machine - steady - offset) >= SteadyTime.jump { leader = lastReading }
         let wanted = leader ?? machine - steady
         let known = offset ?? wanted
         let most = max(0, steady - last) / SteadyTime.slewParts
@@ -54,10 +59,15 @@ package struct SteadyTime: Sendable {
         // Nothing has been stamped before the first time.
         if !hasFollowed { offset = self.leader ?? machine }
         hasFollowed = true
+        lastReading = leader
     }
 
     /// Called when this node leads.
-    package mutating func lead() { (leader, hasFollowed) = (nil, true) }
+    package mutating func lead() {
+        leader = nil
+        lastReading = nil
+        hasFollowed = true
+    }
 }
 
 package enum SteadyClock {

@@ -32,7 +32,8 @@ extension SettingsTable {
                 keys.appsBgp),
             SettingGroup(
                 "History", keys.historyMemory, keys.historyDir, keys.historyDiskMax, keys.historyPayload,
-                keys.historyRetention,
+                keys.historyRetention, keys.historyBucket, keys.historyBucketRegion, keys.historyBucketCredentialsFile,
+                keys.historyBucketPayload, keys.historyBucketInterval, keys.historyBucketCache,
                 keys.historyPrometheus),
             SettingGroup("Fabric health", keys.topologyAdopt, keys.pfcReversed),
             SettingGroup("BGP", keys.bgpStart, keys.bgpPort, keys.bgpAddress),

@@ -176,6 +176,8 @@ extension JSONWriter {
             member("diskBytesMax", status.diskBytesMax)
         }
         if let error = status.diskErrors.first { member("diskError", error) }
+        if status.archivedBytes > 0 { member("archivedBytes", status.archivedBytes) }
+        if let error = status.bucketError { member("bucketError", error) }
         member("tiers", spans: status.tiers) { $0.member("oneIn", $1) }
         member("payloadTiers", spans: status.payloadTiers) { $0.member("oneIn", $1) }
         member("portTiers", spans: status.portTiers) { $0.member("step", $1 / 1_000_000) }

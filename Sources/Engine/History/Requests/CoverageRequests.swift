@@ -84,6 +84,8 @@ struct CoverageRequest: HistoryRequest {
 
     func respond(_ context: ScanContext) -> CoverageSummary {
         let (timeline, floor) = context.store.state.withLock { ($0.metadata.timeline, $0.floor) }
+        // Earlier releases record datagrams without coverage.
+        let coveredSince = min(floor, context.store.state.withLock { $0.coveredSince } ?? floor)
         let windows: [[CoverageReader.Window]] = selection.times.map { times in
             timeline.visible.flatMap { span in times.clamped(to: span.interval).ranges.map { ($0, span.offset) } }
         }
@@ -101,8 +103,6 @@ struct CoverageRequest: HistoryRequest {
                 reader.add(agent, of: log, in: own, isListed: listed != nil) { listening[agent] }
             }
             var summary = reader.summary
-            // An earlier release has recorded the restored datagrams from before the first report.
-            let coveredSince = min(floor, log.start.map { $0 - StreamReport.period } ?? .max)
             summary.isPartial = windows.joined().contains { $0.interval.lowerBound + $0.offset < coveredSince }
             return summary
         }

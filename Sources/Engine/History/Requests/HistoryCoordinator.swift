@@ -57,7 +57,10 @@ package final class HistoryCoordinator: Sendable {
             }
             return await group.reduce(into: []) { $0.append($1) }
         }
-        return HistoryStatus(surveys.compactMap(\.survey.status), payloadTiers: payloadTiers, plan)
+        let statuses = surveys.compactMap { $0.host is ArchiveHost ? $0.survey.status?.archived : $0.survey.status }
+        var status = HistoryStatus(statuses, payloadTiers: payloadTiers, plan)
+        status.bucketError = try await storageHealth()[.bucket]??.error
+        return status
     }
 
     var past: Range<Int64> { 0..<min(max(0, now()), historyTimeMax - 1) + 1 }
@@ -98,10 +101,14 @@ package final class HistoryCoordinator: Sendable {
             costMax: isExact ? nil : costMax)
     }
 
+    private func survey(_ request: SurveyRequest) async throws -> Surveys {
+        let present = try await survey(request, of: hosts())
+        return try await present + survey(request, of: archiveHosts(for: request.interval, besides: present))
+    }
+
     /// Hosts that do not respond or do not record are left out; what only they hold becomes a gap.
-    private func survey(_ request: SurveyRequest) async throws -> [(host: any HistoryHost, survey: Survey)] {
-        let hosts = hosts()
-        return try await withThrowingTaskGroup(of: (Int, Survey?, isDisabled: Bool).self) { group in
+    private func survey(_ request: SurveyRequest, of hosts: [any HistoryHost]) async throws -> Surveys {
+        try await withThrowingTaskGroup(of: (Int, Survey?, isDisabled: Bool).self) { group in
             for (index, host) in hosts.enumerated() {
                 group.addTask {
                     do {

@@ -37,8 +37,15 @@ extension HistoryRequest {
 }
 
 package protocol HistoryHost: Sendable {
+    /// nil for this process.
+    var nodeName: String? { get }
+
     /// - Throws: ``HistoryError``, or `HostUnavailable`.
     func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response
+}
+
+extension HistoryHost {
+    package var nodeName: String? { nil }
 }
 
 package enum HistoryError: UInt8, Error, WireCodable {
@@ -57,7 +64,10 @@ package enum HistoryError: UInt8, Error, WireCodable {
 package struct AnyHistoryRequest: WireCodable, Sendable {
     package let request: any HistoryRequest
 
+    /// No request has this number.
+    private static let archivePrefix: UInt8 = 90
     private static let types: [any HistoryRequest.Type] = [
+        ArchiveListRequest.self, StorageRequest.self,
         CoverageRequest.self, StreamStatusRequest.self, RetireStreamRequest.self, FilteredPortsRequest.self,
         HostObservationsRequest.self, PrimaryAddressesRequest.self,
         SurveyRequest.self, FlowTotalsRequest.self, FlowSeriesRequest.self, PortsRequest.self, DatagramsRequest.self,
@@ -69,16 +79,19 @@ package struct AnyHistoryRequest: WireCodable, Sendable {
     package init(_ request: any HistoryRequest) { self.request = request }
 
     package func encode(into writer: inout WireWriter) {
+        if request is any AddressedToArchive { writer.write(byte: AnyHistoryRequest.archivePrefix) }
         writer.write(byte: type(of: request).number)
         request.encode(into: &writer)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
-        let number = try reader.byte()
+        var number = try reader.byte()
+        let isForArchive = number == AnyHistoryRequest.archivePrefix
+        if isForArchive { number = try reader.byte() }
         guard let type = AnyHistoryRequest.types.first(where: { $0.number == number }) else {
             throw reader.fault(.badValue)
         }
-        request = try type.init(from: &reader)
+        request = try (isForArchive ? type.archiveRequestType : type).init(from: &reader)
     }
 }
 

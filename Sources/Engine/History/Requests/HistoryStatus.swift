@@ -9,6 +9,9 @@ package struct HistoryStatus: Sendable {
     package private(set) var interval: Range<Int64>?
     package private(set) var bytes = 0, bytesMax = 0, diskBytes = 0, diskBytesMax = 0
     package private(set) var diskErrors: [String] = []
+    /// The size of the segments that are read from the bucket. Neither is part of a host's message.
+    package private(set) var archivedBytes = 0
+    package internal(set) var bucketError: String?
     /// The times at each downsampling of the busiest agent, such as 16 for 1 in 16.
     package private(set) var tiers: [Int: Intervals] = [:]
     /// The same for the datagrams with their payload. Not part of a host's message; see ``PayloadTiersRequest``.
@@ -39,12 +42,22 @@ package struct HistoryStatus: Sendable {
         }
     }
 
+    /// An archive takes no memory or disk.
+    var archived: HistoryStatus {
+        var status = self
+        status.archivedBytes = diskBytes
+        status.diskBytes = 0
+        status.bytesMax = 0
+        return status
+    }
+
     /// Where hosts differ, the coarsest tier is reported.
     init(_ hosts: [HistoryStatus], payloadTiers: [[Int: Intervals]], _ plan: ScanPlan) {
         for host in hosts {
             (bytes, bytesMax) = (bytes &+ host.bytes, bytesMax &+ host.bytesMax)
             (diskBytes, diskBytesMax) = (diskBytes &+ host.diskBytes, diskBytesMax &+ host.diskBytesMax)
             diskErrors += host.diskErrors
+            archivedBytes &+= host.archivedBytes
             for (agent, times) in host.pins { pins[agent, default: Intervals()].formUnion(times) }
         }
         hiddenSince = hosts.compactMap(\.hiddenSince).min()

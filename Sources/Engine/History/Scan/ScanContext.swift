@@ -38,6 +38,13 @@ package struct ScanContext: Sendable {
         (profiles, numberings) = (known.byAgent, known.numberings)
     }
 
+    /// The same for another store.
+    func reading(_ other: HistoryStore) -> ScanContext {
+        ScanContext(
+            store: other, environment: environment, topology: topology, routes: routes, deviceNames: deviceNames,
+            workloads: hasLoadedWorkloads ? workloads : nil, isCancelled: isCancelled)
+    }
+
     /// The agents that a selector lists; nil if it does not list them.
     func addresses(_ selector: AgentSelector) -> Set<IPAddress>? {
         guard case .listed(let addresses, let names) = selector else { return nil }

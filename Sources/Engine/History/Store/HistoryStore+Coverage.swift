@@ -5,7 +5,7 @@ internal import Bytes
 internal import NetworkModel
 internal import ShardEngine
 internal import Synchronization
-internal import Wire
+package import Wire
 
 /// When this process has recorded each agent's shard. It is computed on demand, because only silences need it.
 final class ListeningTimes {
@@ -64,9 +64,11 @@ extension HistoryStore {
 
     package var storedCoverage: [UInt8] {
         let until = max(seen?.upperBound ?? 0, state.withLock { $0.floor })
+        let since = state.withLock { $0.coveredSince ?? max($0.floor, $0.start?.span.stored.lowerBound ?? 0) }
         return withCoverage { log, _ in
             var writer = WireWriter()
             writer.write(until)
+            writer.write(since)
             writer.write(log)
             return writer.bytes
         }
@@ -76,11 +78,65 @@ extension HistoryStore {
     package func restore(coverage bytes: [UInt8]) throws {
         var reader = WireReader(bytes)
         let saved = Int64(try reader.integer(in: 0...Int(historyTimeMax)))
+        let since = Int64(try reader.integer(in: 0...Int(historyTimeMax)))
         var log: CoverageLog = try reader.value()
         let recorded = state.withLock { $0.floor }
         // Without the index, stored times start over.
         guard recorded > 0 else { return }
         if saved < recorded { log.skip(saved..<recorded) }
         coverage.withLock { [log] in $0 = log }
+        state.withLock { $0.coveredSince = since }
+    }
+}
+
+// MARK: Moving shards
+
+/// What the next owner of a shard needs to know about its agents, such as that one has fallen silent.
+package struct CoverageHandover: Sendable {
+    fileprivate var log = CoverageLog()
+    /// The moment of the handover in the stored time of the log, and by the clock.
+    fileprivate var storedTime: Int64 = 0, time: Int64 = 0
+
+    package init() {}
+}
+
+extension HistoryStore {
+    package func coverageHandover(of shard: Int) -> CoverageHandover {
+        var handover = CoverageHandover()
+        guard let now = seen?.upperBound else { return handover }
+        let (count, offset) = state.withLock { ($0.metadata.holdings.shardCount, $0.metadata.timeline.last.offset) }
+        handover.storedTime = now
+        handover.time = max(0, now - offset)
+        handover.log = withCoverage { log, listening in
+            log.handover(of: { Selection.shard(of: $0, count: count) == shard }, at: now) { listening[$0] }
+        }
+        return handover
+    }
+
+    /// Must be called before the shard's datagrams are recorded here.
+    package func adopt(_ handover: CoverageHandover) {
+        let ownOffset = state.withLock { state in
+            var timeline = state.metadata.timeline
+            if state.start == nil { timeline.resume(at: handover.time, until: state.floor) }
+            return timeline.last.offset
+        }
+        let offset = min(max(0, handover.time + ownOffset), historyTimeMax - 1) - handover.storedTime
+        withCoverage { log, listening in
+            log.adopt(handover.log, offset: offset, bytesMax: coverageBytesMax) { listening[$0] }
+        }
+    }
+}
+
+extension CoverageHandover: WireCodable {
+    package func encode(into writer: inout WireWriter) {
+        writer.write(storedTime)
+        writer.write(time)
+        writer.write(log)
+    }
+
+    package init(from reader: inout WireReader) throws(WireError) {
+        storedTime = Int64(try reader.integer(in: 0...Int(historyTimeMax)))
+        time = Int64(try reader.integer(in: 0...Int(historyTimeMax) - 1))
+        log = try reader.value()
     }
 }

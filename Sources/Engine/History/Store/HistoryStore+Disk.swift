@@ -77,6 +77,8 @@ extension HistoryStore {
         }
     }
 
+    package var disk: (any DiskSnapshot)? { state.withLock { $0.disk } }
+
     package func note(directoryError: String) { state.withLock { $0.directoryError = directoryError } }
 
     package func unsaved(withOriginals: Bool) -> UnsavedHistory {

@@ -34,7 +34,10 @@ package final class HistoryStore: Sendable {
         var pendingPins: [IPAddress: Intervals] = [:]
         var profiles = AgentProfiles()
         var coverageBytes = 0
+        /// Earlier times have no coverage; nil if none was restored.
+        var coveredSince: Int64?
         var disk: (any DiskSnapshot)?
+        var archives: (any HistoryArchives)?
         /// Why there is no disk although there should be one.
         var directoryError: String?
         /// Times before this one were recorded before a restart.

@@ -63,6 +63,38 @@ package struct CoverageLog: Sendable {
         }
     }
 
+    /// The state of a moving shard's agents.
+    package func handover(
+        of isMoving: (IPAddress) -> Bool, at time: Int64, listening: (IPAddress) -> [Range<Int64>]
+    ) -> CoverageLog {
+        var part = CoverageLog()
+        for (agent, streams) in byAgent where isMoving(agent) {
+            part.byAgent[agent] = streams.map {
+                Stream(subAgent: $0.subAgent, coverage: $0.coverage.handedOver(at: time) { listening(agent) })
+            }
+        }
+        return part
+    }
+
+    /// - Parameter offset: the time of this log minus that of the handover.
+    package mutating func adopt(
+        _ handover: CoverageLog, offset: Int64, bytesMax: Int, listening: (IPAddress) -> [Range<Int64>]
+    ) {
+        for (agent, streams) in handover.byAgent {
+            for var stream in streams {
+                stream.coverage.shift(by: offset)
+                let id = StreamID(agent: agent, subAgent: stream.subAgent)
+                guard let index = open(id, at: stream.coverage.lastArrival, bytesMax: bytesMax) else { continue }
+                guard var own = byAgent[agent]?[index].coverage else { continue }
+                spanCount -= own.spans.all.count
+                own.adopt(stream.coverage) { listening(agent) }
+                own.spans.shrink(to: CoverageLog.spanCounts.upperBound)
+                spanCount += own.spans.all.count
+                byAgent[agent]?[index].coverage = own
+            }
+        }
+    }
+
     /// Continues a stored log that is older than the stored datagrams.
     package mutating func skip(_ unsaved: Range<Int64>) {
         changeStreams {

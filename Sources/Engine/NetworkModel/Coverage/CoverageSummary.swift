@@ -134,12 +134,7 @@ package struct CoverageReader {
             add(CoverageSpan(interval: expected, missing: stream.expectedRate, gap: .silent), of: id, in: windows)
             for part in parts(of: silence, in: windows) { markSteps(overlapping: part) }
         }
-        // The latest datagrams have not been reported yet.
-        let isHeard = now - stream.lastArrival <= min(stream.pauseMax, SilenceRule.defaultLimit)
-        if isHeard, var latest = stream.spans.all.last, latest.gap ?? .unsampled == .unsampled {
-            latest.interval = stream.lastArrival..<max(stream.lastArrival, now)
-            add(latest, of: id, in: windows)
-        }
+        if let latest = stream.unreportedSpan(until: now, listening: listening) { add(latest, of: id, in: windows) }
         let share = CoverageSummary.share(result.missing - before.missing, sampled: result.sampled - before.sampled)
         result.worstShare = max(result.worstShare, share)
         if share >= max(CoverageSummary.notableShare, result.notableShares[id.agent] ?? 0) {

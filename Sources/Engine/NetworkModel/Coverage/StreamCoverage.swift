@@ -27,8 +27,10 @@ struct StreamCoverage: Sendable {
     }
 
     var spans = CoverageSpans()
-    let firstArrival: Int64
+    private(set) var firstArrival: Int64
     private(set) var lastArrival: Int64
+    /// The previous owner of the shard was listening from the last arrival until this time.
+    private var handover: Int64 = 0
     /// The first datagram after the last interruption, whether the sub-agent's or Weir's.
     private(set) var heardSince: Int64
     /// The first sample after the last interruption of sampling; nil before it.
@@ -87,7 +89,30 @@ struct StreamCoverage: Sendable {
     var expectedRate: Float { Float(unsampledSince == nil ? recent.packetRate : max(usualRate, recent.countedRate)) }
 
     func silences(until time: Int64, listening: () -> [Range<Int64>]) -> [Range<Int64>] {
-        SilenceRule.silences(in: lastArrival..<max(lastArrival, time), limit: pauseMax, listening: listening)
+        SilenceRule.silences(in: lastArrival..<max(lastArrival, time), limit: pauseMax) {
+            includingHandover(listening())
+        }
+    }
+
+    /// The latest datagrams have not been reported yet, and never are if Weir stops listening. Unless that time is a
+    /// silence, the last rates are assumed for it.
+    func unreportedSpan(until time: Int64, listening: () -> [Range<Int64>]) -> CoverageSpan? {
+        guard var latest = spans.all.last, latest.gap ?? .unsampled == .unsampled else { return nil }
+        let limit = min(pauseMax, SilenceRule.defaultLimit)
+        var end = max(lastArrival, time)
+        if end - lastArrival > limit, let run = includingHandover(listening()).first(where: { $0 ~= lastArrival }) {
+            end = min(end, run.upperBound)
+        }
+        latest.interval = lastArrival..<end
+        return end - lastArrival <= limit ? latest : nil
+    }
+
+    private func includingHandover(_ listening: [Range<Int64>]) -> [Range<Int64>] {
+        guard handover > lastArrival else { return listening }
+        // The holding of this process may begin a moment after the handover.
+        let adjoining = listening.prefix { $0.lowerBound <= handover + StreamReport.period }
+        let end = max(handover, adjoining.last?.upperBound ?? 0)
+        return [lastArrival..<end] + listening.dropFirst(adjoining.count)
     }
 
     /// - Parameter listening: the times at which the sub-agent's datagrams would have been recorded, in order.
@@ -117,7 +142,10 @@ struct StreamCoverage: Sendable {
 
     /// Nothing is known about the time that a crash has lost, unless the sub-agent was silent before it.
     mutating func skip(_ unsaved: Range<Int64>) {
-        if unsaved.lowerBound - lastArrival <= pauseMax { lastArrival = max(lastArrival, unsaved.upperBound) }
+        if unsaved.lowerBound - lastArrival <= pauseMax {
+            if let unreported = unreportedSpan(until: unsaved.lowerBound, listening: { [] }) { spans.append(unreported) }
+            lastArrival = max(lastArrival, unsaved.upperBound)
+        }
         check = CounterCheck(start: lastArrival)
         checkSinceSample = check
     }
@@ -138,7 +166,11 @@ struct StreamCoverage: Sendable {
         let cause: CoverageGap.Cause = hasRestarted ? .restart : .silent
         // A sub-agent that has been running all along was not removed.
         let estimateEnd = hasRestarted || retired != nil ? min(end, expectedUntil) : end
-        let isQuickRestart = hasRestarted && end - lastArrival <= min(pauseMax, StreamCoverage.estimatedSilenceMax)
+        // If Weir was away, the last report does not show when the sub-agent stopped.
+        let wasWatched = listenedThroughout(lastArrival..<end, listening)
+        let isBrief = end - lastArrival <= min(pauseMax, StreamCoverage.estimatedSilenceMax)
+        let isQuickRestart = hasRestarted && isBrief && wasWatched
+        if !wasWatched, let unreported = unreportedSpan(until: end, listening: listening) { spans.append(unreported) }
         for gap in isQuickRestart ? [lastArrival..<end] : silences {
             spans.append(CoverageSpan(interval: gap.clamped(to: 0..<estimateEnd), missing: expectedRate, gap: cause))
             spans.append(CoverageSpan(interval: gap.clamped(to: estimateEnd..<end), gap: cause))
@@ -170,7 +202,11 @@ struct StreamCoverage: Sendable {
     /// While another worker has the shard, the sub-agent's sequence numbers and counters continue without this log.
     private func wasListening(until end: Int64, _ listening: () -> [Range<Int64>]) -> Bool {
         let pause = lastArrival..<end
-        return pause.count <= StreamReport.period || listening().contains { $0.clamped(to: pause) == pause }
+        return pause.count <= StreamReport.period || listenedThroughout(pause, listening)
+    }
+
+    private func listenedThroughout(_ pause: Range<Int64>, _ listening: () -> [Range<Int64>]) -> Bool {
+        pause.isEmpty || includingHandover(listening()).contains { $0.clamped(to: pause) == pause }
     }
 
     /// Lost polls lengthen an interval, and changes of status shorten it, so the estimate follows both gradually.
@@ -241,6 +277,58 @@ struct StreamCoverage: Sendable {
     }
 }
 
+// MARK: Moving shards
+
+extension StreamCoverage {
+    /// The state with which the next owner of the shard continues. The past stays with the datagrams.
+    func handedOver(at time: Int64, listening: () -> [Range<Int64>]) -> StreamCoverage {
+        var state = self
+        state.spans = CoverageSpans()
+        if let latest = spans.all.last { state.spans.append(latest) }
+        let end = max(lastArrival, time)
+        if wasListening(until: end, listening) || !silences(until: end, listening: listening).isEmpty {
+            state.handover = end
+        }
+        return state
+    }
+
+    /// Converts the times of a handed-over state to those of another log.
+    mutating func shift(by offset: Int64) {
+        func shifted(_ time: Int64) -> Int64 { min(max(0, time + offset), 1 << 62) }
+        firstArrival = shifted(firstArrival)
+        lastArrival = shifted(lastArrival)
+        heardSince = shifted(heardSince)
+        handover = shifted(handover)
+        unsampledSince = unsampledSince.map(shifted)
+        retired = retired.map(shifted)
+        check = CounterCheck(start: max(lastArrival, handover))
+        checkSinceSample = check
+        for var span in exchange(&spans, with: CoverageSpans()).all {
+            span.interval = shifted(span.interval.lowerBound)..<shifted(span.interval.upperBound)
+            spans.append(span)
+        }
+    }
+
+    /// Continues with a handed-over state, after the spans from when this process had the shard before.
+    mutating func adopt(_ state: StreamCoverage, listening: () -> [Range<Int64>]) {
+        guard state.lastArrival >= lastArrival else { return }
+        var past = spans
+        if let unreported = unreportedSpan(until: state.lastArrival, listening: listening) { past.append(unreported) }
+        for silence in silences(until: state.lastArrival, listening: listening) {
+            let expected = silence.clamped(to: 0..<expectedUntil)
+            past.append(CoverageSpan(interval: expected, missing: expectedRate, gap: .silent))
+        }
+        if var latest = state.spans.all.last {
+            latest.interval = latest.interval.clamped(to: (past.all.last?.interval.upperBound ?? 0)..<Int64.max)
+            past.append(latest)
+        }
+        let first = min(firstArrival, state.firstArrival)
+        self = state
+        firstArrival = first
+        spans = past
+    }
+}
+
 /// The checks in progress are not stored.
 extension StreamCoverage: WireCodable {
     func encode(into writer: inout WireWriter) {
@@ -250,6 +338,8 @@ extension StreamCoverage: WireCodable {
         for amount in [samplingRate, usualRate, recent.seconds, recent.datagrams, recent.sampled, recent.missing] {
             writer.write(amount)
         }
+        for amount in [recent.counted, shortfall] { writer.write(amount) }
+        writer.write(handover)
         writer.write(spans)
     }
 
@@ -269,6 +359,9 @@ extension StreamCoverage: WireCodable {
         recent.datagrams = try reader.coveredAmount()
         recent.sampled = try reader.coveredAmount()
         recent.missing = try reader.coveredAmount()
+        recent.counted = try reader.coveredAmount()
+        shortfall = try reader.coveredAmount()
+        handover = try reader.coveredTime()
         spans = try reader.value()
         guard spans.all.last?.interval.upperBound ?? 0 <= lastArrival else { throw reader.fault(.badValue) }
     }

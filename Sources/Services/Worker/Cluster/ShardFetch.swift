@@ -1,6 +1,8 @@
 // Fetches the shards that move to this worker, from one worker after the other.
 
 internal import ClusterRPC
+internal import History
+internal import HistoryStorage
 internal import Logging
 internal import Membership
 internal import Transport
@@ -90,6 +92,10 @@ final class ShardFetch: Sendable {
         guard let since = running.comingSince(shard) else { return }
         let executor = running.pool.executor(of: shard)
         let form = taker.stream.snapshotForm
+        // Before the snapshot, so that it includes no datagram that this worker will record.
+        if let store = running.pool.history?.service.store, let coverage = try await taker.coverage(of: shard) {
+            store.adopt(coverage)
+        }
         running.noteBrought(samples: try await executor.restore(shard, since: since, try await taker.state(of: shard), form).get())
         do {
             try await complete(shard, taker, executor)

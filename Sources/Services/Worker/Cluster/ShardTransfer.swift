@@ -2,6 +2,8 @@
 // other.
 
 internal import ClusterRPC
+internal import History
+internal import HistoryStorage
 internal import Membership
 internal import NIOCore
 internal import ShardEngine
@@ -13,23 +15,34 @@ enum ShardRequest: WireCodable, Sendable {
     case state(shard: Int)
     /// Answered by a `ShardCheck`.
     case check(shard: Int)
+    /// Answered by a `CoverageHandover`. Since protocol 6.
+    case coverage(shard: Int)
 
     var shard: Int {
         switch self {
-        case .state(let shard), .check(let shard): shard
+        case .state(let shard), .check(let shard), .coverage(let shard): shard
         }
     }
 
     func encode(into writer: inout WireWriter) {
-        if case .state = self { writer.write(byte: 0) } else { writer.write(byte: 1) }
+        switch self {
+        case .state: writer.write(byte: 0)
+        case .check: writer.write(byte: 1)
+        case .coverage: writer.write(byte: 2)
+        }
         writer.write(unsigned: UInt64(shard))
     }
 
     init(from reader: inout WireReader) throws(WireError) {
         let kind = try reader.byte()
         let shard = try reader.unsigned()
-        guard kind <= 1, shard < UInt64(ClusterLimits.shardsMax) else { throw reader.fault(.badValue) }
-        self = kind == 0 ? .state(shard: Int(shard)) : .check(shard: Int(shard))
+        guard shard < UInt64(ClusterLimits.shardsMax) else { throw reader.fault(.badValue) }
+        switch kind {
+        case 0: self = .state(shard: Int(shard))
+        case 1: self = .check(shard: Int(shard))
+        case 2: self = .coverage(shard: Int(shard))
+        default: throw reader.fault(.badValue)
+        }
     }
 }
 
@@ -126,6 +139,9 @@ struct ShardGiver {
             case .check:
                 let check = if let prepared, prepared.shard == shard { prepared.check } else { await executor.check(of: shard, form) }
                 try await stream.send(Answer.part(check))
+            case .coverage:
+                let handover = running.pool.history?.service.store.coverageHandover(of: shard)
+                try await stream.send(Answer.part(handover ?? CoverageHandover()))
             }
         }
     }
@@ -165,6 +181,12 @@ struct ShardTaker {
     }
 
     func check(of shard: Int) async throws -> ShardCheck { try await ask(.check(shard: shard)) }
+
+    /// nil from a worker of an earlier release.
+    func coverage(of shard: Int) async throws -> CoverageHandover? {
+        guard stream.protocolVersion >= 6 else { return nil }
+        return try await ask(.coverage(shard: shard)) as CoverageHandover
+    }
 
     private func ask<Part: WireCodable & Sendable>(_ request: ShardRequest) async throws -> Part {
         try await stream.send(request)

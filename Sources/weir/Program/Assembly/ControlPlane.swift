@@ -125,10 +125,11 @@ struct ControlPlane: Sendable {
         var sources = AlertSources(
             queries: queries, events: node.events, fabricThresholds: fabricThresholds, fabricMonitor: fabricMonitor
         ) { attacks.conditions }
-        sources.workloadSources = { [pods, hostJob = workloadHosts.job.name] in
-            let hosts = WorkloadSource("hosts", job: supervisor.statuses.first { $0.name == hostJob })
-            guard pods.isEnabled else { return [hosts] }
-            return [hosts, WorkloadSource("kubernetes", outcome: await pods.outcome)]
+        let storage = HistoryStorageMonitor(queries.history)
+        sources.dependencies = { [pods, hostJob = workloadHosts.job.name] in
+            var all = [Dependency(.workloadSource, "hosts", job: supervisor.statuses.first { $0.name == hostJob })]
+            if pods.isEnabled { all.append(Dependency(.workloadSource, "kubernetes", outcome: await pods.outcome)) }
+            return all + storage.dependencies
         }
         alerts = AlertService(
             sources, records: priorityRecords, notifier: notifier, leader: leader, clock: clock, logger: logger)
@@ -139,7 +140,7 @@ struct ControlPlane: Sendable {
             definitions.addressDatabaseJob, definitions.expiryJob { await node.speaker?.connected ?? [] },
             TemporaryFlows.expiryJob(of: [scrapedFlows, consoleFlows]),
             workloads.job, workloadRetentionJob(settings, workloads, history: queries.history), workloadHosts.job,
-            pods.job,
+            pods.job, storage.job,
             TenantPortResolver(queries: queries, publish: node.publishTenantPorts).job, poller.job, fabricMonitor.job,
             adoption?.job, hosts.job, counting.job,
             fabricMonitor.samplingJob, fabricMonitor.coverageJob, gpuJobs.job, fabricThresholds.job, protector.job,

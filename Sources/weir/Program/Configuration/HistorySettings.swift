@@ -1,9 +1,11 @@
 // The history of a single server or a worker, from the settings.
 
 internal import Clocks
+internal import DataFiles
 internal import Glibc
 internal import HistoryStorage
 internal import Logging
+internal import ObjectStorage
 internal import Settings
 
 /// 0 if the history is disabled. Unit: bytes.
@@ -17,6 +19,16 @@ func checkHistory(_ settings: Settings) throws {
     guard bytes == 0 || bytes >= 256 << 10 else { throw CommandError("--history-memory must be 0 or at least 256K") }
     guard settings.historyDiskMax == 0 || settings.historyDiskMax >= 1 << 20 else {
         throw CommandError("--history-disk-max must be 0 or at least 1M")
+    }
+    if settings.historyBucket != nil {
+        guard bytes > 0, historyDirectory(settings) != nil else {
+            throw CommandError(
+                "--history-bucket requires a history directory: set --history-dir, or --data-dir and --history-disk-max")
+        }
+        guard writesPayload(settings) || !settings.historyBucketPayload else {
+            throw CommandError("--history-bucket-payload requires --history-payload")
+        }
+        _ = try historyBucket(settings) { _ in }
     }
     // Near the memory limit agents are evicted, and the history is not.
     guard bytes <= memoryMax(settings) / 4 * 3 else {
@@ -33,6 +45,38 @@ private func historyDirectory(_ settings: Settings) -> String? {
     return settings.historyDir ?? (hasUnknownRoom ? nil : settings.dataDir.map { $0 + "/history" })
 }
 
+/// In 0.2, history.dir was the way to request payload on disk.
+private func writesPayload(_ settings: Settings) -> Bool { settings.historyPayload ?? (settings.historyDir != nil) }
+
+/// nil without a bucket. It sends no request.
+private func historyBucket(_ settings: Settings, onReload: @escaping @Sendable (UnusableFile?) -> Void) throws
+    -> HistoryBucket.Configuration?
+{
+    guard let url = settings.historyBucket else { return nil }
+    let variables = Weir.environment().filter { !$0.value.isEmpty }
+    let region = settings.historyBucketRegion ?? variables["AWS_REGION"] ?? variables["AWS_DEFAULT_REGION"]
+    do {
+        let address = try BucketAddress(url)
+        let credentials: @Sendable () -> S3Credentials
+        if let path = settings.historyBucketCredentialsFile {
+            let file = try WatchedFile(
+                path: path, sizeMax: 64 << 10, parse: S3Credentials.init(file:), onReload: onReload)
+            credentials = { file.value }
+        } else {
+            let fixed = try S3Credentials(variables: variables)
+            credentials = { fixed }
+        }
+        var bucket = HistoryBucket.Configuration(
+            try S3Bucket(address, region: region ?? "us-east-1", credentials: credentials))
+        bucket.uploadsPayload = settings.historyBucketPayload
+        bucket.cacheBytes = settings.historyBucketCache
+        bucket.uploadInterval = .seconds(settings.historyBucketInterval)
+        return bucket
+    } catch {
+        throw CommandError("cannot use --history-bucket: \(error)")
+    }
+}
+
 /// nil if the history is disabled.
 func historyService(_ settings: Settings, clock: StateClock = StateClock(.machine), logger: Logger) throws
     -> HistoryService?
@@ -46,11 +90,14 @@ func historyService(_ settings: Settings, clock: StateClock = StateClock(.machin
         memoryMax: historyMemory(settings), directory: directory, diskMax: settings.historyDiskMax,
         executors: executorCount(settings))
     configuration.processMemoryMax = memoryMax(settings)
-    // In 0.2, history.dir was the way to request payload on disk.
-    configuration.writesPayload = settings.historyPayload ?? (settings.historyDir != nil)
+    configuration.writesPayload = writesPayload(settings)
+    configuration.bucket = try historyBucket(settings) { failure in
+        guard let failure else { return logger.notice("Reloaded the credentials of the history bucket") }
+        logger.error("Failed to reload the credentials of the history bucket", metadata: ["error": "\(failure)"])
+    }
     configuration.retention = settings.historyRetention
     configuration.clock = clock
     // A directory that was not requested must not prevent the start.
-    configuration.requiresDirectory = settings.historyDir != nil
+    configuration.requiresDirectory = settings.historyDir != nil || settings.historyBucket != nil
     return try HistoryService(configuration, logger: logger)
 }

@@ -25,6 +25,8 @@ func workloadRetentionJob(_ settings: Settings, _ service: WorkloadService, hist
     service.retentionJob(.seconds(settings.workloadsRetention)) {
         do {
             let status = try await history.status()
+            // Archives that cannot be read may reach further back.
+            guard status.bucketError == nil else { return 0 }
             // A history that reports no times may be on workers that have yet to join.
             let visibleSince = status.interval?.lowerBound ?? 0
             return min(visibleSince, status.hiddenSince ?? visibleSince)

@@ -32,7 +32,8 @@ export const isLostWorker = ({ kind, severity }) => kind === 'collector_down' &&
 export function problemURL({ kind, severity, location }, times) {
   const { agent, ifindex } = location ?? {};
   if (isLostWorker({ kind, severity })) return pageURL('cluster');
-  if (kind === 'collector_down' || kind === 'workload_source_down') return pageURL('health', {}, times);
+  const isAboutWeir = ['collector_down', 'workload_source_down', 'history_storage_failing'].includes(kind);
+  if (isAboutWeir) return pageURL('health', {}, times);
   if (isOfJob({ kind })) return jobURL(location.node ?? '', times);
   if (kind === 'ddos_attack') return pageURL('protection');
   if (!agent && kind === 'threshold') return pageURL('events');

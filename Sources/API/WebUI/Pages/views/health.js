@@ -133,6 +133,7 @@ refresh(byId('history'), async (signal) => {
       `${scaled(status.bytes, 'B')} of ${scaled(status.bytesMax, 'B')} in memory`,
       status.diskBytesMax && `, ${scaled(status.diskBytes, 'B')} of ${scaled(status.diskBytesMax, 'B')} on disk`,
       status.diskError && element('span', { class: 'bad-text' }, ` Disk error: ${status.diskError}`),
+      status.bucketError && element('span', { class: 'bad-text' }, ` Bucket error: ${status.bucketError}`),
     ],
   );
 }, { interval: 10_000, isTimed: false });

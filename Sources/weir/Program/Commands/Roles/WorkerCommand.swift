@@ -4,6 +4,7 @@
 internal import ActiveDefinitions
 internal import BGP
 internal import ClusterRPC
+internal import DataFiles
 internal import Datagrams
 internal import Glibc
 internal import HistoryStorage
@@ -68,6 +69,7 @@ struct WorkerCommand {
             await node.drain(atMost: .seconds(WorkerCommand.drainSeconds))
             // Answers queries from nodes that have not yet heard of the new owners.
             try? await Task.sleep(for: .seconds(WorkerCommand.lingerSeconds))
+            await onFileThread { [history = parts.history] () throws(Never) in history?.handOver() }
         }
         membership.cancel()
         await membership.value

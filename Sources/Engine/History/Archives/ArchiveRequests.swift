@@ -1,0 +1,63 @@
+// Requests to a host about the archives in its bucket.
+
+internal import Wire
+
+struct ArchiveListRequest: HistoryRequest {
+    /// The archives of the hosts that respond themselves.
+    let present: [UInt64]
+
+    static let number: UInt8 = 91
+    static let protocolVersion = 6
+    static let needsMemory = false
+
+    func respond(_ context: ScanContext) -> [ArchiveVersion]? { context.store.archives?.versions(except: Set(present)) }
+}
+
+extension ArchiveListRequest {
+    func encode(into writer: inout WireWriter) { writer.write(present) }
+    init(from reader: inout WireReader) throws(WireError) { present = try reader.value() }
+}
+
+/// In a message, ``AnyHistoryRequest/archivePrefix`` precedes the number of such a request.
+protocol AddressedToArchive {}
+
+/// Any request, to an archive instead of the host's own history.
+struct ArchiveRequest<Request: HistoryRequest>: HistoryRequest, AddressedToArchive {
+    let version: ArchiveVersion
+    let request: Request
+
+    static var number: UInt8 { Request.number }
+    static var protocolVersion: Int { max(6, Request.protocolVersion) }
+    static var needsMemory: Bool { Request.needsMemory }
+    var contentVersion: Int { request.contentVersion }
+
+    /// nil if the archive cannot be read.
+    func respond(_ context: ScanContext) throws -> Request.Response? {
+        guard let archives = context.store.archives else { return nil }
+        guard let store = archives.open(version, withDetails: needsDetails) else { return nil }
+        let response = try request.respond(context.reading(store))
+        // The response would report a failed download as damage, which costs those times of all other hosts too.
+        return archives.isReadable ? response : nil
+    }
+
+    /// The status of the history takes these requests to every archive.
+    private var needsDetails: Bool {
+        let readsOnlyIndex = request is SurveyRequest || request is PayloadTiersRequest
+        return !readsOnlyIndex || request.namedAgents != nil
+    }
+}
+
+extension ArchiveRequest {
+    func encode(into writer: inout WireWriter) {
+        writer.write(version)
+        writer.write(request)
+    }
+
+    init(from reader: inout WireReader) throws(WireError) {
+        self.init(version: try reader.value(), request: try reader.value())
+    }
+}
+
+extension HistoryRequest {
+    static var archiveRequestType: any HistoryRequest.Type { ArchiveRequest<Self>.self }
+}

@@ -1,0 +1,71 @@
+// An archive is the replica of one history directory in a bucket. While the process of that directory is away, another
+// one opens the archive as a store of its own, which serves every kind of request. HistoryStorage implements this.
+
+internal import Synchronization
+package import Wire
+
+/// One upload of an archive. It never changes, so all scans of a query see the same data.
+package struct ArchiveVersion: Hashable, Sendable {
+    package let archive: UInt64
+    /// Grows with each upload.
+    package let generation: UInt64
+    /// Identifies the process that has uploaded it.
+    package let writer: UInt64
+    /// The size of its manifest.
+    package let byteCount: UInt32
+    /// What it has recorded, by the clock.
+    package let interval: Range<Int64>
+
+    package init(archive: UInt64, generation: UInt64, writer: UInt64, byteCount: UInt32, interval: Range<Int64>) {
+        self.archive = archive
+        self.generation = generation
+        self.writer = writer
+        self.byteCount = byteCount
+        self.interval = interval
+    }
+}
+
+package protocol HistoryArchives: Sendable {
+    /// That of this process.
+    var ownArchive: UInt64 { get }
+    /// nil until the first upload has ended.
+    var health: StorageHealth? { get }
+    /// False from a failed read until the bucket responds again.
+    var isReadable: Bool { get }
+
+    /// The latest version of all other archives; nil if the bucket cannot be read. Blocks.
+    func versions(except present: Set<UInt64>) -> [ArchiveVersion]?
+
+    /// nil if it cannot be read. Blocks.
+    /// - Parameter withDetails: whether the names and the coverage are needed too.
+    func open(_ version: ArchiveVersion, withDetails: Bool) -> HistoryStore?
+}
+
+extension HistoryStore {
+    /// nil without a bucket.
+    package var archives: (any HistoryArchives)? {
+        get { state.withLock { $0.archives } }
+        set { state.withLock { $0.archives = newValue } }
+    }
+}
+
+extension HistoryMetadata {
+    /// From the first to the last time of the clock that a directory has recorded.
+    package var recordedInterval: Range<Int64> {
+        timeline.clockTimes(holdings.endedTimes.clamped(to: expiredUntil..<historyTimeMax)).bounds ?? 0..<0
+    }
+}
+
+extension ArchiveVersion: WireCodable {
+    package func encode(into writer: inout WireWriter) {
+        for number in [archive, generation, self.writer] { writer.write(number) }
+        writer.write(byteCount)
+        writer.write(interval: interval)
+    }
+
+    package init(from reader: inout WireReader) throws(WireError) {
+        self.init(
+            archive: try reader.value(), generation: try reader.value(), writer: try reader.value(),
+            byteCount: try reader.value(), interval: try reader.interval())
+    }
+}

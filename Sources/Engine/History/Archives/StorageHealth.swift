@@ -1,0 +1,118 @@
+// Whether the hosts can write their history to disk and to the bucket.
+
+internal import Queries
+internal import Synchronization
+internal import Wire
+
+package enum StorageHealth: Equatable, Sendable {
+    case working
+    case failing(String)
+
+    package init(error: String?) { self = error.map(StorageHealth.failing) ?? .working }
+
+    package var error: String? { if case .failing(let error) = self { error } else { nil } }
+}
+
+/// Of all hosts. A storage that none of them uses is absent, and one whose health is unknown is nil.
+package typealias StorageHealths = [StorageKind: StorageHealth?]
+
+package enum StorageKind: String, CaseIterable, Sendable { case disk, bucket }
+
+extension HistoryCoordinator {
+    /// A storage fails if it does on any host, and works if all hosts confirm that.
+    package func storageHealth() async throws -> StorageHealths {
+        let hosts = hosts()
+        let reports = try await storageReports(of: hosts)
+        let haveAllResponded = !hosts.isEmpty && reports.count == hosts.count
+        var result = StorageHealths()
+        for kind in StorageKind.allCases {
+            let healths = reports.compactMap { $0.report.healths[kind] }
+            let errors = reports.compactMap { host, report in
+                report.healths[kind]??.error.map { error in host.nodeName.map { "\($0): \(error)" } ?? error }
+            }
+            if let error = errors.min() {
+                result[kind] = .failing(errors.count > 1 ? "\(error) (\(errors.count) workers fail)" : error)
+            } else if !haveAllResponded || healths.contains(nil) {
+                result.updateValue(nil, forKey: kind)
+            } else if !healths.isEmpty {
+                result[kind] = .working
+            }
+        }
+        return result
+    }
+
+    /// Leaves out the hosts that do not respond.
+    func storageReports(of hosts: [any HistoryHost]) async throws -> [(host: any HistoryHost, report: StorageReport)] {
+        try await withThrowingTaskGroup(of: (host: any HistoryHost, report: StorageReport)?.self) { group in
+            for host in hosts {
+                group.addTask {
+                    do {
+                        return try await host.respondIfAvailable(to: StorageRequest()).map { (host, $0) }
+                    } catch HistoryError.disabled, HistoryError.unsupported {
+                        return (host, StorageReport())
+                    }
+                }
+            }
+            return try await group.reduce(into: []) { if let one = $1 { $0.append(one) } }
+        }
+    }
+}
+
+extension HistoryHost {
+    func respondIfAvailable<Request: HistoryRequest>(to request: Request) async throws -> Request.Response? {
+        do { return try await respond(to: request) } catch is HostUnavailable { return nil }
+    }
+}
+
+struct StorageReport: Sendable {
+    var healths = StorageHealths()
+    /// nil without a bucket.
+    var archive: UInt64?
+    var isBucketReadable = false
+}
+
+struct StorageRequest: HistoryRequest {
+    static let number: UInt8 = 92
+    static let protocolVersion = 6
+    static let needsMemory = false
+
+    init() {}
+    init(from reader: inout WireReader) {}
+    func encode(into writer: inout WireWriter) {}
+
+    func respond(_ context: ScanContext) -> StorageReport {
+        var report = StorageReport()
+        let (disk, directoryError) = context.store.state.withLock { ($0.disk, $0.directoryError) }
+        if let disk { report.healths[.disk] = StorageHealth(error: disk.error) }
+        if let directoryError { report.healths[.disk] = .failing(directoryError) }
+        guard let archives = context.store.archives else { return report }
+        report.healths.updateValue(archives.health, forKey: .bucket)
+        report.archive = archives.ownArchive
+        report.isBucketReadable = archives.isReadable
+        return report
+    }
+}
+
+extension StorageReport: WireCodable {
+    func encode(into writer: inout WireWriter) {
+        for kind in StorageKind.allCases {
+            writer.write(healths.keys.contains(kind))
+            guard let health = healths[kind] else { continue }
+            writer.write(health != nil)
+            writer.write(health?.error)
+        }
+        writer.write(archive)
+        writer.write(isBucketReadable)
+    }
+
+    init(from reader: inout WireReader) throws(WireError) {
+        for kind in StorageKind.allCases {
+            guard try reader.value(Bool.self) else { continue }
+            let isKnown = try reader.value(Bool.self)
+            let health = StorageHealth(error: try reader.value(String?.self))
+            healths.updateValue(isKnown ? health : nil, forKey: kind)
+        }
+        archive = try reader.value(UInt64?.self)
+        isBucketReadable = try reader.value()
+    }
+}

@@ -1,0 +1,31 @@
+// Objects by key, as in an S3 bucket. All calls block, and one that fails may still have had its effect.
+
+package protocol ObjectStore: Sendable {
+    func put(_ key: String, _ bytes: [UInt8]) throws
+
+    /// nil if the object does not exist.
+    func get(_ key: String, bytesMax: Int) throws -> [UInt8]?
+
+    /// Succeeds if the object does not exist.
+    func delete(_ key: String) throws
+
+    func list(prefix: String) throws -> [ListedObject]
+}
+
+package struct ListedObject: Equatable, Sendable {
+    /// The key without the prefix of the listing.
+    package let name: String
+    /// By the store's clock. Unit: milliseconds since the Unix epoch.
+    package let modified: Int64
+
+    package init(name: String, modified: Int64) {
+        self.name = name
+        self.modified = modified
+    }
+}
+
+package struct ObjectStoreError: Error, CustomStringConvertible {
+    package let description: String
+
+    package init(_ description: String) { self.description = description }
+}

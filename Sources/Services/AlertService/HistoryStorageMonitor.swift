@@ -1,0 +1,34 @@
+// Polls the health of the history's disks and bucket, so that neither alerts nor scrapes wait for a worker.
+
+package import History
+package import Supervision
+internal import Synchronization
+
+package final class HistoryStorageMonitor: Sendable {
+    private let history: HistoryCoordinator
+    private let healths = Mutex<StorageHealths>([.disk: nil, .bucket: nil])
+
+    package init(_ history: HistoryCoordinator) { self.history = history }
+
+    package var job: Job {
+        Job("history-storage", every: .seconds(2)) { [self] _ in
+            do {
+                let current = try await history.storageHealth()
+                healths.withLock { $0 = current }
+            } catch HistoryError.busy {
+                // The previous result applies until the next poll.
+            }
+        }
+    }
+
+    package var dependencies: [Dependency] {
+        let healths = healths.withLock { $0 }
+        return StorageKind.allCases.compactMap { kind in
+            healths[kind].map { Dependency(.historyStorage, kind.rawValue, outcome: $0?.outcome) }
+        }
+    }
+}
+
+extension StorageHealth {
+    fileprivate var outcome: Result<Void, JobError> { error.map { .failure(JobError($0)) } ?? .success(()) }
+}

@@ -1,0 +1,60 @@
+// The archives that queries have read lately, as stores without data in memory.
+
+internal import History
+internal import Logging
+internal import Synchronization
+
+final class OpenArchives: Sendable {
+    private struct Archive {
+        let version: ArchiveVersion
+        let store: HistoryStore
+        let hasDetails: Bool
+        /// Of its manifest and detail files.
+        let byteCount: Int
+    }
+
+    private let downloads: Downloads
+    private let logger: Logger
+    /// The most recently used is last.
+    private let recent = Mutex<[Archive]>([])
+
+    /// In memory they take a few times as much. The latest archive stays whatever its size.
+    private static let bytesMax = 8 << 20
+    private static let storeBytes = 16 << 10
+
+    init(_ downloads: Downloads, logger: Logger) {
+        self.downloads = downloads
+        self.logger = logger
+    }
+
+    func store(of version: ArchiveVersion, withDetails: Bool) throws -> HistoryStore {
+        let known = recent.withLock { $0.last { $0.version == version && ($0.hasDetails || !withDetails) } }
+        let archive = try known ?? load(version, withDetails: withDetails)
+        recent.withLock { recent in
+            recent.removeAll { $0.version.archive == version.archive }
+            var bytes = recent.reduce(archive.byteCount) { $0 + $1.byteCount }
+            while bytes > OpenArchives.bytesMax, !recent.isEmpty { bytes -= recent.removeFirst().byteCount }
+            recent.append(archive)
+        }
+        return archive.store
+    }
+
+    private func load(_ version: ArchiveVersion, withDetails: Bool) throws -> Archive {
+        let bytes = try downloads.object(version.key, bytesMax: min(Int(version.byteCount), VersionedFile.bytesMax))
+        let manifest = try ArchiveManifest(bytes ?? [], key: version.key)
+        var details: [DetailFile: [UInt8]] = [:]
+        for object in manifest.details where withDetails {
+            guard case .detail(let file, _, _) = object else { continue }
+            details[file] = try downloads.object(object, of: version.archive) ?? []
+        }
+        let segments = ArchiveSegments(archive: version.archive, partBytes: manifest.partBytes, downloads: downloads)
+        let store = HistoryStore(bytesMax: OpenArchives.storeBytes, writers: 1)
+        var logger = logger
+        logger[metadataKey: "archive"] = "\(version.archive)"
+        store.restore(SegmentReader(files: segments, index: manifest.index, bytesMax: 0, error: nil), logger: logger) {
+            try details[$0].map { try VersionedFile($0, path: version.key) }
+        }
+        let byteCount = details.values.reduce(OpenArchives.storeBytes + Int(version.byteCount)) { $0 + $1.count }
+        return Archive(version: version, store: store, hasDetails: withDetails, byteCount: byteCount)
+    }
+}
