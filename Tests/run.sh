@@ -47,6 +47,7 @@ if $needs_peers; then
     unpack_python openapi-spec-validator 0.9.0 || echo "openapi-spec-validator is missing and could not be installed." &
     unpack_python openapi-python-client 0.29.1 || echo "openapi-python-client is missing and could not be installed." &
     unpack_conda helm kubernetes-helm=4 || echo "helm is missing and micromamba could not install it: put Helm on the PATH to test the chart." &
+    unpack_conda weed seaweedfs=4.18 || echo "SeaweedFS is missing and micromamba could not install it: put weed on the PATH to test the bucket." &
     unpack prometheus prometheus || echo "prometheus is missing and could not be unpacked."
     unpack nfcapd nfdump || echo "nfcapd is missing and could not be unpacked."
     unpack nfacctd pmacct || echo "nfacctd is missing and could not be unpacked."

@@ -1,6 +1,6 @@
 // Random sequences of writes, crashes, failing writes, damage, expiry and clock steps against a model. Every datagram
 // is returned once, accounted for by downsampling, or inside a reported gap; and without damage, what was flushed is in
-// no gap.
+// no gap. With a bucket, uploads fail at any request, and the loss of the disk costs nothing that was uploaded.
 
 import Bytes
 import DataFiles
@@ -32,6 +32,9 @@ private final class Simulation {
     private var sent: [Int64: [Sent]] = [:]
     private var unflushed: [Int64] = []
     private var log: [String] = []
+    private var objects: MemoryBucket?
+    private var bucket: HistoryBucket?
+    private var uploaded: Set<UInt32> = []
 
     convenience init(seed: UInt64) throws {
         try self.init(seed: seed, writesPayload: seed % 2 == 0, diskMax: seed % 3 == 0 ? 128 << 10 : 1 << 30)
@@ -70,6 +73,7 @@ private final class Simulation {
                 path: path, bytesMax: diskMax, writesPayload: writesPayload, store: history.store, logger: logger)
         )
         history.store.beginHoldingAll()
+        if let process { bucket = objects?.attach(history.store, process.writer, uploadsPayload: writesPayload) }
         unflushed = []
         now += 5 * second
     }
@@ -207,7 +211,9 @@ private final class Simulation {
                     faults.append("\((time - start) / second) is lost")
                 }
             } else if let weight = found[time] {
-                if weight != oneIn {
+                // Of overlapping archives, the status reports the coarsest.
+                let isFiner = objects != nil && weight < oneIn
+                if weight != oneIn, !isFiner {
                     faults.append("\((time - start) / second) has the weight \(weight) instead of \(oneIn)")
                 }
             } else if versions.allSatisfy({ 1 << (2 * $0.rank) >= oneIn }) {
@@ -223,6 +229,43 @@ private final class Simulation {
         }
         try #require(faults.prefix(5) == [], "needsPayload \(needsPayload), after \(log)")
         return found.count
+    }
+}
+
+extension Simulation {
+    func addBucket() throws {
+        objects = MemoryBucket()
+        try restart()
+    }
+
+    func stepWithBucket() throws {
+        try step()
+        let action = Int.random(in: 0..<6, using: &random)
+        log.append("bucket \(action)")
+        switch action {
+        case 0: try loseDisk()
+        case 1, 2:
+            objects?.fail(after: .random(in: 2..<24, using: &random), isLate: random.chance(2))
+            try upload()
+            objects?.recover()
+            if action == 2 { try loseDisk() }
+        default: #expect(try upload())
+        }
+    }
+
+    @discardableResult
+    private func upload() throws -> Bool {
+        let store = try #require(process).history.store
+        guard bucket?.synchronize(store) == true else { return false }
+        uploaded.formUnion(sent.values.joined().filter(\.isDurable).map(\.number))
+        return true
+    }
+
+    private func loseDisk() throws {
+        for (time, versions) in sent where versions.contains(where: { !uploaded.contains($0.number) }) {
+            sent[time] = versions.map { Sent(number: $0.number, rank: $0.rank) }
+        }
+        try restart(with: [:])
     }
 }
 
@@ -275,6 +318,16 @@ extension Simulation {
         let simulation = try Simulation(seed: seed)
         for round in 0..<4 {
             for _ in 0..<8 { try simulation.step() }
+            #expect(try await simulation.verify(needsPayload: round == 2) > 0)
+        }
+    }
+
+    @Test(arguments: seeds(getenv("SCENARIOS").flatMap { UInt64(String(cString: $0)) } ?? 8))
+    func theBucketOutlivesTheDisk(seed: UInt64) async throws {
+        let simulation = try Simulation(seed: seed)
+        try simulation.addBucket()
+        for round in 0..<4 {
+            for _ in 0..<6 { try simulation.stepWithBucket() }
             #expect(try await simulation.verify(needsPayload: round == 2) > 0)
         }
     }

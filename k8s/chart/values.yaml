@@ -51,6 +51,14 @@ persistence:
   # Empty selects the default class.
   storageClass: ""
 
+# An S3-compatible bucket, in which the history outlives workers and their volumes. It requires persistence.
+bucket:
+  # https://HOST/BUCKET/PREFIX, with a prefix that no other installation uses.
+  url: ""
+  region: ""
+  # An existing Secret whose key `credentials` is an AWS credentials file. Or pass the AWS variables in the role's `env`.
+  secret: ""
+
 # Names of existing Secrets.
 secrets:
   # Key `users`, as written by `weir user add`. Enables authentication.
@@ -79,7 +87,7 @@ coordinator:
     limits: { memory: 1Gi }
 worker:
   # The bounds of the autoscaler. Make them equal for a fixed number of workers.
-  # Removing workers loses their history, so it scales in only with the setting `history.memory: 0`.
+  # It scales in only if that loses no history: with `bucket.url`, or the setting `history.memory: 0`.
   minReplicas: 2
   maxReplicas: 16
   resources:

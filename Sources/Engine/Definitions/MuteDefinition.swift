@@ -36,7 +36,9 @@ package struct MuteDefinition: DefinitionValue {
         "history_storage_failing",
     ]
     /// For kinds that are newer than mutes: the first version of the node protocol whose coordinators accept them.
-    private static let protocolVersions = ["workload_source_down": 6, "subagent_silent": 6, "sampling_stopped": 6, "history_storage_failing": 6]
+    private static let protocolVersions = [
+        "workload_source_down": 6, "subagent_silent": 6, "sampling_stopped": 6, "history_storage_failing": 6,
+    ]
 
     private static let listNames = ["switches", "ports", "kinds"], members = listNames + ["end", "comment"]
     /// From 1973, which in seconds would be the year 5138, to the last time that fits into nanoseconds.

@@ -11,7 +11,7 @@ package final class HistoryStorageMonitor: Sendable {
     package init(_ history: HistoryCoordinator) { self.history = history }
 
     package var job: Job {
-        Job("history-storage", every: .seconds(2)) { [self] _ in
+        Job("history-storage", every: .seconds(5)) { [self] _ in
             do {
                 let current = try await history.storageHealth()
                 healths.withLock { $0 = current }

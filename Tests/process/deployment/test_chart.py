@@ -129,10 +129,11 @@ def test_settings_and_definitions(directory: pathlib.Path) -> None:
         assert server.json("/session/json")["readOnly"]
 
 
-def test_scale_in_only_without_history() -> None:
+def test_scale_in_only_if_no_history_is_lost() -> None:
     for values, policy in {
         "persistence: {enabled: false}": "Disabled",
         "settings: {history.memory: 0}": None,
+        "bucket: {url: 'https://s3.example/history', secret: weir-bucket}": None,
         "worker: {settings: {history-memory: '0'}}": None,
         "coordinator: {settings: {history.memory: 0}}": "Disabled",
         "{settings: {history.memory: 0}, worker: {settings: {history.memory: 1G}}}": "Disabled",
@@ -140,6 +141,21 @@ def test_scale_in_only_without_history() -> None:
     }.items():
         behavior = objects(helm(values=values))["HorizontalPodAutoscaler/weir-worker"]["spec"]["behavior"]
         assert behavior["scaleDown"].get("selectPolicy") == policy, values
+
+
+def test_bucket() -> None:
+    bucket = "bucket.url=https://s3.example/history,bucket.region=eu-west-1,bucket.secret=weir-bucket"
+    for mode, name in [("cluster", "StatefulSet/weir-worker"), ("single", "Deployment/weir")]:
+        rendered = objects(helm(bucket, f"mode={mode}"))
+        (container,) = rendered.pop(name)["spec"]["template"]["spec"]["containers"]
+        assert {one["name"]: one["value"] for one in container["env"] if "BUCKET" in one["name"]} == {
+            "WEIR_HISTORY_BUCKET": "https://s3.example/history",
+            "WEIR_HISTORY_BUCKET_REGION": "eu-west-1",
+            "WEIR_HISTORY_BUCKET_CREDENTIALS_FILE": "/etc/weir/bucket/credentials",
+        }
+        assert {"name": "bucket", "mountPath": "/etc/weir/bucket", "readOnly": True} in container["volumeMounts"]
+        assert "weir-bucket" not in json.dumps(rendered), "no other pod gets the credentials"
+    assert "requires persistence.enabled" in helm(bucket, VOLATILE).stderr
 
 
 def definitions(*assignments: str, values: dict | str) -> str:

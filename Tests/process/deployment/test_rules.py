@@ -2,6 +2,7 @@
 
 import contextlib
 import pathlib
+import resource
 import shutil
 import signal
 import socket
@@ -132,6 +133,15 @@ def rejected_kubernetes_token(recording):
         api.may_watch = False
         api.events.put(None)
         recording.record(6, "WeirWorkloadSourceDown", once=lambda now: not now[up])
+
+
+@scenario("WeirHistoryStorageFailing")
+def failing_history_disk(recording):
+    with healthy_server(recording, "--history-dir", recording.directory / "history") as (server, _):
+        up = 'sflow_history_storage_up{storage="disk"'
+        recording.record(6, once=lambda now: now[up])
+        resource.prlimit(server.process.pid, resource.RLIMIT_FSIZE, (10, 10))
+        recording.record(6, "WeirHistoryStorageFailing", once=lambda now: not now[up])
 
 
 @scenario("WeirDefinitionsDamaged", "WeirDestinationMissing")

@@ -3,9 +3,10 @@
 import pytest
 from weirtest import *
 from weirtest.captures import replay, simulated
-from weirtest.clusters import clustered
+from weirtest.clusters import Node, clustered
 from weirtest.releases import RELEASES, each_of, needs_releases, releases_since
 from weirtest.traffic import Agent, Client
+from weirtest.wrong_clock import WrongClock
 
 from history.test_flows import START, packet, replayed, totals
 
@@ -32,8 +33,10 @@ class Sender(Client):
 
 
 @contextlib.contextmanager
-def sending(cluster):
-    sender = Sender(int(cluster.add_ingest("ingest-1", "--sflow-port", "0").ready["sflow"]))
+def sending(cluster, **popen):
+    ingest = Node("ingest", *cluster.addresses, *cluster.node_options, "--name=ingest-1", "--sflow-port=0", **popen)
+    cluster.ingests.append(ingest)
+    sender = Sender(int(ingest.ready["sflow"]))
     wait_until("the ingest node has the map", lambda: cluster.ingests[0].probe("/readyz") == 200)
     sender.start()
     try:
@@ -126,6 +129,20 @@ def test_moves_and_death(replicas):
                 cluster.front.ask("/history/flows/ALL/json", headers={"weir-require": "complete"}).status,
                 503,
             )
+
+
+@pytest.mark.skipif(not WrongClock.is_possible(), reason="no C compiler")
+def test_clock_step_on_an_ingest_node(directory):
+    clock = WrongClock(directory, 0)
+    began = time.time()
+    with clustered(workers=1, options=["--shards", 16]) as cluster:
+        with sending(cluster, env=clock.environment) as sender:
+            clock.set(-900)
+            # Long enough for the node to announce its time, and to read the leader's.
+            wait_until("six seconds of traffic", lambda: sender.rounds > 300, 30)
+        status = cluster.front.json("/history/json")
+        check("no earlier time is recorded again", status["from"] >= 1000 * began, status)
+        wait_equal("no sample is lost", lambda: totals(cluster.front, COUNTS), sender.expected)
 
 
 def test_server_continues_the_directory_of_a_worker(directory):

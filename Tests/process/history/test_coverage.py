@@ -22,8 +22,11 @@ from weirtest import (
     wait_equal,
     wait_until,
 )
+from weirtest.captures import replay
 from weirtest.clusters import clustered, free_port
 from weirtest.switches import frame, problems, replayed
+
+from history.test_cluster import wait_settled
 
 SECONDS, FAULT, RATE, SIZE = 600, 200, 1000, 1000
 AFTERWARDS = range(FAULT, SECONDS)
@@ -127,6 +130,39 @@ def test_lost_share(directory):
         for agent, has_dropped in [("10.0.0.2", True), ("10.0.0.4", False), ("10.0.0.7", False)]:
             total = server.json(f"/history/compare/{agent}/json?aggMode=sum&{interval}")["total"]
             equal(f"only a real drop is significant: {agent}", total["significant"], has_dropped)
+
+
+def test_coverage_moves_with_its_shard(directory):
+    faults = [
+        {},
+        {"silence": AFTERWARDS},
+        {"silence": range(FAULT, 400)},
+        {"silence": range(295, 400)},
+        {"unsampled": AFTERWARDS},
+        {"lost_datagrams": 0.3},
+        {"dropped_samples": 0.7, "counts_drops": False},
+    ]
+    # Each fault has several agents, so that some of them move.
+    streams = [Stream(f"10.0.0.{number}", **fault) for number, fault in enumerate(4 * faults, 1)]
+    sent = sorted(one for stream in streams for one in stream.datagrams())
+    with replayed(capture(directory / "all.pcap", sent)) as server, clustered(workers=1) as cluster:
+
+        def ingest(name, seconds):
+            path = capture(directory / name, [one for one in sent if one[0] in seconds])
+            cluster.add_ingest(name, *replay(path)).wait_line("replayed ", 60)
+            end = start + 1000 * seconds[-1]
+            wait_until("the workers have it", lambda: cluster.front.json("/history/json").get("to", 0) >= end)
+
+        start = server.json("/history/json")["from"]
+        ingest("before", range(300))
+        cluster.add_worker("worker-2")
+        wait_settled(cluster, 2)
+        ingest("after", range(300, SECONDS))
+        for stream in streams:
+            query = f"/history/flows/{stream.agent}/json?aggMode=sum&step=1h&{between(start, FAULT, SECONDS - 1)}"
+            one, many = server.json(query), cluster.front.json(query)
+            check(f"the loss of {stream}", abs(many["lostShare"] - one["lostShare"]) <= 0.01, [many, one])
+            equal("its gaps", *([gap["cause"] for gap in result["agentGaps"]] for result in (many, one)))
 
 
 def test_parts_of_a_switch_stop(directory):

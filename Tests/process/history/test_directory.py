@@ -1,5 +1,6 @@
 """--history-dir: restarts, crashes, the size limit, damage, and a disk that refuses writes."""
 
+import re
 import resource
 from typing import NamedTuple
 
@@ -38,6 +39,11 @@ def send(server, first, count):
     before = server.analyzer()["stages"]["shards"]["accepted"]
     send_udp(server.sflow, [datagram("10.0.0.1", n, packet(n)) for n in range(first, first + count)])
     wait_equal("the datagrams arrive", lambda: server.analyzer()["stages"]["shards"]["accepted"], before + count)
+
+
+def storage_is_up(server):
+    text = server.get("/prometheus/analyzer/txt").text
+    return {name: value == "1" for name, value in re.findall(r'history_storage_up{storage="(.*)"} (.*)', text)}
 
 
 def test_restart_and_crash(directory):
@@ -96,6 +102,7 @@ def test_disk_extends_memory(directory, memory_directory):
     for batch in batches(history):
         if batch.kind == CHECKPOINT:
             batch.corrupt()
+    coverage = (history / "coverage").read_bytes()
     index, segments = (
         (history / "index.backup").read_bytes(),
         {path.name: path.read_bytes() for path in history.glob("*.segment")},
@@ -121,9 +128,26 @@ def test_disk_extends_memory(directory, memory_directory):
         path.rename(history / name)
     (history / "index").write_bytes(index)
     # The coverage has started over, so the loss of those times is unknown.
-    expected = [one | {"lostShare": None} if "lostShare" in one else one for one in expected]
+    uncovered = [one | {"lostShare": None} if "lostShare" in one else one for one in expected]
     with serving("--sflow-port", "0", *options) as server:
-        equal("and are readable with an index from a backup", [server.json(query) for query in queries], expected)
+        equal("and are readable with an index from a backup", [server.json(query) for query in queries], uncovered)
+    (history / "coverage").write_bytes(coverage)
+    with serving("--sflow-port", "0", *options) as server:
+        equal("Weir's stop is no gap of an agent", [server.json(query) for query in queries], expected)
+
+
+def test_damage_is_logged_once_with_its_name(directory):
+    options = ["--sflow-port", "0", "--history-dir", directory, "--no-history-payload"]
+    with serving(*options) as server:
+        send(server, 1, 100)
+        server.terminate()
+    batch = next(batch for batch in batches(directory) if batch.kind == SAMPLES)
+    batch.corrupt()
+    with serving(*options) as server:
+        for _ in range(2):
+            totals(server, "value=frames")
+        server.terminate()
+    equal("lines with the name", sum(str(batch.path) in line for line in server.errors), 1)
 
 
 def test_size_limit(directory):

@@ -8,7 +8,7 @@ import pytest
 from weirtest import *
 from weirtest.captures import simulated
 
-from history.test_directory import send
+from history.test_directory import send, storage_is_up
 from history.test_flows import incompressible, replayed, totals
 
 CLONE_NEWNS = 0x20000
@@ -37,6 +37,7 @@ def test_another_program_fills_the_disk(disk):
         (disk / "other").write_bytes(bytes(shutil.disk_usage(disk).free))
         send(server, 101, 100)
         wait_until("the error is reported", lambda: server.json("/history/json").get("diskError"))
+        wait_equal("also as a metric", lambda: storage_is_up(server), {"disk": False}, 20)
         equal("no segment is deleted", set((disk / "history").glob("*.segment")), segments)
         equal("the history is complete", totals(server, "value=frames"), {"": 200_000})
         (disk / "other").unlink()

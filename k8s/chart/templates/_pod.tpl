@@ -39,6 +39,16 @@ clusterPort.
     {{- $mounts = append $mounts (dict "name" .volume "mountPath" $directory "readOnly" true) }}
   {{- end }}
 {{- end }}
+{{- if and ($values.bucket).url (has .role (list "server" "worker")) }}
+  {{- if not $isPersistent }}{{ fail "bucket.url requires persistence.enabled: the history is uploaded from the volume" }}{{ end }}
+  {{- $_ := set $settings "history.bucket" $values.bucket.url }}
+  {{- with $values.bucket.region }}{{ $_ := set $settings "history.bucket.region" . }}{{ end }}
+  {{- with $values.bucket.secret }}
+    {{- $_ := set $settings "history.bucket.credentials.file" "/etc/weir/bucket/credentials" }}
+    {{- $volumes = append $volumes (dict "name" "bucket" "secret" (dict "secretName" .)) }}
+    {{- $mounts = append $mounts (dict "name" "bucket" "mountPath" "/etc/weir/bucket" "readOnly" true) }}
+  {{- end }}
+{{- end }}
 {{- if and $hasAPI $values.definitions }}
   {{- $_ := set $settings "define" "/etc/weir/definitions/definitions.json" }}
   {{- $_ := set $annotations "checksum/definitions" (toJson $values.definitions | sha256sum) }}

@@ -62,7 +62,7 @@ spec:
       {{- range .Values.worker.env }}
         {{- if eq .name "WEIR_HISTORY_MEMORY" }}{{ $historyMemory = toString .value }}{{ end }}
       {{- end }}
-      {{- if ne $historyMemory "0" }}
+      {{- if and (ne $historyMemory "0") (not (.Values.bucket).url) }}
       selectPolicy: Disabled
       {{- end }}
 {{- end }}

@@ -50,6 +50,9 @@ extension HistoryStore {
 }
 
 extension HistoryMetadata {
+    /// The stored time before which everything is older than a time of the clock.
+    package func storedTime(before time: Int64) -> Int64 { timeline.storedTime(before: min(time, historyTimeMax - 1)) }
+
     /// From the first to the last time of the clock that a directory has recorded.
     package var recordedInterval: Range<Int64> {
         timeline.clockTimes(holdings.endedTimes.clamped(to: expiredUntil..<historyTimeMax)).bounds ?? 0..<0

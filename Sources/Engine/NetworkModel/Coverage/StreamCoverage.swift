@@ -143,7 +143,9 @@ struct StreamCoverage: Sendable {
     /// Nothing is known about the time that a crash has lost, unless the sub-agent was silent before it.
     mutating func skip(_ unsaved: Range<Int64>) {
         if unsaved.lowerBound - lastArrival <= pauseMax {
-            if let unreported = unreportedSpan(until: unsaved.lowerBound, listening: { [] }) { spans.append(unreported) }
+            if let unreported = unreportedSpan(until: unsaved.lowerBound, listening: { [] }) {
+                spans.append(unreported)
+            }
             lastArrival = max(lastArrival, unsaved.upperBound)
         }
         check = CounterCheck(start: lastArrival)

@@ -28,6 +28,7 @@ package final class HistoryBucket: HistoryArchives {
         var lastComplete = monotonicNow
         var lastAudit = monotonicNow
         var isRetentionDue = true
+        var hasTriedUpload = false
     }
 
     private struct Listing {
@@ -128,8 +129,6 @@ package final class HistoryBucket: HistoryArchives {
     }
 
     /// Makes the hourly work due.
-    func audit() { work.withLock { audit(&$0) } }
-
     private func audit(_ work: inout Work) {
         work.lastAudit = monotonicNow
         work.isRetentionDue = true
@@ -154,6 +153,7 @@ package final class HistoryBucket: HistoryArchives {
     private func upload(_ store: HistoryStore, _ catalog: ArchiveCatalog, _ work: inout Work) throws -> Bool {
         guard let reader = store.disk as? SegmentReader else { fatalError("BUG: a bucket without a directory") }
         let start = monotonicNow
+        work.hasTriedUpload = true
         if try work.uploader.upload(reader, catalog: catalog, isOverdue: passLimit()) != nil {
             work.lastComplete = start
             return true
@@ -163,7 +163,8 @@ package final class HistoryBucket: HistoryArchives {
     }
 
     private func applyRetention(_ catalog: ArchiveCatalog, _ work: inout Work) throws {
-        guard let retention, work.isRetentionDue else { return }
+        // The first upload shows the bucket's time.
+        guard let retention, work.isRetentionDue, work.hasTriedUpload else { return }
         let rule = ArchiveRetention(
             objects: configuration.objects, period: retention / 1_000_000, ownArchive: work.uploader.claim.archive)
         work.isRetentionDue = try !rule.apply(to: catalog, now: now() / 1_000_000, isOverdue: passLimit())

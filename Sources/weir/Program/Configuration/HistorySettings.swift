@@ -23,7 +23,8 @@ func checkHistory(_ settings: Settings) throws {
     if settings.historyBucket != nil {
         guard bytes > 0, historyDirectory(settings) != nil else {
             throw CommandError(
-                "--history-bucket requires a history directory: set --history-dir, or --data-dir and --history-disk-max")
+                "--history-bucket requires a history directory: set --history-dir, or --data-dir and --history-disk-max"
+            )
         }
         guard writesPayload(settings) || !settings.historyBucketPayload else {
             throw CommandError("--history-bucket-payload requires --history-payload")

@@ -1,0 +1,166 @@
+// Archives in a bucket: who reads them, what is deleted, and failures. StorageModelTests has random sequences.
+
+import Bytes
+import DatagramBuilding
+import Queries
+import SFlow
+import SeededRandom
+import Synchronization
+import Testing
+
+@testable import History
+@testable import HistoryStorage
+@testable import ObjectStorage
+
+extension BucketProcess {
+    /// One datagram per second since the start.
+    fileprivate func record(_ seconds: Range<UInt32>) {
+        var random = SeededGenerator(seed: UInt64(seconds.lowerBound))
+        for time in seconds {
+            let samples = (0..<8).map { _ in
+                Framed.packet(
+                    time, DataSource(classNumber: 0, index: 1), from: .random(in: 0 ... .max, using: &random), to: 1)
+            }
+            let datagram = Datagram(sequence: time + 1, uptime: 1000 * time, samples)
+            history.ingest(datagram.bytes, at: start + Int64(time) * second)
+            if time % 50 == 49 { writer.flush(isLast: true) }
+        }
+    }
+
+    fileprivate func read(_ seconds: Range<Int64>, needsPayload: Bool = false) async throws
+        -> (count: Int, hasGaps: Bool)
+    {
+        let interval = start + seconds.lowerBound * second..<start + (seconds.upperBound - 1) * second + 1
+        let coordinator = RecordedHistory.coordinator([history], now: interval.upperBound)
+        let pages = try await coordinator.datagrams(of: .all, in: interval, needsPayload: needsPayload)
+        var count = 0
+        while let page = try await pages.next() { count += page.count }
+        return (count, await !pages.gaps.isEmpty)
+    }
+}
+
+@Suite struct Buckets {
+    private let objects = MemoryBucket()
+
+    private func archive(_ seconds: Range<UInt32>) throws {
+        let departed = try BucketProcess(objects)
+        departed.record(seconds)
+        setTime(Int64(seconds.upperBound))
+        #expect(departed.upload())
+    }
+
+    private func setTime(_ seconds: Int64) { objects.state.withLock { $0.now = start + seconds * second } }
+
+    @Test func replicasCountOnceAndHaveNoPayload() async throws {
+        try archive(0..<100)
+        try archive(50..<150)
+        let reader = try BucketProcess(objects)
+        #expect(try await reader.read(0..<150) == (150, false))
+        #expect(try await reader.read(0..<150, needsPayload: true) == (0, true))
+    }
+
+    @Test func aRestoredBackupDeletesNothingNewer() async throws {
+        let original = try BucketProcess(objects)
+        original.record(0..<50)
+        original.upload()
+        let backup = try original.files()
+        original.record(50..<100)
+        original.upload()
+        let restored = try BucketProcess(objects, files: backup)
+        restored.record(200..<210)
+        for _ in 0..<3 { #expect(restored.upload()) }
+        #expect(try await restored.read(0..<100) == (100, false))
+    }
+
+    @Test func anUnreachableBucketIsAGapUntilItResponds() async throws {
+        try archive(0..<100)
+        for requests in 0..<8 {
+            let reader = try BucketProcess(objects)
+            reader.record(200..<210)
+            objects.fail(after: requests)
+            let result = try await reader.history.flows(HistoryFlowsQuery(keys: "agent"))
+            #expect(result.flows.map(\.samples) == [80], "the local samples, after \(requests) requests")
+            #expect(result.gaps.first?.interval == start..<start + 200 * second)
+            #expect(reader.bucket.health == .failing("unreachable"))
+            objects.recover()
+            #expect(reader.upload())
+            #expect(try await reader.read(0..<100) == (100, false))
+        }
+    }
+
+    @Test func damagedObjectsAreGaps() async throws {
+        try archive(0..<60)
+        for key in objects.keys {
+            let intact = try #require(try objects.get(key, bytesMax: .max))
+            for damaged in [Array(intact.dropLast()), intact.map { $0 ^ 1 }] {
+                try objects.put(key, damaged)
+                let result = try await BucketProcess(objects).read(0..<60)
+                #expect(result.count == 60 || result.hasGaps, "\(key)")
+            }
+            try objects.put(key, intact)
+        }
+    }
+
+    @Test(arguments: [32 << 10, 4 << 20]) func theCacheIsBounded(cacheBytes: Int) async throws {
+        try archive(0..<200)
+        let reader = try BucketProcess(objects, cacheBytes: cacheBytes)
+        #expect(try await reader.read(0..<200) == (200, false))
+        objects.state.withLock { $0.downloadCount = 0 }
+        #expect(try await reader.read(0..<200) == (200, false))
+        let downloadCount = objects.state.withLock { $0.downloadCount }
+        #expect((downloadCount == 0) == (cacheBytes == 4 << 20))
+        #expect(try reader.files().keys.count { $0.hasSuffix(".cached") } <= cacheBytes / (16 << 10))
+    }
+
+    @Test func retentionDeletesOnlyExpiredObjectsOfWeir() async throws {
+        try archive(0..<1000)
+        let written = objects.keys
+        let prefix = ArchiveObject.prefix(of: try #require(try objects.catalog().keys.first))
+        let foreign = ["notes", "manifests/notes", prefix + "notes", prefix + "1.segment.0.10.copy"]
+        for key in foreign { try objects.put(key, [1]) }
+        func expire(at seconds: Int64, clockError: Int64 = 0) throws -> BucketProcess {
+            setTime(seconds)
+            let process = try BucketProcess(objects, retention: 3000 * second, clockError: clockError)
+            for _ in 0..<2 { #expect(process.upload()) }
+            return process
+        }
+        _ = try expire(at: 2500, clockError: 86_400 * second)
+        #expect(written.isSubset(of: objects.keys), "a wrong clock deletes nothing")
+        #expect(try await expire(at: 3800).read(0..<1000) == (200, true))
+        #expect(!written.isSubset(of: objects.keys))
+        _ = try expire(at: 4100)
+        #expect(written.isDisjoint(with: objects.keys))
+        #expect(objects.keys.isSuperset(of: foreign))
+    }
+
+    @Test func anArchiveFollowsTheRetentionOfItsDirectory() throws {
+        let process = try BucketProcess(objects)
+        process.record(0..<100)
+        process.upload()
+        let parts = objects.keys.filter { $0.split(separator: ".").contains("segment") }
+        process.record(100..<200)
+        process.history.store.expire(before: start + 150 * second, followedBy: 0)
+        process.writer.flush(expiry: start + 150 * second)
+        for _ in 0..<2 { process.upload() }
+        #expect(!parts.isEmpty && parts.isDisjoint(with: objects.keys))
+    }
+
+    @Test func urlsAreCanonical() throws {
+        let address = try BucketAddress("http://[::1]:1/b/a%20b:+/é")
+        #expect(address.url(of: "x/y") == "http://[::1]:1/b/a%20b%3A%2B/%C3%A9/x/y")
+        let query = "continuation-token=%2F%3D&list-type=2&prefix=a%20b%3A%2B%2F%C3%A9%2Fx%2F"
+        #expect(address.url(listing: "x/", after: "/=") == "http://[::1]:1/b?" + query)
+        for url in ["s3://b/p", "http://h", "http://u:p@h/b", "http://h/b?x", "http://h/b/..", "http://h/b/%2"] {
+            #expect(throws: ObjectStoreError.self) { try BucketAddress(url) }
+        }
+    }
+
+    @Test func aTruncatedListingIsNotAShorterOne() throws {
+        let object = "<Contents><Key>a&amp;&#39;/b</Key><LastModified>1970-01-01T00:00:01Z</LastModified></Contents>"
+        let body = Array("<ListBucketResult>\(object)</ListBucketResult>".utf8)
+        #expect(try ListingPage(body, prefix: "a&'/").objects == [ListedObject(name: "b", modified: 1000)])
+        for count in body.indices {
+            #expect(throws: ObjectStoreError.self) { try ListingPage(Array(body.prefix(count)), prefix: "") }
+        }
+    }
+}

@@ -1,0 +1,116 @@
+// A bucket in memory that can fail, and a process that uses it.
+
+import DataFiles
+import Glibc
+import Logging
+import ObjectStorage
+import Synchronization
+
+@testable import History
+@testable import HistoryStorage
+
+final class MemoryBucket: ObjectStore {
+    struct State {
+        var objects: [String: (bytes: [UInt8], modified: Int64)] = [:]
+        var now = start
+        /// Further requests fail.
+        var requestsLeft = Int.max
+        /// Whether a failing request only loses its response.
+        var failsLate = false
+        var downloadCount = 0
+    }
+
+    let state = Mutex(State())
+
+    var keys: Set<String> { state.withLock { Set($0.objects.keys) } }
+
+    func fail(after requests: Int, isLate: Bool = false) {
+        state.withLock { state in
+            state.requestsLeft = requests
+            state.failsLate = isLate
+        }
+    }
+
+    func recover() { fail(after: .max) }
+
+    func put(_ key: String, _ bytes: [UInt8]) throws { try request { $0.objects[key] = (bytes, $0.now / 1_000_000) } }
+    func delete(_ key: String) throws { try request { $0.objects[key] = nil } }
+
+    func get(_ key: String, bytesMax: Int) throws -> [UInt8]? {
+        try request { state in
+            state.downloadCount += 1
+            return state.objects[key]?.bytes
+        }
+    }
+
+    func list(prefix: String) throws -> [ListedObject] {
+        try request { $0.objects }.filter { $0.key.hasPrefix(prefix) }.map {
+            ListedObject(name: String($0.key.dropFirst(prefix.count)), modified: $0.value.modified)
+        }
+    }
+
+    private func request<Response: Sendable>(_ body: (inout State) -> Response) throws -> Response {
+        try state.withLock { state in
+            state.requestsLeft -= 1
+            if state.requestsLeft >= 0 { return body(&state) }
+            if state.failsLate { _ = body(&state) }
+            throw ObjectStoreError("unreachable")
+        }
+    }
+
+    /// - Parameter clockError: of the process, compared with the bucket.
+    func attach(
+        _ store: HistoryStore, _ writer: SegmentWriter, uploadsPayload: Bool = false, cacheBytes: Int = 0,
+        retention: Int64? = nil, clockError: Int64 = 0
+    ) -> HistoryBucket {
+        var configuration = HistoryBucket.Configuration(self)
+        configuration.uploadsPayload = uploadsPayload
+        configuration.cacheBytes = cacheBytes
+        configuration.partBytes = 4096
+        configuration.catalogLifetime = 0
+        let bucket = HistoryBucket(
+            configuration, directory: writer.directory, claim: writer.claim, retention: retention, logger: silentLogger
+        ) { self.state.withLock { $0.now } + clockError }
+        store.archives = bucket
+        return bucket
+    }
+}
+
+private let silentLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+
+final class BucketProcess {
+    let path = "/dev/shm/weir-bucket-\(UInt64.random(in: 0 ... .max))"
+    let history = RecordedHistory()
+    let writer: SegmentWriter
+    let bucket: HistoryBucket
+
+    init(
+        _ objects: MemoryBucket, files: [String: [UInt8]] = [:], cacheBytes: Int = 0, retention: Int64? = nil,
+        clockError: Int64 = 0
+    ) throws {
+        let directory = try DataDirectory(path: path, shared: true)
+        for (name, bytes) in files { try directory.create(name).writeAll(bytes) }
+        writer = try SegmentWriter(
+            path: path, bytesMax: 4 << 20, writesPayload: true, store: history.store, logger: silentLogger)
+        history.store.beginHoldingAll()
+        bucket = objects.attach(
+            history.store, writer, cacheBytes: cacheBytes, retention: retention, clockError: clockError)
+    }
+
+    deinit {
+        for name in fileNames(in: path) { remove("\(path)/\(name)") }
+        rmdir(path)
+    }
+
+    func files() throws -> [String: [UInt8]] {
+        try fileNames(in: path).reduce(into: [:]) {
+            $0[$1] = try Descriptor.file(path: "\(path)/\($1)").readAll(sizeMax: 1 << 24)
+        }
+    }
+
+    @discardableResult
+    func upload() -> Bool {
+        writer.flush(isLast: true)
+        return bucket.synchronize(history.store)
+    }
+}

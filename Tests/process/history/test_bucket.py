@@ -1,0 +1,177 @@
+"""--history-bucket: the history outlives workers and their disks, and a failing bucket costs nothing else."""
+
+import contextlib
+import hashlib
+import http.server
+import os
+import threading
+import urllib.parse
+
+import pytest
+from deployment.test_kubernetes import tool
+from weirtest import capture, check, datagram, equal, running, serving, wait_equal, wait_until
+from weirtest.buckets import ACCESS_KEY, SECRET_KEY, seaweedfs
+from weirtest.clusters import clustered
+
+from history.test_cluster import COUNTS, sending, wait_settled
+from history.test_directory import send, storage_is_up
+from history.test_flows import START, packet, replayed, totals
+from history.test_ports import polls
+
+PREFIX = urllib.parse.quote("site 1/a+b&c=d:é'~")
+
+
+@pytest.fixture
+def bucket(directory):
+    with seaweedfs(tool("weed") or pytest.skip("SeaweedFS is not installed"), directory / "seaweedfs") as bucket:
+        yield bucket
+
+
+@pytest.fixture(autouse=True)
+def credentials(monkeypatch):
+    monkeypatch.setenv("AWS_ACCESS_KEY_ID", ACCESS_KEY)
+    monkeypatch.setenv("AWS_SECRET_ACCESS_KEY", SECRET_KEY)
+    monkeypatch.delenv("AWS_SESSION_TOKEN", raising=False)
+
+
+def options(port, directory, interval=1):
+    url = f"http://127.0.0.1:{port}/history/{PREFIX}"
+    return ["--history-bucket", url, "--history-bucket-interval", interval, "--history-dir", directory]
+
+
+def bucket_error(server):
+    return server.json("/history/json").get("bucketError", "")
+
+
+@pytest.mark.parametrize("replicas", [1, 2])
+def test_scaling_and_loss_of_all_disks(bucket, directory, replicas):
+    with clustered(workers=0, replicas=replicas, options=["--shards", 16, "--min-workers", 2]) as cluster:
+
+        def add_workers(*numbers, interval=1):
+            for number in numbers:
+                cluster.add_worker(f"worker-{number}", *options(bucket.port, directory / str(number), interval))
+
+        front = cluster.front
+        add_workers(1, 2)
+        wait_settled(cluster, 2)
+        with sending(cluster) as sender:
+            # Only the upload at their end can have their data.
+            add_workers(3, 4, interval=240)
+            wait_settled(cluster, 4)
+            sender.send_more()
+        wait_equal("four workers have everything", lambda: totals(front, COUNTS), sender.expected)
+        status = front.json("/history/json")
+        query = f"/history/flows/ALL/json?{COUNTS}&from={status['from'] + 1}&to={status['to']}"
+        expected = front.json(query)
+        for worker in cluster.workers[2:]:
+            equal("a worker leaves", worker.terminate(60), 0)
+            equal("which changes no result", front.json(query), expected)
+        wait_settled(cluster, 2)
+        sender.turn()
+        wait_equal("every datagram is counted once", lambda: totals(front, COUNTS), sender.expected)
+        equal("without gaps", front.json("/history/json")["gaps"], [])
+
+        with serving("--sflow-port", "0", *options(bucket.port, directory / "observer")) as observer:
+            wait_equal("the bucket has everything", lambda: totals(observer, COUNTS), sender.expected, 60)
+        for worker in cluster.workers[:2]:
+            worker.kill()
+        add_workers(5, 6)
+        wait_equal("workers with empty disks serve it", lambda: totals(front, COUNTS), sender.expected, 30)
+        equal("with the same result", front.json(query), expected)
+        wait_until("the time since the last upload is a gap", lambda: front.json("/history/json")["gaps"])
+
+
+def test_another_server_reads_the_archive(bucket, directory):
+    # They precede the manifests, which are therefore on the second page of the listing.
+    foreign = f"/{PREFIX}/manifests/0-[1-1001]"
+    equal("another program writes to the bucket", bucket.request("PUT", foreign), {200})
+    hours, agent = 3, "2001:db8::1"
+    datagrams = [(20 * n, "10.0.0.1", datagram(agent, n + 1, packet(n + 1, n % 5))) for n in range(180 * hours)]
+    datagrams += polls(3600 * hours, 2, "10.0.0.2")
+    path = capture(directory / "a.pcap", sorted(datagrams, key=lambda one: one[0]))
+    queries = [
+        f"/history/{route}&from={START}&to={START + 3_500_000 * hours}"
+        for route in [
+            f"flows/{agent}/json?keys=ipsource",
+            "flows/ALL/json?keys=ipsource&step=1h&aggMode=dedup",
+            "metric/ALL/ifinoctets/json?step=1h",
+            "metric/ALL/sum:ifinoctets/json?step=5m",
+        ]
+    ]
+    with replayed(path, *options(bucket.port, directory / "first")) as server:
+        expected = [server.json(query) for query in queries]
+        check("there is data", all(one.get("flows") or one["series"] for one in expected), expected)
+        server.terminate(30)
+    file = directory / "credentials"
+    file.write_text(f"[default]\naws_access_key_id = {ACCESS_KEY}\naws_secret_access_key = wrong\n")
+    arguments = [*options(bucket.port, directory / "second"), "--history-bucket-credentials-file", file]
+    with serving("--sflow-port", "0", *arguments) as server:
+        wait_until("a wrong key is reported", lambda: "403 SignatureDoesNotMatch" in bucket_error(server))
+        check("and leaves a gap", server.json(queries[0])["gaps"])
+        file.write_text(file.read_text().replace("wrong", SECRET_KEY))
+        wait_equal("the file is reloaded", lambda: bucket_error(server), "", 30)
+        for query, result in zip(queries, expected, strict=True):
+            equal(query, server.json(query), result)
+        equal("payload was not uploaded", totals(server, f"keys=ipid&from={START}"), {})
+    equal("the other objects remain", bucket.request("GET", foreign), {200})
+
+
+class FullBucket(http.server.BaseHTTPRequestHandler):
+    """SeaweedFS would accept requests without the hash of their body."""
+
+    responds = threading.Event()
+    hashes_match = set()
+
+    def do_GET(self):
+        self.respond(200, b"<ListBucketResult></ListBucketResult>")
+
+    def do_PUT(self):
+        self.respond(403, b"<Error><Code>QuotaExceeded</Code></Error>")
+
+    def respond(self, status, body):
+        digest = hashlib.sha256(self.rfile.read(int(self.headers.get("content-length", 0)))).hexdigest()
+        is_signed = "x-amz-content-sha256" in self.headers["authorization"]
+        self.hashes_match.add(is_signed and self.headers.get_all("x-amz-content-sha256") == [digest])
+        self.responds.wait()
+        with contextlib.suppress(ConnectionError):
+            self.send_response(status)
+            self.end_headers()
+            self.wfile.write(body)
+
+    def log_message(self, *_):
+        pass
+
+
+def test_slow_full_and_unreachable_bucket(directory):
+    mock = http.server.ThreadingHTTPServer(("127.0.0.1", 0), FullBucket)
+    threading.Thread(target=mock.serve_forever, daemon=True).start()
+    with serving("--sflow-port", "0", *options(mock.server_port, directory)) as server:
+
+        def incidents():
+            found = server.json("/incidents/json")["incidents"]
+            return [one for one in found if one["kind"] == "history_storage_failing"]
+
+        send(server, 1, 100)
+        equal("a slow bucket stops neither ingest nor queries", totals(server, "value=frames"), {"": 100_000})
+        wait_equal("it has a metric", lambda: storage_is_up(server), {"disk": True, "bucket": False}, 20)
+        FullBucket.responds.set()
+        wait_until("a full one is reported", lambda: "QuotaExceeded" in bucket_error(server), 20)
+        mock.shutdown()
+        mock.server_close()
+        send(server, 101, 100)
+        wait_until("an incident opens", incidents, 60)
+        check("the key is not shown", SECRET_KEY not in str([server.errors, incidents()]))
+    equal("each request signs the hash of its body", FullBucket.hashes_match, {True})
+    with serving("--sflow-port", "0", "--history-dir", directory) as server:
+        equal("the directory has everything", totals(server, "value=frames"), {"": 200_000})
+
+
+def test_invalid_settings(directory):
+    del os.environ["AWS_SECRET_ACCESS_KEY"]
+    for arguments, error in [
+        (options(1, directory)[:2], "requires a history directory"),
+        (options(1, directory), "AWS_SECRET_ACCESS_KEY"),
+        (["--history-bucket", "s3://history", "--history-dir", directory], "https://HOST/BUCKET"),
+    ]:
+        with running("serve", "--http-port", "0", "--sflow-port", "0", *arguments) as server:
+            check(error, server.wait_exit() != 0 and error in "".join(server.errors), server.errors)
