@@ -5,6 +5,7 @@ import hashlib
 import http.server
 import os
 import threading
+import time
 import urllib.parse
 
 import pytest
@@ -45,7 +46,9 @@ def bucket_error(server):
 
 @pytest.mark.parametrize("replicas", [1, 2])
 def test_scaling_and_loss_of_all_disks(bucket, directory, replicas):
-    with clustered(workers=0, replicas=replicas, options=["--shards", 16, "--min-workers", 2]) as cluster:
+    with clustered(
+        workers=0, replicas=replicas, options=["--shards", 16, "--min-workers", 2, "--freeze-max", 1]
+    ) as cluster:
 
         def add_workers(*numbers, interval=1):
             for number in numbers:
@@ -75,10 +78,13 @@ def test_scaling_and_loss_of_all_disks(bucket, directory, replicas):
             wait_equal("the bucket has everything", lambda: totals(observer, COUNTS), sender.expected, 60)
         for worker in cluster.workers[:2]:
             worker.kill()
+        lost = int(1000 * time.time())
         add_workers(5, 6)
+        wait_settled(cluster, 2)
         wait_equal("workers with empty disks serve it", lambda: totals(front, COUNTS), sender.expected, 30)
         equal("with the same result", front.json(query), expected)
-        wait_until("the time since the last upload is a gap", lambda: front.json("/history/json")["gaps"])
+        gaps = front.json(f"/history/flows/ALL/json?from={lost}&to={lost + 1}")["gaps"]
+        equal("the time since the last upload is a gap", [gap["missingShards"] for gap in gaps], [16])
 
 
 def test_another_server_reads_the_archive(bucket, directory):

@@ -145,7 +145,10 @@ def test_coverage_moves_with_its_shard(directory):
     # Each fault has several agents, so that some of them move.
     streams = [Stream(f"10.0.0.{number}", **fault) for number, fault in enumerate(4 * faults, 1)]
     sent = sorted(one for stream in streams for one in stream.datagrams())
-    with replayed(capture(directory / "all.pcap", sent)) as server, clustered(workers=1) as cluster:
+    with (
+        replayed(capture(directory / "all.pcap", sent)) as server,
+        clustered(workers=1, options=["--shards", 4]) as cluster,
+    ):
 
         def ingest(name, seconds):
             path = capture(directory / name, [one for one in sent if one[0] in seconds])
@@ -161,7 +164,8 @@ def test_coverage_moves_with_its_shard(directory):
         for stream in streams:
             query = f"/history/flows/{stream.agent}/json?aggMode=sum&step=1h&{between(start, FAULT, SECONDS - 1)}"
             one, many = server.json(query), cluster.front.json(query)
-            check(f"the loss of {stream}", abs(many["lostShare"] - one["lostShare"]) <= 0.01, [many, one])
+            # The first worker cannot know that its last five seconds began a silence.
+            check(f"the loss of {stream}", abs(many["lostShare"] - one["lostShare"]) <= 0.02, [many, one])
             equal("its gaps", *([gap["cause"] for gap in result["agentGaps"]] for result in (many, one)))
 
 

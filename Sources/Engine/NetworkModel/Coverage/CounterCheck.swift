@@ -1,9 +1,10 @@
 // Compares a sub-agent's samples with the port counters, which show the loss that no sequence number does.
 
 internal import ShardEngine
+internal import Wire
 
 struct CounterCheck: Sendable {
-    let start: Int64
+    var start: Int64
     private var sampled = StreamReport.Traffic.zero
     /// Of all polls, and of those that certainly count no packet from before the start.
     private var counted = StreamReport.Traffic.zero
@@ -48,5 +49,26 @@ struct CounterCheck: Sendable {
         let noise = CounterCheck.significance * (expected * samplingRate).squareRoot()
         guard sampled.x + explained < expected * (1 - CounterCheck.tolerance) - noise else { return 0 }
         return packets(counted) / sampled.x - 1
+    }
+}
+
+extension CounterCheck: WireCodable {
+    func encode(into writer: inout WireWriter) {
+        writer.write(start)
+        for traffic in [sampled, counted, countedWithin] {
+            writer.write(traffic.x)
+            writer.write(traffic.y)
+        }
+        writer.write(explained)
+        writer.write(hasDrops)
+    }
+
+    init(from reader: inout WireReader) throws(WireError) {
+        start = try reader.coveredTime()
+        sampled = [try reader.coveredAmount(), try reader.coveredAmount()]
+        counted = [try reader.coveredAmount(), try reader.coveredAmount()]
+        countedWithin = [try reader.coveredAmount(), try reader.coveredAmount()]
+        explained = try reader.coveredAmount()
+        hasDrops = try reader.value()
     }
 }

@@ -63,8 +63,19 @@ package struct CoverageSummary: Equatable, Sendable {
         isPartial = isPartial || other.isPartial
         gapChanges = sum(gapChanges, other.gapChanges)
         deficitChanges = sum(deficitChanges, other.deficitChanges)
-        gaps += other.gaps
+        // Two workers each have a part of a gap during which its shard moved.
+        let parts = exchange(&gaps, with: []) + other.gaps
+        for gap in parts.ordered(by: { ($0.stream, $0.interval.lowerBound) < ($1.stream, $1.interval.lowerBound) }) {
+            append(gap)
+        }
         rankGaps()
+    }
+
+    fileprivate mutating func append(_ gap: CoverageGap) {
+        guard let last = gaps.last, last.stream == gap.stream, last.cause == gap.cause,
+            last.lacksTraffic == gap.lacksTraffic, last.interval.upperBound == gap.interval.lowerBound
+        else { return gaps.append(gap) }
+        gaps[gaps.count - 1].interval = last.interval.lowerBound..<gap.interval.upperBound
     }
 
     fileprivate mutating func rankGaps() {
@@ -154,15 +165,8 @@ package struct CoverageReader {
             result.deficitChanges[boundary(nearest: part.upperBound)] -= deficit
             guard let cause = span.gap else { continue }
             markSteps(overlapping: part)
-            append(CoverageGap(stream: stream, interval: part, cause: cause, lacksTraffic: span.missing > 0))
+            result.append(CoverageGap(stream: stream, interval: part, cause: cause, lacksTraffic: span.missing > 0))
         }
-    }
-
-    private mutating func append(_ gap: CoverageGap) {
-        guard let last = result.gaps.last, last.stream == gap.stream, last.cause == gap.cause,
-            last.lacksTraffic == gap.lacksTraffic, last.interval.upperBound == gap.interval.lowerBound
-        else { return result.gaps.append(gap) }
-        result.gaps[result.gaps.count - 1].interval = last.interval.lowerBound..<gap.interval.upperBound
     }
 
     private mutating func markSteps(overlapping gap: Range<Int64>) {

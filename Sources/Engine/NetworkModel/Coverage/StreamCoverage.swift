@@ -303,8 +303,8 @@ extension StreamCoverage {
         handover = shifted(handover)
         unsampledSince = unsampledSince.map(shifted)
         retired = retired.map(shifted)
-        check = CounterCheck(start: max(lastArrival, handover))
-        checkSinceSample = check
+        check.start = shifted(check.start)
+        checkSinceSample.start = shifted(checkSinceSample.start)
         for var span in exchange(&spans, with: CoverageSpans()).all {
             span.interval = shifted(span.interval.lowerBound)..<shifted(span.interval.upperBound)
             spans.append(span)
@@ -331,7 +331,6 @@ extension StreamCoverage {
     }
 }
 
-/// The checks in progress are not stored.
 extension StreamCoverage: WireCodable {
     func encode(into writer: inout WireWriter) {
         for time in [firstArrival, lastArrival, heardSince, pollingInterval] { writer.write(time) }
@@ -342,14 +341,14 @@ extension StreamCoverage: WireCodable {
         }
         for amount in [recent.counted, shortfall] { writer.write(amount) }
         writer.write(handover)
+        writer.write(check)
+        writer.write(checkSinceSample)
         writer.write(spans)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
         self.init(firstArrival: try reader.coveredTime())
         lastArrival = try reader.coveredTime()
-        check = CounterCheck(start: lastArrival)
-        checkSinceSample = check
         heardSince = try reader.coveredTime()
         pollingInterval = min(try reader.coveredTime(), StreamCoverage.pollingIntervalMax)
         if case let time = try reader.coveredTime(), time > 0 { unsampledSince = time }
@@ -364,6 +363,8 @@ extension StreamCoverage: WireCodable {
         recent.counted = try reader.coveredAmount()
         shortfall = try reader.coveredAmount()
         handover = try reader.coveredTime()
+        check = try reader.value()
+        checkSinceSample = try reader.value()
         spans = try reader.value()
         guard spans.all.last?.interval.upperBound ?? 0 <= lastArrival else { throw reader.fault(.badValue) }
     }
