@@ -67,6 +67,7 @@ final class MemoryBucket: ObjectStore {
         configuration.uploadsPayload = uploadsPayload
         configuration.cacheBytes = cacheBytes
         configuration.partBytes = 4096
+        configuration.deletionDelay = 0
         configuration.catalogLifetime = 0
         let bucket = HistoryBucket(
             configuration, directory: writer.directory, claim: writer.claim, retention: retention, logger: silentLogger

@@ -61,7 +61,7 @@ package final class ClusterView: Sendable {
     /// Time until the metrics of lost shards are back: at usual intervals two counter samples arrive within it.
     private static let warmingTime = Duration.seconds(60)
     /// Time after which connections that the map no longer needs are closed; longer than any query waits.
-    private static let lingering = Duration.seconds(5)
+    private static let lingering = DepartingHistoryHost.lifetime + .seconds(5)
 
     private struct State {
         var map: ShardMap?
@@ -69,6 +69,8 @@ package final class ClusterView: Sendable {
         var newest: ShardMap?
         var hosts = HostSet(hosts: [], shardCount: 0)
         var clients: [String: PeerClient] = [:]
+        /// By address.
+        var departing: [String: DepartingHistoryHost] = [:]
         var snapshot: ClusterSnapshot?
         var storeStatus: StoreStatus?
         var secretWarnings: [String] = []
@@ -98,9 +100,10 @@ package final class ClusterView: Sendable {
     /// All workers, also those without shards: history does not move.
     package var historyHosts: [any HistoryHost] {
         state.withLock { state in
-            (state.map?.workers ?? []).compactMap { worker in
+            let present: [any HistoryHost] = (state.map?.workers ?? []).compactMap { worker in
                 state.clients[worker.address].map { RemoteHistoryHost(client: $0, name: worker.name) }
             }
+            return present + state.departing.values.filter { !$0.isGone }
         }
     }
     /// Number of shards without a live primary or replica, even while the map still lists them.
@@ -155,12 +158,18 @@ package final class ClusterView: Sendable {
             // Maps that not all workers had in time were skipped.
             let last = state.map?.epoch ?? map.epoch - 1
             for epoch in Set(map.owners.map(\.lostIn)) where epoch > last { state.losses[epoch] = .now }
+            let formerWorkers = state.map?.workers ?? []
             state.map = map
             var clients: [String: PeerClient] = [:]
             for worker in map.workers {
                 clients[worker.address] = state.clients[worker.address] ?? client(to: worker.address)
             }
             let unused = state.clients.filter { clients[$0.key] == nil }.map(\.value)
+            state.departing = state.departing.filter { !$0.value.isGone && clients[$0.key] == nil }
+            for worker in formerWorkers where clients[worker.address] == nil {
+                guard let client = state.clients[worker.address] else { continue }
+                state.departing[worker.address] = DepartingHistoryHost(RemoteHistoryHost(client: client, name: worker.name))
+            }
             state.clients = clients
             state.hosts = HostSet(
                 hosts: map.primaries.compactMap { worker, shards in

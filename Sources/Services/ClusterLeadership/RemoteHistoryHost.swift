@@ -4,6 +4,7 @@
 internal import ClusterRPC
 internal import History
 internal import Queries
+internal import Synchronization
 internal import Transport
 internal import Wire
 
@@ -33,6 +34,30 @@ struct RemoteHistoryHost: HistoryHost {
         case .response(let response)?: return response
         case .failure(let error)?: throw error
         case nil: throw HostUnavailable(host: name, why: "closed the stream before the response was complete")
+        }
+    }
+}
+
+/// A worker that has just left the map. It serves its history until it has uploaded the rest and exits.
+final class DepartingHistoryHost: HistoryHost {
+    private let host: RemoteHistoryHost
+    private let since = ContinuousClock.now
+    /// A worker that has left because it failed must not delay further queries.
+    private let hasFailed = Atomic(false)
+
+    /// Longer than a worker waits for that upload.
+    static let lifetime = Duration.seconds(20)
+
+    init(_ host: RemoteHistoryHost) { self.host = host }
+
+    var nodeName: String? { host.name }
+    var isDeparting: Bool { true }
+    var isGone: Bool { hasFailed.load(ordering: .relaxed) || since.duration(to: .now) > Self.lifetime }
+
+    func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response {
+        do { return try await host.respond(to: request) } catch let error as HostUnavailable {
+            hasFailed.store(true, ordering: .relaxed)
+            throw error
         }
     }
 }

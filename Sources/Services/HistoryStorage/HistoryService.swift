@@ -54,8 +54,8 @@ package final class HistoryService: Sendable {
 
     /// Time between two writes, which is what a crash loses; longer while there is nothing to write. Unit: nanoseconds.
     private static let flushInterval: Int64 = 2_000_000_000, idleFlushInterval: Int64 = 30_000_000_000
-    /// With the time for draining, these fit into the 40 seconds that a pod has to stop.
-    private static let handoverWaitMax = Duration.seconds(5), stopWaitMax = Duration.seconds(10)
+    /// With the time for draining, these fit into the 60 seconds that a pod or unit has to stop.
+    private static let handoverWaitMax = Duration.seconds(15), stopWaitMax = Duration.seconds(10)
 
     /// Throws if the directory cannot be used.
     package init(_ configuration: Configuration, logger: Logger) throws {
@@ -113,7 +113,7 @@ package final class HistoryService: Sendable {
         uploads?.stop()
     }
 
-    /// Uploads everything, so that others can serve it from the moment that this process leaves the cluster. Blocks.
+    /// Uploads everything, so that others can serve it from the moment that this process stops responding. Blocks.
     package func handOver() {
         guard let uploads else { return }
         maintenance.withLock { $0.writer?.flush(isLast: true) }

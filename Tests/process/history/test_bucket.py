@@ -4,15 +4,18 @@ import contextlib
 import hashlib
 import http.server
 import os
+import signal
 import threading
 import time
 import urllib.parse
+from typing import ClassVar
 
 import pytest
 from deployment.test_kubernetes import tool
 from weirtest import capture, check, datagram, equal, running, serving, wait_equal, wait_until
 from weirtest.buckets import ACCESS_KEY, SECRET_KEY, seaweedfs
 from weirtest.clusters import clustered
+from weirtest.links import Link
 
 from history.test_cluster import COUNTS, sending, wait_settled
 from history.test_directory import send, storage_is_up
@@ -50,25 +53,33 @@ def test_scaling_and_loss_of_all_disks(bucket, directory, replicas):
         workers=0, replicas=replicas, options=["--shards", 16, "--min-workers", 2, "--freeze-max", 1]
     ) as cluster:
 
-        def add_workers(*numbers, interval=1):
+        def add_workers(*numbers, interval=1, port=bucket.port):
             for number in numbers:
-                cluster.add_worker(f"worker-{number}", *options(bucket.port, directory / str(number), interval))
+                cluster.add_worker(f"worker-{number}", *options(port, directory / str(number), interval))
 
         front = cluster.front
+        link = Link(bucket.port)
         add_workers(1, 2)
         wait_settled(cluster, 2)
         with sending(cluster) as sender:
             # Only the upload at their end can have their data.
-            add_workers(3, 4, interval=240)
+            add_workers(3, interval=240, port=link.port)
+            add_workers(4, interval=240)
             wait_settled(cluster, 4)
             sender.send_more()
         wait_equal("four workers have everything", lambda: totals(front, COUNTS), sender.expected)
         status = front.json("/history/json")
         query = f"/history/flows/ALL/json?{COUNTS}&from={status['from'] + 1}&to={status['to']}"
         expected = front.json(query)
-        for worker in cluster.workers[2:]:
-            equal("a worker leaves", worker.terminate(60), 0)
-            equal("which changes no result", front.json(query), expected)
+        link.cut()
+        cluster.workers[2].signal(signal.SIGTERM)
+        wait_settled(cluster, 3)
+        wait_equal("a leaving worker responds during its last upload", lambda: front.json(query), expected)
+        link.heal()
+        equal("and stops", cluster.workers[2].wait_exit(60), 0)
+        equal("which changes no result", front.json(query), expected)
+        equal("another one leaves", cluster.workers[3].terminate(60), 0)
+        equal("which changes none either", front.json(query), expected)
         wait_settled(cluster, 2)
         sender.turn()
         wait_equal("every datagram is counted once", lambda: totals(front, COUNTS), sender.expected)
@@ -84,6 +95,8 @@ def test_scaling_and_loss_of_all_disks(bucket, directory, replicas):
         wait_equal("workers with empty disks serve it", lambda: totals(front, COUNTS), sender.expected, 30)
         equal("with the same result", front.json(query), expected)
         gaps = front.json(f"/history/flows/ALL/json?from={lost}&to={lost + 1}")["gaps"]
+        errors = [line for line in cluster.log().splitlines() if "[HistoryStorage] Failed to read" in line]
+        equal("no object was missing", errors, [])
         equal("the time since the last upload is a gap", [gap["missingShards"] for gap in gaps], [16])
 
 
@@ -126,7 +139,7 @@ class FullBucket(http.server.BaseHTTPRequestHandler):
     """SeaweedFS would accept requests without the hash of their body."""
 
     responds = threading.Event()
-    hashes_match = set()
+    hashes_match: ClassVar[set[bool]] = set()
 
     def do_GET(self):
         self.respond(200, b"<ListBucketResult></ListBucketResult>")

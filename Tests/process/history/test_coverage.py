@@ -147,7 +147,7 @@ def test_coverage_moves_with_its_shard(directory):
     sent = sorted(one for stream in streams for one in stream.datagrams())
     with (
         replayed(capture(directory / "all.pcap", sent)) as server,
-        clustered(workers=1, options=["--shards", 4]) as cluster,
+        clustered(workers=1, options=["--shards", 8]) as cluster,
     ):
 
         def ingest(name, seconds):

@@ -16,14 +16,16 @@ class Bucket:
     def __init__(self, port: int) -> None:
         self.port = port
 
-    def request(self, method: str, path: str = "") -> set[int]:
+    def request(self, method: str, path: str = "", body: str = "") -> set[int]:
         """Returns the statuses. The path may have a range of curl, such as [1-10]."""
         command = ["curl", "--silent", "--noproxy", "*", "--max-time", "20", "--request", method]
         command += ["--aws-sigv4", "aws:amz:us-east-1:s3", "--user", f"{ACCESS_KEY}:{SECRET_KEY}"]
         command += ["--header", "x-amz-content-sha256: UNSIGNED-PAYLOAD", "--write-out", "%{stderr}%{http_code} "]
         if method == "PUT":
-            command += ["--header", "content-length: 0"]
-        done = subprocess.run([*command, f"http://127.0.0.1:{self.port}/history{path}"], capture_output=True)
+            command += ["--header", "content-type: text/plain", "--data-raw", body]
+        done = subprocess.run(
+            [*command, f"http://127.0.0.1:{self.port}/history{path}"], capture_output=True, check=False
+        )
         return {int(status) for status in done.stderr.split()}
 
 
@@ -51,6 +53,7 @@ def seaweedfs(program: str, directory: pathlib.Path) -> Iterator[Bucket]:
         try:
             bucket = Bucket(ports["s3.port"])
             wait_until("SeaweedFS creates the bucket", lambda: bucket.request("PUT") == {200}, 60)
+            wait_until("it has volumes", lambda: bucket.request("PUT", "/ready", "ready") == {200}, 60)
             yield bucket
         finally:
             process.kill()

@@ -35,9 +35,10 @@ struct ArchiveRequest<Request: HistoryRequest>: HistoryRequest, AddressedToArchi
     func respond(_ context: ScanContext) throws -> Request.Response? {
         guard let archives = context.store.archives else { return nil }
         guard let store = archives.open(version, withDetails: needsDetails) else { return nil }
+        let failedBefore = archives.failedReadCount
         let response = try request.respond(context.reading(store))
         // The response would report a failed download as damage, which costs those times of all other hosts too.
-        return archives.isReadable ? response : nil
+        return archives.failedReadCount == failedBefore ? response : nil
     }
 
     /// The status of the history takes these requests to every archive.

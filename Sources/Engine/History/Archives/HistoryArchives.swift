@@ -32,6 +32,7 @@ package protocol HistoryArchives: Sendable {
     var health: StorageHealth? { get }
     /// False from a failed read until the bucket responds again.
     var isReadable: Bool { get }
+    var failedReadCount: Int { get }
 
     /// The latest version of all other archives; nil if the bucket cannot be read. Blocks.
     func versions(except present: Set<UInt64>) -> [ArchiveVersion]?

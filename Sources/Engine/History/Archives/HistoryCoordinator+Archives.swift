@@ -22,7 +22,7 @@ extension HistoryCoordinator {
             report.archive.map { Member(host: host, archive: $0, isReadable: report.isBucketReadable) }
         }
         let request = ArchiveListRequest(present: members.map(\.archive))
-        let readers = members.filter(\.isReadable).ordered { $0.archive < $1.archive }
+        let readers = members.filter { $0.isReadable && !$0.host.isDeparting }.ordered { $0.archive < $1.archive }
         // Each attempt may wait for a timeout.
         for (index, lister) in readers.enumerated().prefix(2) {
             guard let versions = try await lister.host.respondIfAvailable(to: request) ?? nil else { continue }
@@ -73,4 +73,9 @@ struct ArchiveHost: HistoryHost {
         }
         return response
     }
+}
+
+extension RecordedInterval {
+    /// In a survey, a step of the clock shifts the end of an open holding, but not nearly so far.
+    var isOpen: Bool { interval.upperBound > historyTimeMax / 4 * 3 }
 }

@@ -102,7 +102,11 @@ package final class HistoryCoordinator: Sendable {
     }
 
     private func survey(_ request: SurveyRequest) async throws -> Surveys {
-        let present = try await survey(request, of: hosts())
+        var present = try await survey(request, of: hosts())
+        // A worker that was removed for its silence may not know yet that it receives nothing.
+        for index in present.indices where present[index].host.isDeparting {
+            present[index].survey.holdings.removeAll { $0.isOpen }
+        }
         return try await present + survey(request, of: archiveHosts(for: request.interval, besides: present))
     }
 

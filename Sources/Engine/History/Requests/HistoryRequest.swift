@@ -39,6 +39,8 @@ extension HistoryRequest {
 package protocol HistoryHost: Sendable {
     /// nil for this process.
     var nodeName: String? { get }
+    /// Whether it has left the cluster, and is about to stop.
+    var isDeparting: Bool { get }
 
     /// - Throws: ``HistoryError``, or `HostUnavailable`.
     func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response
@@ -46,6 +48,7 @@ package protocol HistoryHost: Sendable {
 
 extension HistoryHost {
     package var nodeName: String? { nil }
+    package var isDeparting: Bool { false }
 }
 
 package enum HistoryError: UInt8, Error, WireCodable {

@@ -8,6 +8,7 @@ final class Downloads: Sendable {
     let cache: ObjectCache
     let damage: DamageLog
     let failure = Mutex<String?>(nil)
+    let failedCount = Atomic(0)
     private let objects: any ObjectStore
 
     init(_ objects: any ObjectStore, cache: ObjectCache, damage: DamageLog) {
@@ -35,8 +36,11 @@ final class Downloads: Sendable {
     }
 
     private func attempt<Value>(_ read: () throws -> Value) throws -> Value {
-        if let known = failure.withLock({ $0 }) { throw ObjectStoreError(known) }
-        do { return try read() } catch {
+        do {
+            if let known = failure.withLock({ $0 }) { throw ObjectStoreError(known) }
+            return try read()
+        } catch {
+            failedCount.add(1, ordering: .relaxed)
             failure.withLock { $0 = "\(error)" }
             throw ObjectStoreError("\(error)")
         }

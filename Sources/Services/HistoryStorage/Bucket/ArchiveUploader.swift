@@ -2,6 +2,7 @@
 // It reads segments as a scan does, so nothing waits for it, and it can stop at any point.
 
 internal import Bytes
+internal import Clocks
 internal import DataFiles
 internal import History
 internal import Logging
@@ -9,6 +10,13 @@ internal import ObjectStorage
 
 /// Used by one thread at a time.
 struct ArchiveUploader {
+    /// What a later version has replaced. Queries may still be reading it, so it stays for a while.
+    private struct Obsolete {
+        let since = monotonicNow
+        var versions: Set<ArchiveVersion> = []
+        var objects: Set<ArchiveObject> = []
+    }
+
     private(set) var claim: ArchiveClaim
     private let objects: any ObjectStore
     private let directory: DataDirectory
@@ -19,8 +27,7 @@ struct ArchiveUploader {
     private var inheritedGeneration: UInt64
     /// What the archive has; nil if it must be listed.
     private var stored: Set<ArchiveObject>?
-    /// Queries may still be reading the previous version, so it stays until the next upload.
-    private var previous: (version: ArchiveVersion, objects: Set<ArchiveObject>)?
+    private var obsolete = Obsolete()
 
     init(_ configuration: HistoryBucket.Configuration, directory: DataDirectory, claim: ArchiveClaim, logger: Logger) {
         self.configuration = configuration
@@ -68,13 +75,21 @@ struct ArchiveUploader {
         manifest.details = try DetailFile.allCases.compactMap { try upload($0) }
         needed.formUnion(manifest.details)
         let version = try put(manifest, generation: claim.generation)
-        let retained = exchange(&previous, with: (version, needed))
-        for old in versions where old != retained?.version { try objects.delete(old.key) }
-        for object in (stored ?? []).subtracting(needed).subtracting(retained?.objects ?? []) where !isOverdue() {
+        if monotonicNow - obsolete.since >= configuration.deletionDelay {
+            let deleted = obsolete.versions
+            try deleteObsolete(except: needed, isOverdue: isOverdue)
+            obsolete = Obsolete(
+                versions: Set(versions).subtracting(deleted), objects: stored?.subtracting(needed) ?? [])
+        }
+        return version
+    }
+
+    private mutating func deleteObsolete(except needed: Set<ArchiveObject>, isOverdue: () -> Bool) throws {
+        for version in obsolete.versions { try objects.delete(version.key) }
+        for object in obsolete.objects.subtracting(needed) where !isOverdue() {
             stored?.remove(object)
             try objects.delete(object.key(in: claim.archive))
         }
-        return version
     }
 
     /// - Returns: the versions of the archive.
@@ -86,7 +101,7 @@ struct ArchiveUploader {
                 metadata: ["directory": "\(directory.path)", "archive": "\(claim.archive)"])
             claim = ArchiveClaim()
             inheritedGeneration = 0
-            previous = nil
+            obsolete = Obsolete()
             versions = []
         }
         if stored == nil || versions.isEmpty {

@@ -18,6 +18,8 @@ package final class HistoryBucket: HistoryArchives {
         var partBytes = 1 << 20
         /// How long queries reuse a listing. Unit: nanoseconds.
         var catalogLifetime: Int64 = 2_000_000_000
+        /// How long replaced objects stay, at least. Unit: nanoseconds.
+        var deletionDelay: Int64 = 50_000_000_000
 
         package init(_ objects: any ObjectStore) { self.objects = objects }
     }
@@ -73,6 +75,7 @@ package final class HistoryBucket: HistoryArchives {
     // MARK: Reading
 
     package var ownArchive: UInt64 { status.withLock { $0.archive } }
+    package var failedReadCount: Int { downloads.failedCount.load(ordering: .relaxed) }
     package var isReadable: Bool { downloads.failure.withLock { $0 == nil } }
 
     package var health: StorageHealth? {
