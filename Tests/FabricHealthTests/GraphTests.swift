@@ -53,7 +53,7 @@ import Testing
             if now > epoch + 70 * second { examined += monitor.tracker.builder.examinedPorts }
         }
         #expect(network.discovered.count == 20)
-        #expect(examined == 5 * 6)
+        #expect(examined == 2 * 6)
     }
 
     /// Cables, shared addresses and LLDP neighbors appear at random, and contradict each other.
@@ -77,7 +77,13 @@ import Testing
         network.observe = { monitor, now in
             var fresh = FabricTracker()
             fresh.survey(monitor.devices(allPorts: true, at: now), isComplete: true, topology: .empty, at: now)
-            let links = [fresh, monitor.tracker].map { LinkDiscovery.kinds(of: $0.report.survey.graph.confirmed) }
+            let links = [fresh, monitor.tracker].map { tracker in
+                Dictionary(
+                    uniqueKeysWithValues: tracker.report.survey.graph.confirmed.map {
+                        ($0.ends, $0.evidence.map(\.kind))
+                    })
+            }
+            #expect(monitor.tracker.report.survey.graph.known.isConsistent)
             // What idle counters show depends on the links that were known before.
             #expect(links[0] == links[1].filter { $0.value != [.counters] })
         }
@@ -94,6 +100,73 @@ import Testing
         #expect(record.formerLinks.map(\.link.since) == [epoch + 40 * second])
         #expect(record.formerLinks.map(\.until) == [epoch + 80 * second])
         #expect(record.links[1]?.since == epoch + 80 * second)
+    }
+
+    @Test(arguments: [false, true]) func thePastHasTheLinksOfItsTime(onlyChanges: Bool) {
+        var network = Network()
+        network.readsOnlyChanges = onlyChanges
+        for time in stride(from: 0.0, through: 160, by: 20) { network.switches("abcd", at: time) }
+        for (peer, time) in [("b", 35.0), ("c", 75), ("d", 115)] {
+            network.receive("a", 1, lldpFrame(peer, "swp1"), times: [time])
+        }
+        let report = network.report(restartingAt: 130)
+        let names = [10, 60, 100, 150].map { report.survey(during: 0..<epoch + $0 * second).links.map(\.name) }
+        #expect(names == ["b", "b", "c", "d"].map { ["a:swp1-\($0):swp1"] })
+    }
+
+    @Test func linksRemainWhileDevicesComeAndGo() {
+        var network = Network()
+        network.readsOnlyChanges = true
+        // The lowest address begins late, and is forgotten because it never polls.
+        network.describe(50, "a")
+        for time in stride(from: 0.0, through: 4_000, by: 20) { network.switches("bc", at: time) }
+        network.cable(("b", 1), ("c", 2), macs: (1, 2))
+        var deviceCounts = [2]
+        network.observe = { monitor, _ in
+            let graph = monitor.tracker.report.survey.graph
+            if graph.inventory.devices.count != deviceCounts.last { deviceCounts.append(graph.inventory.devices.count) }
+            #expect(graph.confirmed.map { FabricLink.name($0.ends.map(graph.inventory.location)) } == ["b:swp1-c:swp2"])
+            #expect(graph.known.isConsistent)
+        }
+        _ = network.report(evaluatingEvery: 20)
+        #expect(deviceCounts == [2, 3, 2])
+    }
+
+    @Test func countersAreComparedAlsoWhenAgentsTakeTurns() {
+        var network = Network()
+        network.takesTurns = true
+        for time in stride(from: 0.0, through: 400, by: 20) {
+            let packets = UInt64(1_000 * time) + 2
+            for name in ["a", "b", "c"] { network.describe(time, name) }
+            network.poll(time, "a", 1, .init(received: packets, sent: packets))
+            network.poll(time, "b", 1, .init(received: packets / 2, sent: packets))
+            network.poll(time, "b", 2, .init(sent: 3 * packets))
+            network.poll(time, "c", 1, .init(received: 3 * packets))
+        }
+        network.cable(("a", 1), ("b", 1), macs: (1, 2))
+        network.receive("c", 1, routedFrame(2, 3))
+        #expect(network.discovered == ["a:swp1-b:swp1": ["mac"], "b:swp2-c:swp1": ["counters"]])
+        #expect(network.report().problems.map { "\($0.kind.rawValue) \($0.location)" } == ["silent_loss b swp1"])
+    }
+
+    @Test(arguments: [false, true]) func adoptedPortsFollowARenumbering(onlyChanges: Bool) throws {
+        var network = Network()
+        network.readsOnlyChanges = onlyChanges
+        for time in stride(from: 0.0, through: 100, by: 20) {
+            network.describe(time, "a")
+            network.switches("s", at: time)
+            for port: UInt32 in 1...2 { network.poll(time, "a", port, .init(received: 9, sent: 9)) }
+        }
+        for port: UInt32 in 1...2 { network.cable(("a", port), ("s", port), macs: (Int(port), 10 + Int(port))) }
+        let adopted = try Topology(document: try #require(network.report().survey.adoptedTopology))
+        for time in stride(from: 120.0, through: 300, by: 20) {
+            network.describe(time, "a")
+            network.switches("s", at: time)
+            for port: UInt32 in 1...2 { network.poll(time, "a", port + 1, name: "swp\(port)") }
+        }
+        let report = network.report(topology: adopted)
+        #expect(report.survey.links.map { "\($0.name) \($0.first.ifIndex)" } == ["a:swp1-s:swp1 2", "a:swp2-s:swp2 3"])
+        #expect(report.problems == [])
     }
 
     @Test func kindsOfPorts() throws {

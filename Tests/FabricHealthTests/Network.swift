@@ -43,6 +43,8 @@ struct Network {
     var uptime: (_ device: String, _ time: Double) -> Double = { _, time in 1000 + time }
     /// Whether the tracker reads only the agents that have changed between rare surveys, as in a large fabric.
     var readsOnlyChanges = false
+    /// Whether it also compares the counters of one agent after the other.
+    var takesTurns = false
     /// Called after each evaluation.
     var observe: (Monitor, _ now: Int64) -> Void = { _, _ in }
 
@@ -139,7 +141,7 @@ struct Network {
             while evaluated + interval * second < now {
                 evaluated += interval * second
                 if restart == (evaluated - epoch) / second { monitor = monitor.restarted(at: evaluated) }
-                monitor.evaluate(at: evaluated, onlyChanges: readsOnlyChanges)
+                monitor.evaluate(at: evaluated, onlyChanges: readsOnlyChanges, takesTurns: takesTurns)
                 observe(monitor, evaluated)
             }
             let milliseconds = UInt32(1000 * uptime(sample.device, sample.time))
@@ -148,7 +150,7 @@ struct Network {
             let bytes = datagram.bytes
             monitor.shard.ingest(bytes.span.bytes, udpSource: agent, arrival: now)
         }
-        monitor.evaluate(at: now, onlyChanges: readsOnlyChanges)
+        monitor.evaluate(at: now, onlyChanges: readsOnlyChanges, takesTurns: takesTurns)
         return monitor.tracker.report
     }
 
@@ -164,6 +166,8 @@ final class Monitor {
     /// The agents whose ports the last evaluation has read because they had changed.
     private(set) var changed: [IPAddress] = []
     private let topology: Topology
+    private var lastSurvey: Int64 = 0
+    private var turn = 0
 
     init(_ topology: Topology) {
         self.topology = topology
@@ -184,17 +188,30 @@ final class Monitor {
         return query.sorted(query.answer(of: [shard], at: Instant(nanoseconds: now))).devices
     }
 
-    func evaluate(at now: Int64, onlyChanges: Bool) {
+    private func addNextTurn(to reading: inout FabricReading, at instant: Instant) {
+        turn += 1
+        let agent = reading.agents[turn % reading.agents.count].agent
+        let far = PortSeriesQuery(ports: tracker.builder.farPorts(of: [agent], in: tracker.report.survey.graph))
+        reading.farEnds = far.answer(of: [shard], at: instant).devices
+        reading.devices.removeAll { $0.agent == agent }
+        reading.devices +=
+            DeviceQuery(agents: [agent: []], includesSeries: true).answer(of: [shard], at: instant).devices
+    }
+
+    func evaluate(at now: Int64, onlyChanges: Bool, takesTurns: Bool = false) {
         shard.removeExpired(asOf: now)
-        let surveys = !onlyChanges || now - tracker.report.survey.time >= 360 * second
+        let surveys = !takesTurns && (!onlyChanges || now - lastSurvey >= 360 * second)
         let devices = devices(allPorts: surveys, at: now)
         if surveys {
+            lastSurvey = now
             tracker.survey(devices, isComplete: true, topology: topology, at: now)
         } else {
             changed = tracker.changedAgents(among: devices)
             let query = DeviceQuery(agents: changed.reduce(into: [:]) { $0[$1] = [] }, includesSeries: false)
-            tracker.note(changed: query.answer(of: [shard], at: Instant(nanoseconds: now)).devices, at: now)
-            if tracker.builder.hasChanges { _ = tracker.applyChanges(devices, at: now) }
+            var reading = FabricReading(agents: devices)
+            reading.devices = query.answer(of: [shard], at: Instant(nanoseconds: now)).devices
+            if takesTurns, !devices.isEmpty { addNextTurn(to: &reading, at: Instant(nanoseconds: now)) }
+            tracker.apply(reading, topology: topology, at: now)
         }
         tracker.update(devices, at: now)
     }

@@ -191,7 +191,7 @@ private func report(seconds: UInt64, _ counters: (_ device: String, _ time: UInt
             }
         }
         let report = network.report()
-        #expect(report.survey.groups.map(\.members.count) == [2])
+        #expect(report.survey.groups(of: nil, ListPage()).listed.map(\.members.count) == [2])
         #expect(report.problems.map(\.id) == (severity == nil ? [] : ["lag_imbalance:10.9.0.1:1"]))
         #expect(report.problems.first?.severity == severity)
     }

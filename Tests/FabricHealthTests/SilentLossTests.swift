@@ -64,7 +64,7 @@ private enum Pattern: CaseIterable {
             }
         }
         let report = network.report(topology: try Topology(links: links), evaluatingEvery: 900)
-        #expect(report.survey.lossWindows.count > 200)
+        #expect(report.survey.checkedDirectionCount > 200)
         #expect(report.problems.compactMap(\.link).sorted() == ["L3", "L6", "L9"] && report.problems.count == 3)
         for problem in report.problems {
             let evidence = Dictionary(uniqueKeysWithValues: problem.evidence.map { ($0.name, $0.value) })

@@ -68,9 +68,10 @@ private let polls = stride(from: 0 as UInt64, through: 100, by: 20)
         }
         let links = ["ac": "a:swp1 c:swp1", "ad": "a:swp2 d:swp1", "bc": "b:swp1 c:swp2", "bd": "b:swp2 d:swp2"]
         #expect(
-            network.report(topology: try Topology(links: links)).survey.groups.map(\.members[0].location.node) == [
-                "a", "b",
-            ])
+            network.report(topology: try Topology(links: links)).survey.groups(of: nil, ListPage()).listed.map(
+                \.members[0].location.node) == [
+                    "a", "b",
+                ])
     }
 }
 

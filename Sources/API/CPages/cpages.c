@@ -125,6 +125,9 @@ static const unsigned char components_spans_js[] = {
 static const unsigned char components_text_filter_js[] = {
 #embed "../WebUI/Pages/components/text-filter.js"
 };
+static const unsigned char components_pager_js[] = {
+#embed "../WebUI/Pages/components/pager.js"
+};
 static const unsigned char components_time_control_js[] = {
 #embed "../WebUI/Pages/components/time-control.js"
 };
@@ -471,6 +474,7 @@ static const struct cpages_file files[] = {
     FILE_OF("components/search-field.js", components_search_field_js),
     FILE_OF("components/spans.js", components_spans_js),
     FILE_OF("components/text-filter.js", components_text_filter_js),
+    FILE_OF("components/pager.js", components_pager_js),
     FILE_OF("components/time-control.js", components_time_control_js),
     FILE_OF("components/topology-editor.js", components_topology_editor_js),
     FILE_OF("data/addresses.js", data_addresses_js),

@@ -26,7 +26,7 @@ package final class ResponseWarnings: Sendable {
         }
     }
 
-    var all: [String] { texts.withLock { $0 } }
+    package var all: [String] { texts.withLock { $0 } }
 
     /// The value of the `Warning` header. 299 is the code for a persistent warning; the word after it names the server.
     static func header(_ text: String) -> String {

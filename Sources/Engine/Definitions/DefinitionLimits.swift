@@ -46,7 +46,7 @@ package enum DefinitionLimits {
     package static let mapValues = 1_000_000
 
     /// Number of nodes in the topology, and of links.
-    package static let topologyItems = 100_000
+    package static let topologyItems = 300_000
 
     /// Number of ports listed under all nodes of the topology together.
     package static let topologyPorts = 2_000_000

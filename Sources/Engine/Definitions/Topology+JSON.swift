@@ -98,7 +98,9 @@ extension Topology: DefinitionValue {
                 .badValue, at: members.place(of: "kind"), "ignored; expected one of \(Port.kinds.joined(separator: ", "))")
             warnings.append(DefinitionWarning(error, isRefusal: false))
         }
-        return Port(name: name, ifIndex: ifIndex, tags: members.value("tags")?.object ?? JSONObject(), kind: kind)
+        return Port(
+            name: name, ifIndex: ifIndex, tags: members.value("tags")?.object ?? JSONObject(), kind: kind,
+            followsName: members.value("followsName") == .bool(true))
     }
 
     private static func readLink(
@@ -124,4 +126,11 @@ private func warnAboutMisspelt(_ members: MemberReader, _ known: [String], _ war
     var found: [DefinitionWarning] = []
     members.warnAboutOthers(than: known, &found)
     warnings += found.filter(\.isRefusal).prefix(DefinitionWarning.countMax - min(DefinitionWarning.countMax, warnings.count))
+}
+
+extension DefinitionSet {
+    /// Releases before 0.4 accept this number of nodes, and of links.
+    private static let formerTopologyItems = 100_000
+
+    package var topologyProtocolVersion: Int { max(topology.nodes.count, topology.links.count) > Self.formerTopologyItems ? 6 : 0 }
 }

@@ -2,6 +2,7 @@
 
 package import Bytes
 package import JSON
+package import NetworkModel
 internal import ShardEngine
 
 package struct LinkDetails: Sendable {
@@ -18,29 +19,102 @@ package struct LinkDetails: Sendable {
     package let ends: [End]
 }
 
+package struct LinkSelection: Sendable {
+    /// That of the worse end, from the worst to the best.
+    package enum Status: String, CaseIterable, Sendable { case disabled, down, unknown, up }
+
+    /// Only the links with an end at one of these; empty for all.
+    package var agents: Set<IPAddress> = []
+    /// Only the links with an end, or a member of one, at one of these; empty for all.
+    package var ports: Set<SwitchPort> = []
+    package var status: Status?
+    /// Whether the cables of servers that run an agent are added.
+    package var includesServers = false
+    /// If set, links that are down come first, then those that these problems name, then the busiest.
+    package var rankingProblems: [FabricProblem]?
+    package var page = ListPage()
+
+    package init() {}
+}
+
 extension FabricSurvey {
-    /// The links in use by name.
-    /// - Parameters:
-    ///   - agents: only the links with an end at one of these; nil for all.
-    ///   - includesServers: whether the cables of servers that run an agent are added.
-    ///   - includesLoss: whether each end has the loss towards it, and the smallest loss that could be shown.
-    package func linksJSON(agents: Set<IPAddress>?, includesServers: Bool, includesLoss: Bool) -> JSONValue {
-        var object = JSONObject()
-        for link in links + (includesServers ? serverLinks : []) {
-            if let agents, !link.ends.contains(where: { agents.contains(inventory.devices[$0.device].agent) }) {
-                continue
+    /// A page of the links in use by name, and the number on all pages.
+    /// - Parameter includesLoss: whether each end has the loss towards it, and the smallest loss that could be shown.
+    package func linksJSON(_ selection: LinkSelection, includesLoss: Bool) -> (links: JSONValue, count: Int) {
+        var found = links(at: selection).filter(matcher(for: selection.page))
+        if let status = selection.status { found = found.filter { state(of: $0).status == status } }
+        var order = Array(found.indices)
+        if let problems = selection.rankingProblems {
+            let faulty = Set(problems.filter { $0.severity > .info }.compactMap(\.link))
+            let ranks = found.map { link -> (Int, Float) in
+                let state = state(of: link)
+                if state.status == .down { return (2, 0) }
+                return (faulty.contains(link.name) ? 1 : 0, state.utilization)
             }
+            order.sort { ranks[$0] > ranks[$1] }
+        }
+        var object = JSONObject()
+        for link in selection.page.part(of: order).map({ found[$0] }) {
             object.set(
                 link.name, .members(["ends": .array(link.ends.map { json(of: $0, includesLoss: includesLoss) })]))
         }
-        return .object(object)
+        return (.object(object), found.count)
+    }
+
+    private func links(at selection: LinkSelection) -> [FabricLink] {
+        let agents = selection.agents.union(selection.ports.map(\.agent))
+        guard !agents.isEmpty else { return Array(links) + (selection.includesServers ? serverLinks(at: nil) : []) }
+        let devices = Set(agents.compactMap { inventory.indexOfAgent[$0] })
+        let between = Set(devices.flatMap(links.all).map(\.first)).ordered().map { links[$0] }
+        return (between + (selection.includesServers ? serverLinks(at: devices) : [])).filter { link in
+            let ports = (link.ends + link.ends.flatMap(inventory.physicalPorts)).map(inventory.switchPort)
+            return ports.contains { selection.agents.contains($0.agent) || selection.ports.contains($0) }
+        }
+    }
+
+    /// Searches the name of a link, and the names and addresses of its devices.
+    func matcher(for page: ListPage) -> (FabricLink) -> Bool {
+        guard page.hasSearch else { return { _ in true } }
+        let devices = zip(inventory.names, inventory.devices).map { "\($0) \($1.agent)" }
+        return { page.matches([$0.name, devices[$0.first.device], $0.second.map { devices[$0.device] }]) }
+    }
+
+    /// The utilization is that of the busiest direction.
+    private func state(of link: FabricLink) -> (status: LinkSelection.Status, utilization: Float) {
+        let near = state(of: link.first)
+        let far = link.second.map(state) ?? near
+        let worse =
+            near.status == far.status
+            ? nil : LinkSelection.Status.allCases.first { $0 == near.status || $0 == far.status }
+        return (worse ?? near.status, max(near.utilization, far.utilization))
+    }
+
+    private func state(of end: Endpoint) -> (status: LinkSelection.Status, utilization: Float) {
+        guard !graph.inventory.devices[end.device].isSilent(at: graph.time) else { return (.unknown, 0) }
+        if let members = graph.inventory.lags[end]?.map(stateOfPort) {
+            let best = [LinkSelection.Status.up, .down, .disabled].first(where: members.map(\.status).contains)
+            return (best ?? .unknown, members.map(\.utilization).max() ?? 0)
+        }
+        return stateOfPort(end)
+    }
+
+    private func stateOfPort(_ port: Endpoint) -> (status: LinkSelection.Status, utilization: Float) {
+        let poll = graph.inventory.counters(port) ?? .unknown
+        return switch poll.status {
+        case .up: (.up, Float.maximum(0, Float.maximum(poll.inputRate, poll.outputRate) / poll.speed))
+        case .down: (.down, 0)
+        case .disabled: (.disabled, 0)
+        case .unknown: (.unknown, 0)
+        }
     }
 
     /// The link with this name.
     package func details(ofLink name: String) -> LinkDetails? {
-        ((links + discovered).first { $0.name == name } ?? serverLinks.first { $0.name == name }).map {
-            details($0.name, $0.ends)
-        }
+        let isNamed = { (link: FabricLink) in link.name == name }
+        let link =
+            links.first(where: isNamed) ?? discovered.first(where: isNamed)
+            ?? serverLinks(at: nil).first(where: isNamed)
+        return link.map { details($0.name, $0.ends) }
     }
 
     /// The link at a port, a LAG or a member, beginning with that end. A port without a link is the only end.
@@ -50,7 +124,7 @@ extension FabricSurvey {
         else { return nil }
         guard
             let link = linkAt[port].map({ links[$0] }) ?? confirmedLink(at: port)
-                ?? serverLinks.first(where: { $0.ends.contains(port) })
+                ?? serverLinks(at: [port.device]).first(where: { $0.ends.contains(port) })
         else { return details(nil, [inventory[port].map { inventory.logicalPort($0, of: port.device) } ?? port]) }
         let isFirst = link.ends[0] == port || inventory.physicalPorts(link.ends[0]).contains(port)
         return details(link.name, isFirst ? link.ends : link.ends.reversed())
@@ -58,7 +132,7 @@ extension FabricSurvey {
 
     private func details(_ name: String?, _ ends: [Endpoint]) -> LinkDetails {
         let described = ends.map { end in
-            let isSilent = inventory.devices[end.device].isSilent(at: time)
+            let isSilent = inventory.devices[end.device].isSilent(at: graph.time)
             var object = json(of: end, includesLoss: true).object?.without("members") ?? JSONObject()
             object.set("lag", .bool(inventory.lags[end] != nil))
             if isSilent { object.set("silent", .bool(true)) }
@@ -84,13 +158,18 @@ extension FabricSurvey {
 
     /// A server's interface and the switch port that receives its frames. A MAC address that several interfaces or
     /// ports share, as in a bond, gives no link.
-    private var serverLinks: [FabricLink] {
+    /// - Parameter devices: only the links with an end at one of these; nil for all.
+    private func serverLinks(at devices: Set<Int>?) -> [FabricLink] {
         var interfaces: [MACAddress: [Endpoint]] = [:]
         var switchPorts: [MACAddress: [Endpoint]] = [:]
         for (index, device) in inventory.devices.enumerated() where device.isHost {
             for adapter in device.adapters where device.index(ofPort: adapter.ifIndex) != nil {
                 interfaces[adapter.mac, default: []].append(Endpoint(device: index, ifIndex: adapter.ifIndex))
             }
+        }
+        if let devices {
+            let neighbors = Set(devices.flatMap { inventory.devices[$0].ports.map(\.frames.pair.remote) })
+            interfaces = interfaces.filter { neighbors.contains($0.key) || devices.contains($0.value[0].device) }
         }
         guard !interfaces.isEmpty else { return [] }
         for (index, device) in inventory.devices.enumerated() where !device.isHost {
@@ -135,12 +214,7 @@ extension FabricSurvey {
         return .object(json)
     }
 
-    private func status(_ end: Endpoint) -> String {
-        guard !inventory.devices[end.device].isSilent(at: time) else { return "unknown" }
-        let all = inventory.physicalPorts(end).compactMap { inventory.counters($0)?.status }
-        return all.contains(.up)
-            ? "up" : all.contains(.down) ? "down" : all.contains(.disabled) ? "disabled" : "unknown"
-    }
+    private func status(_ end: Endpoint) -> String { state(of: end).status.rawValue }
 }
 
 extension LossWindow {

@@ -2,6 +2,7 @@
 
 package import Bytes
 package import JSON
+package import NetworkModel
 internal import ShardEngine
 
 extension FabricSurvey {
@@ -20,9 +21,10 @@ extension FabricSurvey {
     package var statedKinds: [IPAddress: [UInt32: PortKind]] { graph.statedKinds }
 
     /// The ports whose packet counts are compared with no others, because they face a host or belong to one.
-    package var uncomparedPorts: [IPAddress: [UInt32]] {
+    package func uncomparedPorts(of agents: [IPAddress]) -> [IPAddress: [UInt32]] {
         var found: [IPAddress: [UInt32]] = [:]
-        for (index, device) in inventory.devices.enumerated() {
+        for index in agents.compactMap({ inventory.indexOfAgent[$0] }) {
+            let device = inventory.devices[index]
             let edge = device.ports.filter { device.isHost || $0.frames.comeFromOneHost }.map(\.ifIndex)
             found[device.agent] = edge.filter { ifIndex in
                 let end = Endpoint(device: index, ifIndex: ifIndex)
@@ -32,17 +34,39 @@ extension FabricSurvey {
         return found
     }
 
-    /// - Parameters:
-    ///   - agents: empty for all.
-    ///   - positions: the part of the selected ports that is listed.
-    package func portsJSON(agents: Set<IPAddress>, kind: PortKind?, positions: Range<Int>) -> JSONValue {
+    /// A page of the load-sharing groups, in the order of their rank.
+    /// - Parameter node: the name or the address of their switch; nil for all.
+    package func groups(of node: String?, _ page: ListPage) -> (listed: [LoadSharingGroup], count: Int, imbalanced: Int)
+    {
+        let address = node.flatMap { IPAddress($0) }
+        let devices = inventory.devices.indices.filter { index in
+            let agent = inventory.devices[index].agent
+            let isSelected = node == nil || node == inventory.names[index] || address == agent
+            return isSelected && page.matches([inventory.names[index], "\(agent)"])
+        }
+        let all = devices.flatMap { device in
+            groupRanks(of: device).enumerated().map { (device: device, index: $0, rank: $1) }
+        }
+        var derived: [Int: [LoadSharingGroup]] = [:]
+        let listed = page.part(of: all.ordered { $0.rank > $1.rank }).compactMap { device, index, _ in
+            if derived[device] == nil { derived[device] = groups(of: device) }
+            return derived[device]?.dropFirst(index).first
+        }
+        return (listed, all.count, all.count { $0.rank.imbalanced > 0 })
+    }
+
+    /// - Parameter agents: empty for all.
+    package func portsJSON(agents: Set<IPAddress>, kind: PortKind?, _ page: ListPage) -> JSONValue {
         var listed: [JSONValue] = []
         var count = 0
         for (index, device) in inventory.devices.enumerated() where agents.isEmpty || agents.contains(device.agent) {
-            for end in device.ports.map({ Endpoint(device: index, ifIndex: $0.ifIndex) }) {
+            let address = device.agent.description
+            for slot in device.ports.indices {
+                let end = Endpoint(device: index, ifIndex: device.ports[slot].ifIndex)
+                guard page.matches([inventory.names[index], address, device.ports[slot].name]) else { continue }
                 guard kind == nil || graph.kind(of: end) == kind else { continue }
                 defer { count += 1 }
-                guard positions.contains(count) else { continue }
+                guard page.positions.contains(count) else { continue }
                 var port = json(ofMember: end)
                 if statedKinds[device.agent]?[end.ifIndex] != nil { port.set("stated", .bool(true)) }
                 if let peer = neighbor(of: device.agent, end.ifIndex) { port.set("neighbor", .string("\(peer)")) }

@@ -2,22 +2,26 @@
 
 internal import Bytes
 package import JSON
+package import NetworkModel
 internal import NetworkTopology
 internal import ShardEngine
 
 extension FabricSurvey {
     /// The format of `/topology/json`, with the evidence for each link.
-    package var discoveredTopology: JSONValue {
+    package func discoveredTopology(_ page: ListPage = ListPage()) -> (document: JSONObject, count: Int) {
         var document = TopologyDocument(JSONObject())
-        for link in discovered { document.add(link, inventory, evidence: .array(link.evidence.map(\.json))) }
-        return .object(document.object)
+        let found = discovered.filter(matcher(for: page))
+        for link in page.part(of: found) { document.add(link, inventory, evidence: .array(link.evidence.map(\.json))) }
+        return (document.object, found.count)
     }
 
     /// The configured topology with the discovered links that it lacks, and without the links that those contradict.
     /// Links that were not discovered remain: they may be idle, down or unmonitored. nil if nothing would change.
     package var adoptedTopology: JSONValue? {
+        guard topology.links.isEmpty || !differences.isEmpty else { return nil }
+        let differences = inventory.differences(graph.confirmed, from: topology)
         guard !differences.isEmpty else { return nil }
-        var document = TopologyDocument(topology.document)
+        var document = TopologyDocument(topology.document, followsNames: true)
         document.remove(links: Set(differences.flatMap { $0.discovered.ends.flatMap(inventory.configuredLinkNames) }))
         for difference in differences { document.add(difference.discovered, inventory, evidence: nil) }
         let adopted = document.object
@@ -29,8 +33,8 @@ extension FabricSurvey {
         .members([
             "topology": .string(topologySource), "agents": .count(inventory.devices.count), "ports": .count(portCount),
             "links": .count(topology.links.isEmpty ? links.count : topology.links.count),
-            "linksMonitored": .count(peers.count / 2),
-            "linksCheckedForLoss": .count(lossWindows.count / 2),
+            "linksMonitored": .count(topology.links.isEmpty ? links.count : links.count { $0.second != nil }),
+            "linksCheckedForLoss": .count(checkedDirectionCount / 2),
         ])
     }
 }
@@ -53,7 +57,10 @@ private struct TopologyDocument {
     private var added: [(node: String, agent: IPAddress?, ports: [FabricProblem.Location])] = [],
         indexOfNode: [String: Int] = [:]
 
-    init(_ document: JSONObject) {
+    private let followsNames: Bool
+
+    init(_ document: JSONObject, followsNames: Bool = false) {
+        self.followsNames = followsNames
         original = document
         nodes = document["nodes"]?.object ?? JSONObject()
         links = document["links"]?.object ?? JSONObject()
@@ -88,7 +95,11 @@ private struct TopologyDocument {
             if node["agent"] == nil, let agent { node.set("agent", .string(agent.description)) }
             for end in ends {
                 var port = ports[end.port ?? ""]?.object ?? JSONObject()
-                port.set("ifindex", .string(String(end.ifIndex ?? 0)))
+                let ifIndex = String(end.ifIndex ?? 0)
+                // The name of a new port is the agent's own, so it shows where the port is after a renumbering.
+                let isNamedByAgent = ports[end.port ?? ""] == nil && end.port != ifIndex
+                port.set("ifindex", .string(ifIndex))
+                if isNamedByAgent, followsNames { port.set("followsName", .bool(true)) }
                 ports.set(end.port ?? "", .object(port))
             }
             node.set("ports", .object(ports))

@@ -1,4 +1,5 @@
-// The checks that read the whole graph: everything that compares the ends of links or the members of groups.
+// The checks that compare the ends of links or the members of groups. Their results are retained for each device, and
+// renewed where the graph has changed.
 
 internal import Bytes
 // Reports consist of the model's types, so whoever reads one needs their members too.
@@ -6,93 +7,204 @@ internal import Bytes
 package import NetworkTopology
 internal import ShardEngine
 
+/// Reads like a dictionary.
+struct Lookup<Key, Value> {
+    let value: (Key) -> Value?
+
+    subscript(key: Key) -> Value? { value(key) }
+}
+
+/// The loss windows of the links that have their first end at one device.
+private struct LinkWindows: Sendable {
+    struct Direction {
+        let ifIndex: UInt32
+        let isInbound: Bool
+        /// In `windows`.
+        let indices: Range<Int32>
+    }
+
+    var time: Int64 = 0
+    var directions: [Direction] = []
+    var windows: [CompactLossWindow] = []
+
+    mutating func add(_ new: [LossWindow], at ifIndex: UInt32, isInbound: Bool) {
+        let indices = Int32(windows.count)..<Int32(windows.count + new.count)
+        directions.append(Direction(ifIndex: ifIndex, isInbound: isInbound, indices: indices))
+        windows += new.map { CompactLossWindow($0, relativeTo: time) }
+    }
+}
+
+private struct DeviceChecks: Sendable {
+    /// When its ports were read, and its latest datagram then.
+    var read: (time: Int64, arrival: Int64)?
+    var hasRDMA = false
+    var portsDown: [UInt32] = []
+    var shares: UnlinkedShares = (0, 0)
+    var groups: [LoadSharingGroup.Rank] = []
+    var imbalances: [FabricProblem] = []
+    var windows = LinkWindows()
+    /// By the ifIndex of the link's first end.
+    var losses: [(ifIndex: UInt32, problem: FabricProblem)] = []
+}
+
 package struct FabricSurvey: Sendable {
-    /// When the counters of all ports were read. Unit: nanoseconds since the Unix epoch.
-    package let time: Int64
+    /// The counters of all ports have been read at this time or later. Unit: nanoseconds since the Unix epoch.
+    package private(set) var time: Int64 = 0
     /// Whether all shards responded. Otherwise it has the last known state of their agents.
-    package let isComplete: Bool
-    package internal(set) var graph: NetworkGraph
-    let differences: [TopologyDifference]
+    package private(set) var isComplete = false
+    package internal(set) var graph = NetworkGraph.empty
     /// The ports of links that are not up, and other ports that were in use and are down.
     private(set) var portsDown: [Endpoint] = []
-    /// By the receiving end.
-    private(set) var lossWindows: [Endpoint: [LossWindow]] = [:]
+    private(set) var problems: [FabricProblem] = []
+    package private(set) var portCount = 0
+    package private(set) var hasRDMA = false
+    private(set) var rails = RailCabling()
+    /// The discovered links that configured ones do not have, by their first end, with the links that they contradict.
+    private(set) var differences: [SwitchPort: (contradicted: [String], problem: FabricProblem?)] = [:]
+    /// These three are indexed like the inventory's `devices`.
+    private var agents: [IPAddress] = [], checks: [DeviceChecks] = [], tiers: [Int] = []
     /// By the receiving port.
     private var losses: [FabricProblem.Location: LossHistory] = [:]
-    package private(set) var groups: [LoadSharingGroup] = []
-    private(set) var problems: [FabricProblem] = []
-    package let portCount: Int
-    package let hasRDMA: Bool
-    private(set) var rails = RailCabling()
+    private var readSinceRailCheck = 0
+
+    /// The check of rails reads all ports, so it is repeated once one in this many devices has been read again.
+    private static let railCheckShare = 8
 
     package var inventory: Inventory { graph.inventory }
     package var topology: Topology { graph.topology }
-    var links: [FabricLink] { graph.links }
+    var links: LinkTable { graph.links }
     var discovered: [FabricLink] { graph.discovered }
-    var linkAt: [Endpoint: Int] { graph.linkAt }
-    var peers: [Endpoint: Endpoint] { graph.peers }
-    var linksOfSwitch: [IPAddress: [Int]] { graph.linksOfSwitch }
+    /// The first end of the link at each end, and at each member of an end.
+    var linkAt: Lookup<Endpoint, Endpoint> { Lookup { [links] in links[at: $0]?.first } }
+    var peers: Lookup<Endpoint, Endpoint> { Lookup(value: links.peer) }
 
-    /// - Parameter hasCounters: whether all counters are new. Otherwise the previous comparisons of them remain.
-    init(_ graph: NetworkGraph, isComplete: Bool, hasCounters: Bool, after previous: FabricSurvey?) {
-        let now = graph.time
-        let inventory = graph.inventory
-        time = hasCounters ? now : previous?.time ?? now
-        self.isComplete = isComplete
-        self.graph = graph
-        portCount = inventory.devices.reduce(0) { $0 + $1.ports.count }
-        hasRDMA = inventory.devices.contains { device in
-            device.ports.indices.contains { device.ports[$0].frames.traits.contains(.rdma) }
+    /// By their first ends.
+    var linksOfSwitch: Lookup<IPAddress, [Endpoint]> {
+        Lookup { agent in inventory.indexOfAgent[agent].map { links.all(at: $0).map(\.first) } }
+    }
+
+    /// By the receiving end.
+    var lossWindows: Lookup<Endpoint, [LossWindow]> { Lookup(value: windows) }
+    var checkedDirectionCount: Int { checks.reduce(0) { $0 + $1.windows.directions.count } }
+
+    private func windows(towards receiver: Endpoint) -> [LossWindow]? {
+        guard let sender = links.peer(of: receiver) else { return nil }
+        let first = min(sender, receiver)
+        let all = checks[first.device].windows
+        let direction = all.directions.first { $0.ifIndex == first.ifIndex && $0.isInbound == (first == receiver) }
+        return direction?.indices.map { LossWindow(all.windows[Int($0)], relativeTo: all.time) }
+    }
+
+    /// The groups of one device. They are derived on demand, because they are larger than its ports.
+    package func groups(of device: Int) -> [LoadSharingGroup] {
+        let arrival = checks[device].read?.arrival ?? inventory.devices[device].lastArrival
+        return inventory.loadSharingGroups(of: device, links, tiers: tiers, lastArrival: arrival, at: graph.time)
+    }
+
+    /// Indexed like `groups(of:)`.
+    func groupRanks(of device: Int) -> [LoadSharingGroup.Rank] { checks[device].groups }
+
+    // MARK: Updates
+
+    /// Call it after each update of the graph.
+    mutating func follow(_ changes: GraphChanges, of reading: FabricReading) {
+        isComplete = reading.isComplete
+        let devices = inventory.devices
+        if changes.hasShifted { followDevices() }
+        for index in changes.read {
+            checks[index].read = (graph.time, devices[index].lastArrival)
+            checks[index].hasRDMA = devices[index].ports.contains { $0.frames.traits.contains(.rdma) }
         }
-        differences = inventory.differences(graph.confirmed, from: graph.topology)
-        portsDown = links.flatMap { $0.ends.flatMap(inventory.physicalPorts) }.filter {
-            [.down, .disabled].contains(inventory.counters($0)?.status)
+        time =
+            reading.agents.compactMap { inventory.indexOfAgent[$0.agent].flatMap { checks[$0].read?.time } }.min()
+            ?? graph.time
+        let touched = changes.reviewed.union(changes.relinked.map(\.device))
+        for index in touched { checks[index].portsDown = portsDown(of: index) }
+        findDifferences(at: changes.decided)
+        findLoss(changes)
+        findImbalances(at: touched, hasNewLinks: changes.hasShifted || !changes.relinked.isEmpty)
+        portCount = devices.reduce(0) { $0 + $1.ports.count }
+        hasRDMA = checks.contains { $0.hasRDMA }
+        readSinceRailCheck += changes.read.count
+        if changes.hasShifted || Self.railCheckShare * readSinceRailCheck >= reading.agents.count {
+            rails = hasRDMA ? RailCabling(self) : RailCabling()
+            readSinceRailCheck = 0
         }
-        portsDown += usedPortsDown
-        if let previous, !hasCounters {
-            retainComparisons(of: previous)
-        } else {
-            findLoss(after: previous)
-            groups = inventory.loadSharingGroups(peers: peers, at: now)
+        collectResults()
+    }
+
+    private mutating func followDevices() {
+        let former = Dictionary(agents.enumerated().map { ($1, $0) }) { $1 }
+        agents = inventory.devices.map(\.agent)
+        checks = agents.map { former[$0].map { checks[$0] } ?? DeviceChecks() }
+        tiers = agents.map { former[$0].map { tiers[$0] } ?? .max }
+        differences = differences.filter { port, _ in
+            inventory.endpoint(port.agent, port.ifIndex).flatMap(confirmedLink) != nil
         }
-        problems += groups.compactMap(\.problem)
-        if !topology.links.isEmpty { problems += differences.compactMap { inventory.miscablingProblem($0, at: now) } }
-        if hasRDMA { rails = RailCabling(self) }
+    }
+
+    private mutating func collectResults() {
+        portsDown = checks.indices.flatMap { device in
+            checks[device].portsDown.map { Endpoint(device: device, ifIndex: $0) }
+        }
+        let starts = Dictionary(problems.map { ($0.id, $0.start) }, uniquingKeysWith: min)
+        problems = checks.flatMap { $0.losses.map(\.problem) } + checks.flatMap(\.imbalances)
+        problems += differences.compactMapValues(\.problem).ordered { $0.key < $1.key }.map(\.value)
         problems += rails.problems
-        let starts = Dictionary((previous?.problems ?? []).map { ($0.id, $0.start) }, uniquingKeysWith: min)
         for index in problems.indices { problems[index].start = starts[problems[index].id] ?? problems[index].start }
     }
 
-    /// As far as their ports and links are still the same.
-    private mutating func retainComparisons(of previous: FabricSurvey) {
-        let inventory = inventory
-        func current(_ end: Endpoint) -> Endpoint? {
-            inventory.endpoint(previous.inventory.devices[end.device].agent, end.ifIndex)
+    private func portsDown(of device: Int) -> [UInt32] {
+        let used = graph.usedPorts[agents[device]] ?? []
+        let down = inventory.devices[device].ports.filter { port in
+            guard port.counters.status == .down || port.counters.status == .disabled else { return false }
+            let end = Endpoint(device: device, ifIndex: port.ifIndex)
+            if links[at: end] != nil { return inventory.lags[end] == nil }
+            // A shard that has seen the port going down reports that itself.
+            return port.counters.status == .down && !port.counters.hasChanged && used.contains(port.ifIndex)
         }
-        func exists(_ location: FabricProblem.Location) -> Bool {
-            guard let agent = location.agent, let ifIndex = location.ifIndex else { return false }
-            return inventory.endpoint(agent, ifIndex).map(inventory.location) == location
-        }
-        losses = previous.losses
-        for (old, windows) in previous.lossWindows {
-            if let end = current(old), peers[end] == previous.peers[old].flatMap(current) { lossWindows[end] = windows }
-        }
-        problems = previous.problems.filter { $0.kind == .silentLoss && exists($0.location) }
-        groups = previous.groups.filter { exists($0.busiest.location) }
+        return down.map(\.ifIndex)
     }
 
-    /// Those that a shard has not seen going down.
-    private var usedPortsDown: [Endpoint] {
-        var found: [Endpoint] = []
-        for (index, device) in inventory.devices.enumerated() {
-            guard let used = graph.usedPorts[device.agent] else { continue }
-            for port in device.ports.indices
-            where device.ports[port].counters.status == .down && !device.ports[port].counters.hasChanged {
-                let end = Endpoint(device: index, ifIndex: device.ports[port].ifIndex)
-                if used.contains(end.ifIndex), linkAt[end] == nil { found.append(end) }
+    private mutating func findDifferences(at ports: [Endpoint]) {
+        guard !topology.links.isEmpty else {
+            differences = [:]
+            return
+        }
+        let inventory = inventory
+        for port in ports {
+            let link = confirmedLink(at: port).flatMap { $0.first == port ? $0 : nil }
+            let difference = link.flatMap { inventory.differences([$0], from: topology).first }
+            differences[inventory.switchPort(port)] = difference.map {
+                (
+                    $0.discovered.ends.flatMap(inventory.configuredLinkNames),
+                    inventory.miscablingProblem($0, at: graph.time)
+                )
             }
         }
-        return found
+    }
+
+    private mutating func findImbalances(at devices: Set<Int>, hasNewLinks: Bool) {
+        var devices = devices
+        var mayHaveOtherTiers = hasNewLinks
+        for device in devices {
+            let shares = inventory.unlinkedShares(of: device, links)
+            if Inventory.leafSigns(shares) != Inventory.leafSigns(checks[device].shares) { mayHaveOtherTiers = true }
+            checks[device].shares = shares
+        }
+        if mayHaveOtherTiers {
+            let former = tiers
+            let neighbors = inventory.switchNeighbors(links)
+            tiers = inventory.tiers(neighbors, shares: checks.map(\.shares))
+            for device in tiers.indices where tiers[device] != former[device] {
+                devices.formUnion([device] + neighbors[device])
+            }
+        }
+        for device in devices {
+            let groups = groups(of: device)
+            checks[device].groups = groups.map(\.rank)
+            checks[device].imbalances = groups.compactMap(\.problem)
+        }
     }
 
     /// Whether a link is known to have been there since its ports came up. Otherwise its cable may have been moved.
@@ -105,21 +217,38 @@ package struct FabricSurvey: Sendable {
         return ![.inventory, .counters].contains(link.evidence[0].kind) && changes.allSatisfy { $0.statusSince <= seen }
     }
 
-    private mutating func findLoss(after previous: FabricSurvey?) {
-        losses = previous?.losses ?? [:]
-        defer { losses = losses.filter { $0.value.isRelevant(at: time) } }
-        let miscabled = Set(differences.flatMap { $0.discovered.ends.flatMap(inventory.configuredLinkNames) })
-        for link in links where link.ends.count == 2 && !miscabled.contains(link.name) && isVerified(link) {
-            guard !link.ends.contains(where: { inventory.devices[$0.device].isSilent(at: time) }) else { continue }
-            for (sender, receiver) in [(link.ends[0], link.ends[1]), (link.ends[1], link.ends[0])] {
-                let windows = inventory.lossWindows(from: sender, to: receiver)
-                guard !windows.isEmpty else { continue }
-                lossWindows[receiver] = windows
-                guard windows.loss != nil || !losses.isEmpty,
-                    let loss = losses[inventory.location(receiver), default: LossHistory()].update(windows, at: time)
-                else { continue }
-                problems.append(inventory.lossProblem(loss, from: sender, to: receiver, link: link.name))
-            }
+    /// Earlier results remain as far as their ports and links are still the same.
+    private mutating func findLoss(_ changes: GraphChanges) {
+        for port in changes.relinked {
+            checks[port.device].windows.directions.removeAll { $0.ifIndex == port.ifIndex }
+            checks[port.device].losses.removeAll { $0.ifIndex == port.ifIndex }
+        }
+        let silent = changes.reviewed.filter { inventory.devices[$0].isSilent(at: graph.time) }
+        let miscabled = Set(differences.values.flatMap(\.contradicted))
+        for device in changes.compared.union(silent) {
+            checks[device].windows = LinkWindows(time: graph.time)
+            checks[device].losses = []
+            for link in links.starting(at: device) where !miscabled.contains(link.name) { findLoss(on: link) }
+            // Without the spare capacity.
+            checks[device].windows.windows = checks[device].windows.windows.map(\.self)
+        }
+        losses = losses.filter { $0.value.isRelevant(at: graph.time) }
+    }
+
+    private mutating func findLoss(on link: FabricLink) {
+        let now = graph.time
+        let inventory = inventory
+        guard let second = link.second, isVerified(link) else { return }
+        guard !link.ends.contains(where: { inventory.devices[$0.device].isSilent(at: now) }) else { return }
+        for (sender, receiver) in [(link.first, second), (second, link.first)] {
+            let windows = inventory.lossWindows(from: sender, to: receiver)
+            guard !windows.isEmpty else { continue }
+            checks[link.first.device].windows.add(windows, at: link.first.ifIndex, isInbound: receiver == link.first)
+            let location = inventory.location(receiver)
+            guard windows.loss != nil || losses[location] != nil else { continue }
+            guard let loss = losses[location, default: LossHistory()].update(windows, at: now) else { continue }
+            let problem = inventory.lossProblem(loss, from: sender, to: receiver, link: link.name)
+            checks[link.first.device].losses.append((link.first.ifIndex, problem))
         }
     }
 
@@ -130,4 +259,13 @@ package struct FabricSurvey: Sendable {
 
     func link(at port: Endpoint) -> (name: String, peer: Endpoint?)? { graph.link(at: port) }
     func confirmedLink(at port: Endpoint) -> FabricLink? { graph.confirmedLink(at: port) }
+}
+
+extension FabricReport {
+    /// With the links that there were at the end of an interval.
+    package func survey(during interval: Range<Int64>) -> FabricSurvey {
+        var past = survey
+        past.graph.restoreLinks(at: interval.upperBound, from: liveness.inventory)
+        return past
+    }
 }

@@ -12,6 +12,8 @@ package struct NodePorts: Sendable {
     private var byName: [String: Place] = [:]
     /// The ports that have no ifIndex, and the interfaces that `match` has found for them.
     private var unnumbered: [String] = [], matched: [UInt32: Place] = [:]
+    /// The ifIndexes of the ports that follow their names.
+    private var provisional: Set<UInt32> = []
 
     /// - Parameter ends: the ends of links at this node.
     init(_ node: Topology.Node, ends: [Topology.LinkEnd], linkOfEnd: [Topology.LinkEnd: String]) {
@@ -23,6 +25,7 @@ package struct NodePorts: Sendable {
             // If two ports have the same ifindex, an end of a link is preferred, then the first one.
             if let ifIndex = port.ifIndex, byIfIndex[ifIndex]?.link == nil, link != nil || byIfIndex[ifIndex] == nil {
                 byIfIndex[ifIndex] = place
+                if port.followsName { provisional.insert(ifIndex) } else { provisional.remove(ifIndex) }
             }
         }
         for end in ends where byName[end.port] == nil {
@@ -33,18 +36,31 @@ package struct NodePorts: Sendable {
 
     /// Adds the ports of another node with the same agent; existing ones are kept.
     mutating func add(_ other: NodePorts) {
+        provisional.formUnion(other.provisional.filter { byIfIndex[$0] == nil })
         byIfIndex.merge(other.byIfIndex) { known, _ in known }
         unnumbered += other.unnumbered.filter { byName[$0] == nil }
         byName.merge(other.byName) { known, _ in known }
     }
 
-    package var hasUnnumberedPorts: Bool { !unnumbered.isEmpty }
+    package var dependsOnNames: Bool { !unnumbered.isEmpty || !provisional.isEmpty }
+
+    /// Whether the interface is a port of the topology, whatever the agent calls it.
+    package func isFixed(_ ifIndex: UInt32) -> Bool { byIfIndex[ifIndex] != nil && !provisional.contains(ifIndex) }
+
+    /// A port that was only renamed retains its ifIndex. Once a name has moved, names take precedence.
+    private mutating func followRenumbering(_ interfaces: [NamedInterface]) {
+        let names = Set(provisional.compactMap { byIfIndex[$0]?.port })
+        let differing = interfaces.filter { $0.name != nil && $0.name != byIfIndex[$0.ifIndex]?.port }
+        guard differing.compactMap(\.name).contains(where: names.contains) else { return }
+        for interface in differing where provisional.contains(interface.ifIndex) { byIfIndex[interface.ifIndex] = nil }
+    }
 
     /// Finds the interfaces of the ports that the topology names differently from the agent. An interface is at most one port.
     /// - Returns: the ports that have neither an ifIndex nor an interface.
     @discardableResult package mutating func match(_ interfaces: @autoclosure () -> [NamedInterface]) -> [Place] {
-        guard hasUnnumberedPorts else { return [] }
+        guard dependsOnNames else { return [] }
         let interfaces = interfaces(), names = Set(interfaces.compactMap(\.name))
+        followRenumbering(interfaces)
         let missing = unnumbered.filter { !names.contains($0) }
         guard !missing.isEmpty else { return [] }
         let index = InterfaceIndex(interfaces), matches = missing.map(index.match)

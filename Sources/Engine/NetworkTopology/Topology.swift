@@ -14,11 +14,14 @@ package struct Topology: Sendable {
         package let tags: JSONObject
         /// What the operator states that it leads to.
         package let kind: String?
+        /// Whether `ifIndex` applies only until the agent reports the name at another interface.
+        package let followsName: Bool
 
         /// The values of `kind` that have a meaning.
         package static let kinds = ["fabric", "host", "external", "virtual", "lag", "unused", "unknown"]
 
-        package init(name: String, ifIndex: UInt32?, tags: JSONObject, kind: String? = nil) {
+        package init(name: String, ifIndex: UInt32?, tags: JSONObject, kind: String? = nil, followsName: Bool = false) {
+            self.followsName = followsName
             self.kind = kind
             self.name = name
             self.ifIndex = ifIndex

@@ -18,7 +18,7 @@ package enum Question: Sendable {
         PortQuery.self, HostQuery.self, AgentSharingQuery.self, DropQuery.self, TriggeredQuery.self, PollingQuery.self,
         FloodSampleQuery.self,
         TenantPortQuery.self, NamingQuery.self, InterfaceQuery.self, AdapterQuery.self,
-        FabricQuery.self, DeviceQuery.self,
+        FabricQuery.self, DeviceQuery.self, PortSeriesQuery.self,
     ]
 }
 

@@ -207,6 +207,7 @@ package actor ClusterDefinitions: DefinitionKeeper {
             throw StoreError(.needsUpgrade, "a coordinator runs an earlier release, which cannot read mutes; upgrade it first")
         }
         try checkFlowsAreSupported(set)
+        if kinds.contains(.topology) { try checkTopologyIsSupported(set) }
         let sections = DefinitionSections(set.kept, changed: kinds, previous: term.stored)
         try sections.checkLimits()
         do throws(StoreFault) {
@@ -244,6 +245,12 @@ package actor ClusterDefinitions: DefinitionKeeper {
             if kind != stored?.mutes[name]?.kind(addedSince: withoutMail.supportedSince) { return "the kind \(kind)" }
         }
         return nil
+    }
+
+    private func checkTopologyIsSupported(_ set: DefinitionSet) throws(StoreError) {
+        if nodeCounts.contains(where: { version, count in version < set.topologyProtocolVersion && count > 0 }) {
+            throw StoreError(.needsUpgrade, "a node runs an earlier release, which rejects a topology of this size; upgrade it first")
+        }
     }
 
     /// A node that cannot compile one flow would reject all definitions.

@@ -183,7 +183,7 @@ package actor CountingMonitor: PersistentService {
             // The other end of a link counts its packets only if all its ports are selected.
             let hasAllPorts = scope.source == nil && scope.agents != .edge && scope.agents != .core
             if hasAllPorts, collected.evidence.count > 0 {
-                let survey = await fabric.current().survey
+                let survey = await fabric.current().survey(during: window)
                 known.neighbor = { survey.neighbor(of: $0, $1) }
                 // In a part of the network, packets also enter at fabric ports.
                 if scope == .network { known.statedKinds = survey.statedKinds }

@@ -19,11 +19,13 @@ struct DeviceReader {
     let instant: Instant
 
     /// Number of ports in one response.
-    private static let pageSize = 10_000
+    static let pageSize = 10_000
     private static let pagesMax = 1_000
 
+    var hasRevisions: Bool { summary.devices.allSatisfy { $0.revision != nil } }
+
     var allPages: [Page] {
-        if summary.devices.allSatisfy({ $0.revision != nil }) { return pages(of: summary.devices.map(\.agent)) }
+        if hasRevisions { return pages(of: summary.devices.map(\.agent)) }
         let count = UInt32(min(summary.sourceCount / DeviceReader.pageSize + 1, DeviceReader.pagesMax))
         return (0..<count).map { .hashed(FabricQuery(allPorts: true, page: $0, pageCount: count)) }
     }

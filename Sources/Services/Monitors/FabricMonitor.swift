@@ -2,7 +2,7 @@
 // successor.
 //
 // Each poll has the faulty ports and a revision of each agent. The ports of agents that have changed are read at once.
-// Comparing the counters of all ports is a survey, which is repeated less often in a larger fabric.
+// Comparing the counters of all ports is a survey, which a large fabric spreads over many polls.
 
 package import Bytes
 internal import Clocks
@@ -22,6 +22,8 @@ package actor FabricMonitor: PersistentService {
         let surveys: Bool
         /// nil for the time at which the evaluation begins.
         var instant: Instant?
+        /// Whether it is the job's rather than a request's.
+        var isPeriodic = false
     }
 
     private let queries: QueryCoordinator
@@ -37,9 +39,9 @@ package actor FabricMonitor: PersistentService {
     /// The shards that contributed to the last evaluation.
     private var share: Completeness.Share?
     private var secondsSinceSurvey = Int.max / 2
-    /// Number of ports of the last update of the graph that time has not paid for yet.
-    private var graphDebt = 0
-    private var changedPagesRead = 0
+    private var schedule = ReadSchedule()
+    /// Whether agents take turns instead of being surveyed together.
+    private var takesTurns = false
     /// When the last evaluation for a request ended.
     private var lastRequested: Duration?
     /// That of the job's latest run; nil unless this process leads.
@@ -57,11 +59,10 @@ package actor FabricMonitor: PersistentService {
     private static let smallFabric = 2_000
     /// Requests that follow each other more closely share an evaluation, in a small and in a large fabric.
     private static let requestSpacing = (small: Duration.milliseconds(50), large: Duration.seconds(intervalSeconds))
-    /// These bound the work while much changes, as after a start: the pages that one poll reads, and the ports per
-    /// second that updates of the graph process.
-    private static let changedPagesMax = 5, graphPortsPerSecond = 40_000
-    /// An update that finds no link postpones the next one further, by at most 20 seconds.
-    private static let backoff = (factor: 8, portsMax: 20 * graphPortsPerSecond)
+    /// Beyond this number of ports, their packet counts are never read together, and requests use the last poll.
+    private static let hugeFabric = 100_000
+    /// While links are being discovered, most records would otherwise be rewritten after each poll.
+    private static let recordsPerWrite = 300
     /// Number of ports whose samples are compared with their counters in one run.
     private static let comparedPorts = 3_000
     /// Unit: nanoseconds.
@@ -110,10 +111,9 @@ package actor FabricMonitor: PersistentService {
         try await waitForLoad(on: clock)
         let instant = Instant(nanoseconds: clock.dataTime())
         secondsSinceSurvey += FabricMonitor.intervalSeconds
-        graphDebt = max(0, graphDebt - FabricMonitor.intervalSeconds * FabricMonitor.graphPortsPerSecond)
-        let surveys = secondsSinceSurvey >= surveySeconds || isSurveyOutdated(at: instant)
+        let surveys = !takesTurns && secondsSinceSurvey >= surveySeconds || isSurveyOutdated(at: instant)
         if surveys { secondsSinceSurvey = 0 }
-        try await evaluate(Evaluation(surveys: surveys, instant: clock.isStepped ? instant : nil))
+        try await evaluate(Evaluation(surveys: surveys, instant: clock.isStepped ? instant : nil, isPeriodic: true))
         writeBehind()
         try await reportStoreFailure(on: clock)
     }
@@ -125,6 +125,8 @@ package actor FabricMonitor: PersistentService {
         lastPoll = nil
         lastRequested = nil
         tracker = FabricTracker()
+        schedule = ReadSchedule()
+        takesTurns = false
         secondsSinceSurvey = .max / 2
     }
 
@@ -150,7 +152,8 @@ package actor FabricMonitor: PersistentService {
         // A storm of problems takes longer to evaluate than a request should wait.
         let isStorm = !isSmall && report.isComplete && report.problems.count >= 1_000
         let isRecent = age < spacing.nanoseconds + FabricMonitor.second
-        if isOutdated || !isRecent || !(followsRequest || isStorm) {
+        let isPolled = self.clock != nil && report.survey.portCount > FabricMonitor.hugeFabric
+        if isOutdated || !isPolled && (!isRecent || !(followsRequest || isStorm)) {
             // After a failure the report says that it is partial.
             try? await evaluate(Evaluation(surveys: isSmall || isOutdated))
             lastRequested = clock.elapsed()
@@ -164,27 +167,28 @@ package actor FabricMonitor: PersistentService {
 
     private func isSurveyOutdated(at instant: Instant) -> Bool {
         let survey = report.survey
-        return abs(instant.nanoseconds - survey.time) > Int64(surveySeconds + 10) * FabricMonitor.second
+        let updated = takesTurns ? survey.graph.time : survey.time
+        return abs(instant.nanoseconds - updated) > Int64(surveySeconds + 10) * FabricMonitor.second
             || survey.topology.version != queries.definitions().topology.version
-            || !survey.isComplete && share?.isComplete == true
+            || !takesTurns && !survey.isComplete && share?.isComplete == true
     }
 
     private func evaluate(_ evaluation: Evaluation) async throws {
         try await evaluations.run(evaluation) {
-            try await self.poll(at: evaluation.instant ?? self.queries.now, surveys: evaluation.surveys)
+            try await self.poll(at: evaluation.instant ?? self.queries.now, evaluation)
         }
     }
 
-    private func poll(at instant: Instant, surveys: Bool) async throws {
+    private func poll(at instant: Instant, _ evaluation: Evaluation) async throws {
         let begin = clock?.elapsed()
         let now = clock?.now()
         let completeness = Completeness()
         let topology = queries.definitions().topology
-        var found: FabricQuery.Answer?
+        var found: (reading: FabricReading, shardCount: Int)?
         var failure: (any Error)?
         do {
             found = try await Completeness.$current.withValue(completeness) {
-                try await gather(at: instant, allPorts: surveys)
+                try await gather(at: instant, evaluation)
             }
         } catch {
             failure = error
@@ -193,19 +197,15 @@ package actor FabricMonitor: PersistentService {
         try Task.checkCancellation()
         share = completeness.share
         share?.answered = found?.shardCount ?? 0
-        let devices = withPausesCorrected(found?.devices ?? [])
+        var reading = found?.reading ?? FabricReading(agents: [])
+        let devices = reading.agents
         let isComplete = share.map { $0.isComplete && $0.all > 0 } ?? false
-        if surveys {
-            let reported = await reportedNeighbors()
-            tracker.survey(
-                devices, isComplete: isComplete, topology: topology, reported: reported, at: instant.nanoseconds)
-        } else if isComplete, report.survey.isComplete, tracker.builder.hasChanges, graphDebt == 0 {
-            let reported = await reportedNeighbors()
-            let linkCount = report.survey.graph.links.count
-            graphDebt = tracker.applyChanges(devices, reported: reported, at: instant.nanoseconds)
-            if report.survey.graph.links.count == linkCount {
-                graphDebt += min(FabricMonitor.backoff.factor * graphDebt, FabricMonitor.backoff.portsMax)
-            }
+        let hasChanges = isComplete && report.survey.isComplete && !reading.devices.isEmpty
+        if evaluation.surveys || hasChanges || takesTurns && found != nil {
+            reading.reported = await reportedNeighbors()
+            reading.isComplete = isComplete
+            let applied = evaluation.surveys ? topology : report.survey.topology
+            tracker.apply(reading, topology: applied, at: instant.nanoseconds)
         }
         var status = collector()
         status.isComplete = isComplete
@@ -229,37 +229,67 @@ package actor FabricMonitor: PersistentService {
             abs(now - last.now - (begin - last.elapsed).nanoseconds) > FabricMonitor.delayMax.nanoseconds
     }
 
-    private func gather(at instant: Instant, allPorts: Bool) async throws -> FabricQuery.Answer {
+    private func gather(
+        at instant: Instant, _ evaluation: Evaluation
+    ) async throws -> (reading: FabricReading, shardCount: Int) {
         let faults = try await queries.gather(FabricQuery(allPorts: false), at: instant)
         let reader = DeviceReader(queries: queries, summary: faults, instant: instant)
-        guard allPorts else {
-            // A page that fails is read by the next poll, and does not make this one's faults partial.
-            try? await Completeness.$current.withValue(Completeness()) { try await readChanges(reader) }
-            return faults
+        takesTurns = reader.hasRevisions && max(faults.sourceCount, report.survey.portCount) > DeviceReader.pageSize
+        let isHuge = takesTurns && faults.sourceCount > FabricMonitor.hugeFabric
+        if evaluation.surveys, !isHuge || isSurveyOutdated(at: instant) {
+            return try await readAll(reader, includesCounts: !isHuge)
         }
-        let uncompared = report.survey.portCount <= FabricMonitor.smallFabric ? [:] : report.survey.uncomparedPorts
+        var reading = FabricReading(agents: withPausesCorrected(faults.devices))
+        // A page that fails is read by the next poll, and does not make this one's faults partial.
+        try? await Completeness.$current.withValue(Completeness()) {
+            try await readChanges(reader, into: &reading, comparesCounters: takesTurns && evaluation.isPeriodic)
+        }
+        return (reading, faults.shardCount)
+    }
+
+    private func readAll(
+        _ reader: DeviceReader, includesCounts: Bool
+    ) async throws -> (reading: FabricReading, shardCount: Int) {
+        let isSmall = report.survey.portCount <= FabricMonitor.smallFabric
+        let agents = isSmall ? [] : reader.summary.devices.map(\.agent)
+        let uncompared = includesCounts ? report.survey.uncomparedPorts(of: agents) : nil
         var pages: [FabricQuery.Answer] = []
         for page in reader.allPages {
             let response = try await reader.read(page, uncompared: uncompared)
-            tracker.replacePorts(of: response.devices, at: instant.nanoseconds)
+            tracker.replacePorts(of: response.devices, at: reader.instant.nanoseconds)
             pages.append(response)
         }
         let query = FabricQuery(allPorts: true)
-        var all = query.sorted(query.merge(pages))
-        all.shardCount = pages.map(\.shardCount).reduce(faults.shardCount, min)
-        return all
+        var reading = FabricReading(agents: withPausesCorrected(query.sorted(query.merge(pages)).devices))
+        reading.devices = reading.agents
+        return (reading, pages.map(\.shardCount).reduce(reader.summary.shardCount, min))
     }
 
-    private func readChanges(_ reader: DeviceReader) async throws {
-        let pages = reader.pages(of: tracker.changedAgents(among: reader.summary.devices))
-        // Many changes at once are read shortly before the graph can take them, because more will follow.
-        let pollsUntilUpdate = graphDebt / (FabricMonitor.intervalSeconds * FabricMonitor.graphPortsPerSecond)
-        guard pages.count <= 1 || pollsUntilUpdate <= pages.count / FabricMonitor.changedPagesMax else { return }
-        // The first page rotates, so that agents that keep changing cannot crowd out others.
-        for _ in 0..<min(pages.count, FabricMonitor.changedPagesMax) {
-            changedPagesRead += 1
-            let response = try await reader.read(pages[changedPagesRead % pages.count], uncompared: nil)
-            tracker.note(changed: withPausesCorrected(response.devices), at: reader.instant.nanoseconds)
+    private func readChanges(_ reader: DeviceReader, into reading: inout FabricReading, comparesCounters: Bool)
+        async throws
+    {
+        var compared: [IPAddress] = []
+        if comparesCounters {
+            let agents = reading.agents.map(\.agent)
+            compared = schedule.nextCompared(among: agents, problems: report.problems, roundSeconds: surveySeconds)
+        }
+        let changed = Set(tracker.changedAgents(among: reading.agents)).subtracting(compared).ordered()
+        for page in reader.pages(of: schedule.select(changed: changed, among: reading.agents)) {
+            reading.devices += withPausesCorrected(try await reader.read(page, uncompared: nil).devices)
+        }
+        guard !compared.isEmpty else { return }
+        let farPorts = tracker.builder.farPorts(of: compared, in: report.survey.graph)
+        reading.farEnds = try await queries.gather(PortSeriesQuery(ports: farPorts), at: reader.instant).devices
+        let uncompared = report.survey.uncomparedPorts(of: compared)
+        for page in reader.pages(of: compared) {
+            reading.devices += withPausesCorrected(try await reader.read(page, uncompared: uncompared).devices)
+        }
+    }
+
+    /// Has the counters of agents that somebody looks at compared more often.
+    package func watch(_ agents: [IPAddress]) {
+        for agent in agents where takesTurns && report.survey.inventory.indexOfAgent[agent] != nil {
+            schedule.watch(agent)
         }
     }
 
@@ -386,8 +416,9 @@ package actor FabricMonitor: PersistentService {
 
     package func writeChanges() async throws {
         let elapsed = isCollectorRecordDue ? nil : clock?.elapsed()
+        let changes = tracker.takeInventoryChanges(limit: isCollectorRecordDue ? .max : FabricMonitor.recordsPerWrite)
         isCollectorRecordDue = false
-        try await storage.write(tracker.takeInventoryChanges(), collector: tracker.collectorRecord, at: elapsed)
+        try await storage.write(changes, collector: tracker.collectorRecord, at: elapsed)
     }
 
     package func unloadStorage() async { await storage.unload() }

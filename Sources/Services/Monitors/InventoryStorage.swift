@@ -27,8 +27,8 @@ actor InventoryStorage {
 
     func load() async throws -> (switches: [IPAddress: StoredInventory.Switch], collector: JSONValue?) {
         var found: [IPAddress: StoredInventory.Switch] = [:]
-        for (id, value) in try await switches.load() {
-            guard let agent = IPAddress(id), let record = StoredInventory.Switch(record: value) else {
+        for (id, record) in try await switches.load(as: { StoredInventory.Switch(record: $0) }) {
+            guard let agent = IPAddress(id), let record else {
                 logger.error("Skipped a damaged record of the inventory", metadata: ["id": "\(id)"])
                 continue
             }
@@ -45,7 +45,7 @@ actor InventoryStorage {
     )
         async throws
     {
-        await switches.apply(changes.map { ($0.agent.description, $0.record?.record) })
+        for (agent, record) in changes { await switches.apply([(agent.description, record?.record)]) }
         await addresses.apply(
             changes.map { agent, record in
                 let former = record?.formerAddresses ?? []

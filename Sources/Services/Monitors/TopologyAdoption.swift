@@ -13,6 +13,9 @@ package actor TopologyAdoption {
     private let logger: Logger
     /// The time of the last survey that left nothing to adopt.
     private var lastSurvey: Int64?
+    private var lastAdoption: Int64 = 0
+
+    private static let linksPerSecond = 1_000
 
     package init(_ monitor: FabricMonitor, _ definitions: DefinitionService, logger: Logger) {
         self.monitor = monitor
@@ -32,6 +35,10 @@ package actor TopologyAdoption {
         guard survey.isComplete, survey.graph.time != lastSurvey,
             definitions.active.topology.version == survey.topology.version
         else { return }
+        // Each adoption rewrites the whole topology, after which all ports are read again.
+        let pause = Int64(survey.topology.links.count / Self.linksPerSecond) * 1_000_000_000
+        guard abs(survey.graph.time - lastAdoption) >= pause else { return }
+        lastAdoption = survey.graph.time
         guard let document = survey.adoptedTopology else {
             lastSurvey = survey.graph.time
             return

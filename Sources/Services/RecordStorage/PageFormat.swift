@@ -15,6 +15,17 @@ enum PageFormat {
         return compressed ? try Compression.compress(bytes, name: key) : bytes
     }
 
+    /// - Parameter members: the text of each record, with its ID.
+    static func encode(members: [[UInt8]], key: String, compressed: Bool) throws -> [UInt8] {
+        var bytes = Array(#"{"version":\#(version.text(indent: 0)),"records":{"#.utf8)
+        for (index, member) in members.enumerated() {
+            if index > 0 { bytes.append(UInt8(ascii: ",")) }
+            bytes += member
+        }
+        bytes += "}}".utf8
+        return compressed ? try Compression.compress(bytes, name: key) : bytes
+    }
+
     static func decode(_ stored: [UInt8], key: String) throws -> JSONObject {
         let isCompressed = stored.starts(with: Compression.signature)
         let bytes = isCompressed ? try Compression.decompress(stored, name: key, bytesMax: bytesMax) : stored

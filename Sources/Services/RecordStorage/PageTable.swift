@@ -8,8 +8,14 @@ internal import JSON
 
 struct PageTable {
     private struct Record {
-        let value: JSONValue
-        let byteCount: Int
+        /// `"ID":VALUE`. A tree of values would take eight times the memory.
+        let member: [UInt8]
+
+        var byteCount: Int { member.count }
+
+        init(_ id: String, _ value: JSONValue) {
+            member = JSONValue.string(id).bytes(indent: 0) + [UInt8(ascii: ":")] + value.bytes(indent: 0)
+        }
     }
 
     private struct Page {
@@ -31,11 +37,21 @@ struct PageTable {
     var changed: Set<Int> = []
 
     /// In the order of pages and IDs.
-    var records: [(id: String, value: JSONValue)] {
-        pages.keys.ordered().flatMap { contents(of: $0).members.map { ($0.name, $0.value) } }
+    var ids: [String] { pages.keys.ordered().flatMap { pages[$0]?.records.keys.ordered() ?? [] } }
+
+    private subscript(id: String) -> Record? { pageNumbers[id].flatMap { pages[$0]?.records[id] } }
+
+    func value(of id: String) -> JSONValue? {
+        guard let record = self[id] else { return nil }
+        let object = [UInt8(ascii: "{")] + record.member + [UInt8(ascii: "}")]
+        return try? RelaxedJSON.parse(object, sizeMax: object.count).object?[id]
     }
 
-    subscript(id: String) -> JSONValue? { pageNumbers[id].flatMap { pages[$0]?.records[id]?.value } }
+    mutating func addMissingRecords(of other: PageTable) {
+        for id in other.ids where self[id] == nil {
+            if let record = other[id] { append(record, id: id) }
+        }
+    }
 
     /// Adds a stored page, in ascending order.
     /// - Parameter stored: nil for an unusable page, whose number is then never used.
@@ -43,14 +59,14 @@ struct PageTable {
         newest = stored == nil ? number + 1 : number
         for member in stored?.members ?? [] {
             remove(member.name)
-            insert(PageTable.record(member.name, member.value), id: member.name, into: number)
+            insert(Record(member.name, member.value), id: member.name, into: number)
         }
     }
 
     /// False if the value is too large, which changes nothing.
     mutating func set(_ id: String, to value: JSONValue) -> Bool {
-        guard value != self[id] else { return true }
-        let record = PageTable.record(id, value)
+        let record = Record(id, value)
+        guard record.member != self[id]?.member else { return true }
         guard record.byteCount <= PageTable.recordBytesMax else { return false }
         if let number = remove(id), (pages[number]?.byteCount ?? 0) + record.byteCount <= PageTable.pageBytesMax {
             insert(record, id: id, into: number)
@@ -75,7 +91,7 @@ struct PageTable {
 
     /// Merges sparse pages into the newest one, and returns the changed pages in the order in which they must be
     /// written.
-    mutating func takeChanges() -> [(number: Int, records: JSONObject)] {
+    mutating func takeChanges() -> [(number: Int, members: [[UInt8]])] {
         for number in changed.ordered() where number != 0 && number != newest {
             guard let page = pages[number], page.isSparse else { continue }
             for id in page.records.keys.ordered() {
@@ -87,9 +103,9 @@ struct PageTable {
         return changed.ordered().reversed().map { ($0, contents(of: $0)) }
     }
 
-    private func contents(of number: Int) -> JSONObject {
+    private func contents(of number: Int) -> [[UInt8]] {
         let records = pages[number]?.records ?? [:]
-        return records.keys.ordered().reduce(into: JSONObject()) { $0.set($1, records[$1]?.value ?? .null) }
+        return records.keys.ordered().compactMap { records[$0]?.member }
     }
 
     private mutating func append(_ record: Record, id: String) {
@@ -102,9 +118,5 @@ struct PageTable {
         pages[number, default: Page()].records[id] = record
         pages[number]?.byteCount += record.byteCount
         pageNumbers[id] = number
-    }
-
-    private static func record(_ id: String, _ value: JSONValue) -> Record {
-        Record(value: value, byteCount: id.utf8.count + value.text(indent: 0).utf8.count)
     }
 }

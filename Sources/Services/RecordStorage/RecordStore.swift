@@ -37,9 +37,16 @@ package actor RecordStore {
 
     /// Returns the stored records, except those that `apply` has replaced or removed before. If it is already loaded,
     /// returns all records.
-    package func load() async throws -> [(id: String, value: JSONValue)] {
+    package func load() async throws -> [(id: String, value: JSONValue)] { try await load { $0 } }
+
+    /// The same for many records, each of which is converted before the next is parsed.
+    package func load<Value: Sendable>(
+        as convert: @Sendable (JSONValue) -> Value
+    ) async throws -> [(id: String, value: Value)] {
         try await serialized { store, generation in try await store.readPages(generation) }
-        let records = table.records.filter { pending[$0.id] == nil }
+        let records = table.ids.filter { pending[$0] == nil }.compactMap { id in
+            table.value(of: id).map { (id: id, value: convert($0)) }
+        }
         isLoaded = true
         applyPending()
         return records
@@ -140,7 +147,7 @@ package actor RecordStore {
         // Page 0 is written last and never deleted. Without it the backend has lost its data, or has never had all of
         // it.
         if !listed.contains(0) {
-            for (id, value) in table.records where stored[id] == nil { _ = stored.set(id, to: value) }
+            stored.addMissingRecords(of: table)
             if !listed.isEmpty { stored.changed.insert(0) }
         }
         table = stored
@@ -156,7 +163,8 @@ package actor RecordStore {
             if records.isEmpty, number != 0 {
                 try await backend.delete(key)
             } else {
-                try await backend.writePage(records, key: key)
+                let page = try PageFormat.encode(members: records, key: key, compressed: backend.needsCompression)
+                try await backend.write(key, page)
             }
             unwritten.removeFirst()
         }

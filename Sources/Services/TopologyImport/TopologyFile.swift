@@ -30,7 +30,7 @@ package struct TopologyFile: Sendable {
     private var skipped: [(cause: String, origin: String, count: Int)] = []
 
     package static let bytesMax = 32 << 20
-    private static let cablesMax = 200_000, nameBytesMax = 255
+    private static let cablesMax = 600_000, nameBytesMax = 255
 
     /// One for each cause of skipped entries.
     package var warnings: [String] {

@@ -145,6 +145,8 @@ void csocket_retain_memory(int bytes) {
     mallopt(M_MMAP_THRESHOLD, bytes / 8);
 }
 
+void csocket_limit_heaps(int count) { mallopt(M_ARENA_MAX, count); }
+
 /* glibc makes a thread's heap of 64 MiB writable page by page, and does not undo that when the heap shrinks. */
 void csocket_prepare_heap(void) {
     enum { count = 56 };

@@ -16,6 +16,10 @@ package enum ProcessMemory {
     /// and again.
     package static func retainFreed() { csocket_retain_memory(16 << 20) }
 
+    /// For a process whose tasks move between threads. With a heap for each thread, every heap would grow to the size
+    /// that the largest task needs.
+    package static func shareHeaps() { csocket_limit_heaps(2) }
+
     /// For a thread that will allocate much memory in small pieces: saves a system call for each page.
     package static func prepareHeap() { csocket_prepare_heap() }
 }

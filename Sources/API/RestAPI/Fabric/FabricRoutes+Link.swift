@@ -22,19 +22,22 @@ extension FabricRoutes {
                 Route.Parameter("name", "Name of the link.", example: "spine1:swp1-leaf1:swp49"),
                 Route.Parameter("agent", "Agent address of one end.", example: "10.0.1.1"),
                 Route.Parameter("ifindex", "ifIndex of that end.", example: "1"),
+                FabricRoutes.linkTime,
             ],
             answer: FabricRoutes.object, problems: [400: "invalid parameter", 404: "link or port not found"]
         ) { request in
             let report = await monitor.current()
+            let survey = try request.survey(of: report, context)
             let found: LinkDetails?
             if let agent = try request.agentAddresses().min(), let ifIndex = try request.ifIndexes().last {
-                found = report.survey.details(ofLinkAt: agent, ifIndex)
+                found = survey.details(ofLinkAt: agent, ifIndex)
             } else if let name = request.text("name") {
-                found = report.survey.details(ofLink: name)
+                found = survey.details(ofLink: name)
             } else {
                 throw HTTPProblem.badRequest("missing parameter: add name=…, or agent=… and ifindex=…")
             }
             guard let found else { throw HTTPProblem.notFound("link or port not found; see /fabric/links/json") }
+            await monitor.watch(found.ends.compactMap(\.location.agent))
             var ends: [JSONValue] = []
             for end in found.ends { ends.append(try await json(of: end)) }
             let locations = found.ends.flatMap { [$0.location] + $0.ports.map(\.location) }

@@ -60,7 +60,8 @@ extension FabricRoutes {
                 "Weir extension. The `role` of each port and direction with samples in the last minutes, as "
                 + "`aggMode=dedup` uses it: `edge`, `transit` or `unknown`. `coverage` shows how many ports with "
                 + "transit traffic have a link in the configured and in the discovered topology.",
-            queryParameters: [Route.Parameter("role", "Only ports with this role.", example: "unknown")],
+            queryParameters: [Route.Parameter("role", "Only ports with this role.", example: "unknown")]
+                + Route.Parameter.paging(searching: "the name or address of a device"),
             answer: FabricRoutes.object, problems: HistoryRoutes.problems
         ) { request in
             let wanted: PortRole? = try request.text("role").map { try choice($0, for: "role") }
@@ -69,7 +70,14 @@ extension FabricRoutes {
             if let gap = roles.gap {
                 Completeness.current?.note(answered: gap.neededCount - gap.shardCount, of: gap.neededCount, warming: 0)
             }
-            let ports = roles.points.filter { $0.role == wanted ?? $0.role }.map { point -> JSONValue in
+            let page = try request.page()
+            let matching = roles.points.filter { point in
+                guard point.role == wanted ?? point.role else { return false }
+                return page.matches([
+                    "\(point.id.agent)", survey.inventory.location(agent: point.id.agent, ifIndex: nil).node,
+                ])
+            }
+            let ports = page.part(of: matching).map { point -> JSONValue in
                 let source = point.id.source
                 let location = survey.inventory.location(
                     agent: point.id.agent, ifIndex: source.isInterface ? source.index : nil)
@@ -85,7 +93,7 @@ extension FabricRoutes {
                 "configured": TopologyCoverage(configured: roles, survey).json,
                 "discovered": TopologyCoverage(discovered: roles, survey).json,
             ])
-            return response(.members(["coverage": coverage, "ports": .array(ports)]))
+            return response(.members(["coverage": coverage, "ports": .array(ports)])).counting(matching.count)
         }
     }
 }

@@ -40,25 +40,25 @@ extension FabricRoutes {
             queryParameters: [
                 Route.Parameter("node", "Only the groups of this node or agent address.", example: "leaf1"),
                 Route.Parameter("maxGroups", "Maximum number of groups (default 100).", example: "10"),
-            ],
+            ] + Route.Parameter.paging(searching: "the name or address of a switch", limit: nil),
             answer: FabricRoutes.object, problems: [400: "invalid parameter"]
         ) { request in
             let limit = try request.count("maxGroups", default: 100, max: 100_000)
             let node = request.text("node")
             let survey = await monitor.current().survey
-            let all = survey.groups.filter {
-                [nil, $0.members[0].location.node, $0.members[0].location.agent?.description].contains(node)
-            }
-            let weights = all.map { ($0.problem == nil ? 0 : 1, $0.down.isEmpty ? 0 : 1, $0.busiest.rate) }
+            let found = survey.groups(of: node, try request.page(size: limit))
             var traffic = RecordedTraffic(context, try request.interval(now: context.queries.now, default: 30))
             var groups: [JSONValue] = []
-            for index in all.indices.ordered(by: { weights[$0] > weights[$1] }).prefix(limit) {
-                let namesFlows = weights[index].0 == 1 && groups.count < 10
-                groups.append(
-                    all[index].json(flows: namesFlows ? try await traffic.largeFlows(on: all[index].busiest) : nil))
+            for group in found.listed {
+                let namesFlows = group.problem != nil && groups.count < 10
+                groups.append(group.json(flows: namesFlows ? try await traffic.largeFlows(on: group.busiest) : nil))
             }
             return response(
-                .members(["history": traffic.status, "count": .count(all.count), "groups": .array(groups)]))
+                .members([
+                    "history": traffic.status, "count": .count(found.count),
+                    "imbalancedCount": .count(found.imbalanced),
+                    "groups": .array(groups),
+                ]))
         }
     }
 
@@ -119,7 +119,7 @@ extension FabricRoutes {
             let samples = try await traffic.pathSamples(filter: filter)
             let drops = try await traffic.drops(filter: filter)
             let report = await monitor.current()
-            let hops = FlowPath(samples, drops: drops, report.survey).json(
+            let hops = FlowPath(samples, drops: drops, try request.survey(of: report, context)).json(
                 problems: request.text("to") == nil ? report.problems : [])
             return response(.members(["history": traffic.status, "hops": hops]))
         }

@@ -7,6 +7,7 @@ internal import FabricHealth
 package import HTTPRouter
 internal import JSON
 package import Monitors
+internal import QueryDistribution
 internal import Transport
 
 package struct FabricRoutes: Sendable {
@@ -14,6 +15,7 @@ package struct FabricRoutes: Sendable {
     let monitor: FabricMonitor
     let definitions: DefinitionService
 
+    private static let linkTexts = "the name of a link, or the names and addresses of its switches"
     static let group = "Fabric health"
     static let object = Route.Answer.json(schema: #"{"type":"object","additionalProperties":true}"#)
 
@@ -37,12 +39,13 @@ package struct FabricRoutes: Sendable {
                 "Weir extension. The links between switches that samples and counters show, in the format of "
                 + "`/topology/json`, with the `evidence` for each link. `coverage` shows how many of the ports with "
                 + "transit traffic have a link.",
-            answer: FabricRoutes.object
-        ) { _ in
+            queryParameters: Route.Parameter.paging(searching: FabricRoutes.linkTexts),
+            answer: FabricRoutes.object, problems: [400: "invalid parameter"]
+        ) { request in
             let survey = await monitor.current().survey
-            var document = survey.discoveredTopology.object ?? JSONObject()
+            var (document, count) = survey.discoveredTopology(try request.page())
             document.set("coverage", await currentRoles.map { TopologyCoverage(discovered: $0, survey).json } ?? .null)
-            return response(.object(document))
+            return response(.object(document)).counting(count)
         }
     }
 
@@ -87,7 +90,9 @@ package struct FabricRoutes: Sendable {
                 Route.Parameter(
                     "maxProblems", "Maximum number of problems (default 1000); `count` includes the others.",
                     example: "10"),
-            ],
+                Route.Parameter(
+                    "agent", "Only problems with an end at this agent address; may be repeated.", example: "10.0.1.1"),
+            ] + Route.Parameter.paging(searching: "the summary", limit: nil),
             answer: FabricRoutes.object, problems: [400: "invalid parameter"]
         ) { request in
             let severity: FabricProblem.Severity =
@@ -95,14 +100,19 @@ package struct FabricRoutes: Sendable {
             let kinds: [FabricProblem.Kind]? = try request.text("kind")?.split(separator: ",").map {
                 try choice(String($0), for: "kind")
             }
-            let limit = try request.count("maxProblems", default: 1_000, max: 1_000_000)
+            let page = try request.page(size: request.count("maxProblems", default: 1_000, max: 1_000_000))
+            let agents = try request.agentAddresses()
             let report = await monitor.current()
-            let problems = report.problems.filter { $0.severity >= severity && kinds?.contains($0.kind) ?? true }
+            let problems = report.problems.filter { problem in
+                guard problem.severity >= severity, kinds?.contains(problem.kind) ?? true else { return false }
+                let ends = [problem.location.agent, problem.peer?.agent].compactMap(\.self)
+                return (agents.isEmpty || ends.contains(where: agents.contains)) && page.matches([problem.summary])
+            }
             return response(
                 .members([
                     "time": .time(report.time), "complete": .bool(report.isComplete),
                     "coverage": report.survey.coverage,
-                    "count": .count(problems.count), "problems": .array(problems.prefix(limit).map(\.json)),
+                    "count": .count(problems.count), "problems": .array(page.part(of: problems).map(\.json)),
                 ]))
         }
     }
@@ -113,24 +123,36 @@ package struct FabricRoutes: Sendable {
             details:
                 "Weir extension. An object keyed by name. For each end, `received` compares its packets with those "
                 + "that the other end sent, over up to six windows. `detectablePercent` is the smallest silent loss "
-                + "that a window can show.",
+                + "that a window can show. The header `Weir-Count` has the number of links on all pages.",
             queryParameters: [
                 Route.Parameter(
                     "agent", "Only links with an end at this agent address; may be repeated.", example: "10.0.1.1"),
                 Route.Parameter("servers", "true adds the cables of servers that run an sFlow agent.", example: "true"),
                 Route.Parameter("brief", "true omits `received`.", example: "true"),
-            ],
+                Route.Parameter("port", "Only links at this `AGENT>IFINDEX`; may be repeated.", example: "10.0.1.1>1"),
+                Route.Parameter("status", "Only links that are up, down, disabled or unknown.", example: "up"),
+                Route.Parameter("ranked", "true lists faulty links first, then the busiest.", example: "true"),
+                FabricRoutes.linkTime,
+            ] + Route.Parameter.paging(searching: FabricRoutes.linkTexts),
             answer: FabricRoutes.object, problems: [400: "invalid parameter"]
         ) { request in
-            let agents = try request.agentAddresses()
-            let servers = try request.isSet("servers")
-            let isBrief = try request.isSet("brief")
-            let survey = await monitor.current().survey
-            return response(
-                survey.linksJSON(
-                    agents: agents.isEmpty ? nil : agents, includesServers: servers, includesLoss: !isBrief))
+            var selection = LinkSelection()
+            selection.agents = try request.agentAddresses()
+            selection.ports = try request.switchPorts()
+            selection.status = try request.text("status").map { try choice($0, for: "status") }
+            selection.includesServers = try request.isSet("servers")
+            selection.page = try request.page()
+            let report = await monitor.current()
+            if try request.isSet("ranked") { selection.rankingProblems = report.problems }
+            let found = try request.survey(of: report, context).linksJSON(
+                selection, includesLoss: !request.isSet("brief"))
+            return response(found.links).counting(found.count)
         }
     }
+
+    static let linkTime = Route.Parameter(
+        "to", "Use the links of this time, as in `/history`. The state of their ports is the current one.",
+        example: "-1s")
 
     func choice<Choice: RawRepresentable<String> & CaseIterable>(_ text: String, for name: String) throws -> Choice {
         guard let choice = Choice(rawValue: text) else {
@@ -142,6 +164,24 @@ package struct FabricRoutes: Sendable {
 }
 
 extension RouteRequest {
+    /// With the links at the time of the parameter `to`.
+    func survey(of report: FabricReport, _ context: APIContext) throws -> FabricSurvey {
+        guard text("to") != nil else { return report.survey }
+        return report.survey(during: try interval(now: context.queries.now, default: 1))
+    }
+
+    /// The values of the parameter `port`.
+    fileprivate func switchPorts() throws -> Set<SwitchPort> {
+        let ports = try values("port").map { text in
+            let parts = text.split(separator: ">")
+            guard parts.count == 2, let agent = IPAddress(String(parts[0])), let ifIndex = UInt32(parts[1]) else {
+                throw HTTPProblem.badRequest("port=\(text): expected AGENT>IFINDEX, such as 10.0.1.1>1")
+            }
+            return SwitchPort(agent, ifIndex)
+        }
+        return Set(ports)
+    }
+
     /// The values of the parameter `agent`.
     func agentAddresses() throws -> Set<IPAddress> {
         Set(

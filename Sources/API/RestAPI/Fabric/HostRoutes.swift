@@ -74,7 +74,7 @@ package struct HostRoutes: Sendable {
                 case .mac(let mac): .macs([mac])
                 }
             await hosts.directory.catchUp()
-            let survey = await monitor.current().survey
+            let survey = try request.survey(of: await monitor.current(), context)
             var traffic = RecordedTraffic(context, try request.interval(now: context.queries.now, default: 300))
             var found = try await traffic.locations(of: host, in: hosts.directory, survey)
             if found.isEmpty, request.text("to") == nil {
@@ -186,24 +186,25 @@ package struct HostRoutes: Sendable {
             if filter != nil { _ = try await HistoryRoutes.definition(request, context) }
             let interval = try request.interval(now: context.queries.now, default: 60)
             let report = await monitor.current()
+            let survey = try request.survey(of: report, context)
             let incidents = await context.alerts?.incidents(in: interval) ?? (incidents: [], isComplete: false)
             let problems = report.problems.filter { $0.start < interval.upperBound }
-            source.locations = try await locate(source, report.survey, around: interval)
-            destination.locations = try await locate(destination, report.survey, around: interval)
+            source.locations = try await locate(source, survey, around: interval)
+            destination.locations = try await locate(destination, survey, around: interval)
             var traffic = RecordedTraffic(context, interval)
             var results: [(verdict: PathVerdict, json: JSONValue)] = []
             for (from, to, own) in [
                 (source, destination, filter), (destination, source, filter.map(HostRoutes.mirrored)),
             ] {
                 results.append(
-                    try await check((from, to, own), &traffic, report.survey, problems, incidents, in: interval))
+                    try await check((from, to, own), &traffic, survey, problems, incidents, in: interval))
             }
             // The responses of RoCE and VXLAN have the same destination port.
             if filter != nil, results[0].verdict.hasHops, !results[1].verdict.hasHops, !source.addresses.isEmpty,
                 !destination.addresses.isEmpty
             {
                 results[1] = try await check(
-                    (destination, source, nil), &traffic, report.survey, problems, incidents, in: interval,
+                    (destination, source, nil), &traffic, survey, problems, incidents, in: interval,
                     unchecked: ["No response matches the filter, so this is the path of all return traffic"])
             }
             let (status, summary) = HostRoutes.conclusion(results[0].verdict, results[1].verdict)

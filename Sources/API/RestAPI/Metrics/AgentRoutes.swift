@@ -9,7 +9,7 @@ internal import SFlow
 internal import ShardEngine
 
 enum AgentRoutes {
-    static func routes(_ context: APIContext) -> [Route] { [agents(context), dataSources(context), dataSource(context)] }
+    static func routes(_ context: APIContext) -> [Route] { [agents(context), AgentList.totals(context), dataSources(context), dataSource(context)] }
 
     private static func agents(_ context: APIContext) -> Route {
         Route(
@@ -20,13 +20,13 @@ enum AgentRoutes {
                 + "devices reports the same port.",
             queryParameters: [
                 Route.Parameter("agent", "Filter by agent address or host name; may be repeated.", example: "10.0.0.1")
-            ],
-            answer: .json(schema: #"{"type":"object","additionalProperties":{"type":"object"}}"#)
+            ] + AgentList.parameters,
+            answer: .json(schema: #"{"type":"object","additionalProperties":{"type":"object"}}"#), problems: [400: "invalid parameter"]
         ) { request in
             let names = request.values("agent")
             let selector = names.isEmpty ? AgentSelector.all : AgentSelector(listing: names)
             let instant = context.queries.now
-            let agents = try await context.queries.gather(AgentQuery(agents: selector), at: instant)
+            let (agents, count) = try AgentList.select(await context.queries.gather(AgentQuery(agents: selector), at: instant), request)
             let shared = try await context.queries.gather(AgentSharingQuery(agents: selector), at: instant)
             let sharing = Dictionary(shared.map { ($0.agent, $0) }) { first, _ in first }
             return .json(indent: context.indent) { json in
@@ -35,7 +35,7 @@ enum AgentRoutes {
                         json.member(agent.address.description) { json in write(agent, sharing[agent.address], instant, &json) }
                     }
                 }
-            }
+            }.counting(count)
         }
     }
 

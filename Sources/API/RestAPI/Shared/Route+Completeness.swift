@@ -8,7 +8,7 @@ extension Route {
     package var reportingCompleteness: Route {
         var route = self
         route.handler = { [handler] in try await Route.respond(to: $0, by: handler) }
-        return route
+        return route.sharingEqualRequests
     }
 
     private static func respond(to request: RouteRequest, by handler: Handler) async throws -> HTTPResponse {

@@ -46,6 +46,10 @@ package struct LoadSharingGroup: Sendable {
     /// Utilization of the busiest member from which an imbalance is reported, and from which it is a warning.
     private static let reported = 0.1, serious = 0.6
 
+    /// Imbalanced groups are listed first, then those with members down, then the busiest.
+    typealias Rank = (imbalanced: Int, degraded: Int, rate: Double)
+    var rank: Rank { (problem == nil ? 0 : 1, down.isEmpty ? 0 : 1, busiest.rate) }
+
     package var busiest: Member { members.dropFirst().reduce(members[0]) { $1.utilization > $0.utilization ? $1 : $0 } }
 
     /// The busiest member's utilization relative to the mean: 1 if the load is even, the number of members if one has
@@ -115,23 +119,28 @@ package struct LoadSharingGroup: Sendable {
     }
 }
 
+/// The shares of a switch's traffic at ports without a link: at those that receive no routed packets, and at all.
+typealias UnlinkedShares = (fromHosts: Double, all: Double)
+
 extension Inventory {
-    /// - Parameter peers: the other end of each link end.
-    func loadSharingGroups(peers: [Endpoint: Endpoint], at now: Int64) -> [LoadSharingGroup] {
-        var ends = [[(end: Endpoint, peer: Endpoint)]](repeating: [], count: devices.count)
-        for (end, peer) in peers where !devices[peer.device].isHost { ends[end.device].append((end, peer)) }
-        let tiers = tiers(ends)
+    /// - Parameter lastArrival: the device's latest datagram when its ports were read.
+    func loadSharingGroups(
+        of device: Int, _ links: LinkTable, tiers: [Int], lastArrival: Int64, at now: Int64
+    ) -> [LoadSharingGroup] {
         var groups: [LoadSharingGroup] = []
         func add(_ name: String, isLAG: Bool, _ ends: [Endpoint]) {
             guard ends.count > 1, !devices[ends[0].device].isSilent(at: now) else { return }
             let hasLACP = isLAG && ends.contains(where: isDistributing)
             let ends = ends.ordered()
             let up = (hasLACP ? ends.filter(isDistributing) : ends).filter { !upPorts($0).isEmpty }
-            let measured = up.compactMap { end in member(end, peer: peers[end]).map { (end: end, member: $0) } }
+            let measured = up.compactMap { end in
+                member(end, peer: links.peer(of: end), lastArrival: lastArrival).map { (end: end, member: $0) }
+            }
             guard let busiest = measured.map(\.member).max(by: { $0.rate < $1.rate }) else { return }
             // LACP has said which members are in use, and a router's next hop is idle whenever no flow is hashed to it.
             let members = measured.filter { end, member in
-                !member.isStandby(beside: busiest) || (isLAG ? hasLACP : routes(over: end, to: peers[end], at: now))
+                !member.isStandby(beside: busiest)
+                    || (isLAG ? hasLACP : routes(over: end, to: links.peer(of: end), at: now))
             }.map(\.member)
             let down = ends.filter {
                 physicalPorts($0).allSatisfy { [.down, .disabled].contains(counters($0)?.status) }
@@ -148,20 +157,41 @@ extension Inventory {
             return Array(
                 Set(links.map { link in self[link.end].map { logicalPort($0, of: link.end.device) } ?? link.end }))
         }
-        for device in devices.indices where ends[device].count > 1 {
-            let isUplink = { (link: (end: Endpoint, peer: Endpoint)) in tiers[link.peer.device] > tiers[device] }
-            add("uplinks", isLAG: false, nextHops(ends[device].filter(isUplink)))
-            let parallel = Dictionary(grouping: ends[device].filter { !isUplink($0) }, by: \.peer.device).filter {
-                $0.value.count > 1
-            }
-            for (peer, links) in parallel.ordered(by: { $0.key < $1.key }) {
-                add(names[peer], isLAG: false, nextHops(links))
-            }
+        let ends = switchLinks(of: device, links)
+        let isUplink = { (link: (end: Endpoint, peer: Endpoint)) in tiers[link.peer.device] > tiers[device] }
+        add("uplinks", isLAG: false, nextHops(ends.filter(isUplink)))
+        let parallel = Dictionary(grouping: ends.filter { !isUplink($0) }, by: \.peer.device).filter {
+            $0.value.count > 1
         }
-        for (lag, members) in lags.ordered(by: { $0.key < $1.key }) {
-            add(location(lag).port ?? "", isLAG: true, members)
+        for (peer, links) in parallel.ordered(by: { $0.key < $1.key }) {
+            add(names[peer], isLAG: false, nextHops(links))
         }
+        for lag in lagsOfDevice[device] { add(location(lag).port ?? "", isLAG: true, physicalPorts(lag)) }
         return groups
+    }
+
+    /// The links of a device that lead to switches.
+    private func switchLinks(of device: Int, _ links: LinkTable) -> [(end: Endpoint, peer: Endpoint)] {
+        links.all(at: device).compactMap { link in
+            guard let second = link.second else { return nil }
+            let (end, peer) = link.first.device == device ? (link.first, second) : (second, link.first)
+            return devices[peer.device].isHost ? nil : (end, peer)
+        }
+    }
+
+    /// The switches to which each device has a link.
+    func switchNeighbors(_ links: LinkTable) -> [[Int]] {
+        var neighbors = [[Int]](repeating: [], count: devices.count)
+        for link in links {
+            guard let second = link.second else { continue }
+            if !devices[second.device].isHost { neighbors[link.first.device].append(second.device) }
+            if !devices[link.first.device].isHost { neighbors[second.device].append(link.first.device) }
+        }
+        return neighbors
+    }
+
+    static func leafSigns(_ shares: UnlinkedShares) -> (hasHosts: Bool, mayHaveHosts: Bool) {
+        (shares.fromHosts > 0.1, shares.all > 0.1)
     }
 
     private func isDistributing(_ port: Endpoint) -> Bool { self[port]?.aggregation?.isDistributing == true }
@@ -189,7 +219,7 @@ extension Inventory {
     }
 
     /// nil unless it is up, with a known rate and speed.
-    private func member(_ end: Endpoint, peer: Endpoint?) -> LoadSharingGroup.Member? {
+    private func member(_ end: Endpoint, peer: Endpoint?, lastArrival: Int64) -> LoadSharingGroup.Member? {
         let ports = physicalPorts(end)
         let up = upPorts(end)
         func sum(_ value: (PortPoll) -> Float) -> Double { up.reduce(0) { $0 + Double(value($1)) } }
@@ -203,27 +233,22 @@ extension Inventory {
             polled: up.map(\.polled).max() ?? 0,
             isSettled: up.allSatisfy { poll in
                 let interval = devices[end.device].pollingInterval
-                let isRecent = devices[end.device].lastArrival - poll.polled < interval / 2 * 3
+                let isRecent = lastArrival - poll.polled < interval / 2 * 3
                 return !poll.previousOutputRate.isNaN && isRecent
                     && (!poll.hasChanged || poll.polled - poll.statusSince > interval / 2 * 3)
             })
     }
 
     /// Each device's distance from the nearest leaf, which is a switch with hosts; `Int.max` if there is none.
-    private func tiers(_ links: [[(end: Endpoint, peer: Endpoint)]]) -> [Int] {
-        let neighbors = links.map { Set($0.map(\.peer.device)) }
-        let shares =
-            devices.indices.map { device in
-                neighbors[device].isEmpty
-                    ? (0, 0) : unlinkedShares(device, core: Set(links[device].flatMap { physicalPorts($0.end) }))
-            } as [(fromHosts: Double, all: Double)]
+    func tiers(_ neighbors: [[Int]], shares: [UnlinkedShares]) -> [Int] {
+        let signs = shares.map(Self.leafSigns)
         // Ports that receive routed packets are usually links that are not known yet. But hosts route too, for their
         // containers. Such a switch is a leaf if it is cabled like one.
-        let certain = devices.indices.filter { shares[$0].fromHosts > 0.1 }
-        let cablings = Set(certain.map { neighbors[$0] })
+        let certain = devices.indices.filter { signs[$0].hasHosts }
+        let cablings = Set(certain.map { Set(neighbors[$0]) })
         let alike = devices.indices.filter { device in
-            shares[device].fromHosts <= 0.1 && shares[device].all > 0.1
-                && (certain.isEmpty || cablings.contains(neighbors[device]))
+            !signs[device].hasHosts && signs[device].mayHaveHosts
+                && (certain.isEmpty || cablings.contains(Set(neighbors[device])))
         }
         var queue = certain + alike
         var next = 0
@@ -239,9 +264,9 @@ extension Inventory {
         return tiers
     }
 
-    /// The shares of a switch's traffic at ports without a link: at those that receive no routed packets, and at all of
-    /// them.
-    private func unlinkedShares(_ device: Int, core: Set<Endpoint>) -> (fromHosts: Double, all: Double) {
+    func unlinkedShares(of device: Int, _ links: LinkTable) -> UnlinkedShares {
+        let core = Set(switchLinks(of: device, links).flatMap { physicalPorts($0.end) })
+        guard !core.isEmpty else { return (0, 0) }
         var fromHosts = 0.0
         var unlinked = 0.0
         var total = 0.0

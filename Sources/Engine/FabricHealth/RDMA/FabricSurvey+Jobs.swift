@@ -40,7 +40,8 @@ extension FabricSurvey {
     }
 
     private func polls(_ port: SwitchPort) -> [PortPoll] {
-        guard let end = inventory.endpoint(port.agent, port.ifIndex), !inventory.devices[end.device].isSilent(at: time)
+        guard let end = inventory.endpoint(port.agent, port.ifIndex),
+            !inventory.devices[end.device].isSilent(at: graph.time)
         else { return [] }
         return inventory.physicalPorts(end).compactMap(inventory.counters)
     }

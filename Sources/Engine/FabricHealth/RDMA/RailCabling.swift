@@ -45,7 +45,7 @@ struct RailCabling: Sendable {
                 let port = survey.inventory.location(cable.port)
                 let nic = survey.inventory.location(cable.nic)
                 var problem = FabricProblem(
-                    .railMismatch, .warning, at: port, start: survey.time,
+                    .railMismatch, .warning, at: port, start: survey.graph.time,
                     "Interface \(nic.port ?? "") of \(nic.node) is cabled to \(port), a leaf of another rail",
                     evidence: ["rail": Double(own), "leafRail": Double(other)])
                 problem.peer = nic

@@ -43,8 +43,8 @@ package struct FabricReport: Sendable {
         return location(agent: agent, ifIndex: lag)
     }
 
-    package var inventoryJSON: JSONValue {
-        liveness.inventory.json(naming: survey.inventory) { liveness.isReporting($0, at: time) }
+    package func inventoryJSON(_ page: ListPage = ListPage()) -> JSONValue {
+        liveness.inventory.json(page, naming: survey.inventory) { liveness.isReporting($0, at: time) }
     }
 
     package var vacatedAddresses: [IPAddress: Int64] { liveness.inventory.vacatedAddresses }
@@ -61,7 +61,7 @@ package struct FabricTracker: Sendable {
     package private(set) var builder = GraphBuilder()
 
     package init() {
-        report = FabricReport(survey: FabricSurvey(.empty, isComplete: false, hasCounters: true, after: nil))
+        report = FabricReport(survey: FabricSurvey())
     }
 
     /// Called with each page of the next survey, whose ports replace those of the last one: the fabric is then in
@@ -77,37 +77,24 @@ package struct FabricTracker: Sendable {
     package mutating func survey(
         _ devices: [DeviceState], isComplete: Bool, topology: Topology, reported: [PolledDevice] = [], at now: Int64
     ) {
-        let previous = report.survey
-        let graph = builder.build(
-            devices, isComplete: isComplete, after: previous.graph, stored: &report.liveness.inventory,
-            topology: topology,
-            reported: reported, at: now)
-        report.survey = FabricSurvey(graph, isComplete: isComplete, hasCounters: true, after: previous)
+        var reading = FabricReading(agents: devices)
+        reading.devices = devices
+        reading.reported = reported
+        reading.isComplete = isComplete
+        apply(reading, topology: topology, at: now)
+    }
+
+    /// Updates the graph, and repeats the checks of what has changed. Call `update` next.
+    package mutating func apply(_ reading: FabricReading, topology: Topology, at now: Int64) {
+        let changes = builder.update(
+            &report.survey.graph, stored: &report.liveness.inventory, with: reading, topology: topology, at: now)
+        report.survey.follow(changes, of: reading)
         report.survey.graph.removeSeries()
     }
 
     /// The agents whose ports have changed since they were last read.
     package func changedAgents(among devices: [DeviceState]) -> [IPAddress] {
         builder.changedAgents(among: devices, stored: report.liveness.inventory)
-    }
-
-    /// - Parameter devices: with all their ports, but without packet counts.
-    package mutating func note(changed devices: [DeviceState], at now: Int64) {
-        let stored = report.liveness.inventory
-        builder.note(changed: devices, in: &report.survey.graph, stored: stored, at: now)
-    }
-
-    /// Updates devices and links between two surveys. Call `update` next.
-    /// - Parameter devices: all agents, for their latest arrivals.
-    /// - Returns: the number of ports that this has processed.
-    package mutating func applyChanges(_ devices: [DeviceState], reported: [PolledDevice] = [], at now: Int64) -> Int {
-        for device in devices { report.survey.graph.noteArrival(of: device) }
-        let previous = report.survey
-        let graph = builder.applyChanges(
-            to: previous.graph, stored: &report.liveness.inventory, reported: reported, at: now)
-        guard let graph else { return builder.examinedPorts }
-        report.survey = FabricSurvey(graph, isComplete: previous.isComplete, hasCounters: false, after: previous)
-        return builder.examinedPorts + report.survey.portCount
     }
 
     /// - Parameter devices: with at least their faulty ports, ordered by agent.
@@ -243,7 +230,7 @@ package struct FabricTracker: Sendable {
     /// - Returns: false if there is no such link.
     package mutating func retire(link name: String) -> Bool {
         let survey = report.survey
-        let links = (survey.links + survey.graph.remembered + survey.graph.confirmed).filter { $0.name == name }
+        let links = [survey.links, survey.graph.known].joined().filter { $0.name == name }
         for link in links { report.liveness.inventory.retire(link, in: survey.inventory, at: report.time) }
         return !links.isEmpty
     }
@@ -276,8 +263,10 @@ package struct FabricTracker: Sendable {
         lastListening = lastListening ?? former
     }
 
-    package mutating func takeInventoryChanges() -> [(agent: IPAddress, record: StoredInventory.Switch?)] {
-        report.liveness.inventory.takeChanges()
+    package mutating func takeInventoryChanges(limit: Int = .max) -> [(
+        agent: IPAddress, record: StoredInventory.Switch?
+    )] {
+        report.liveness.inventory.takeChanges(limit: limit)
     }
 
     /// What the next process needs to recognize an outage, and the retired switches that shards may still have; nil if

@@ -142,7 +142,7 @@ extension FabricReport {
             return survey.topology.links.isEmpty || names.map { $0[0].contains(where: $0[1].contains) } ?? false
         case .ecmpImbalance, .lagImbalance:
             let location = inventory.location(end)
-            if let group = survey.groups.first(where: {
+            if let group = survey.groups(of: end.device).first(where: {
                 $0.members.count > 1 && $0.members.contains { $0.location == location }
                     && $0.isLAG == (kind == .lagImbalance)
             }) {

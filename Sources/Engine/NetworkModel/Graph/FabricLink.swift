@@ -6,15 +6,28 @@ internal import ShardEngine
 
 package struct FabricLink: Sendable {
     package var name: String
-    /// One or two, in ascending order. A configured link has one if its other end is not monitored.
-    package let ends: [Endpoint]
+    /// In ascending order. A configured link has only one end if the other is not monitored.
+    package private(set) var first: Endpoint, second: Endpoint?
     /// Of a discovered link.
     package var evidence: [LinkEvidence] = []
 
     package init(name: String, ends: [Endpoint], evidence: [LinkEvidence] = []) {
         self.name = name
-        self.ends = ends
+        first = ends[0]
+        second = ends.count > 1 ? ends[1] : nil
         self.evidence = evidence
+    }
+
+    package var ends: [Endpoint] { second.map { [first, $0] } ?? [first] }
+    /// Whether only the stored inventory has it.
+    var isRemembered: Bool { evidence.first?.kind == .inventory }
+
+    func shifted(by shift: DeviceShift) -> FabricLink? {
+        guard let first = shift(first) else { return nil }
+        var link = self
+        link.first = first
+        link.second = second.flatMap { shift($0) }
+        return link
     }
 
     /// Of a link that is not configured.
@@ -25,45 +38,49 @@ package struct FabricLink: Sendable {
 
 package struct LinkEvidence: Sendable {
     /// From the most to the least reliable.
-    package enum Kind: String, Sendable {
+    package enum Kind: String, CaseIterable, Sendable {
         case lldpMIB = "lldp-mib"
         case lldp, lacp, lag, mac, adapter, counters, inventory
     }
 
-    package let kind: Kind
     /// Unit: nanoseconds since the Unix epoch.
     package var seen: Int64
-    /// MAC addresses or LACP system IDs of the link's ends, in their order; empty for LLDP.
-    package var addresses: [MACAddress] = []
-    package var samples: Int?
+    /// MAC addresses or LACP system IDs of the link's ends, in their order; nil for LLDP.
+    var pair: (MACAddress, MACAddress)?
+    package let kind: Kind
+    /// 0 unless it rests on the addresses of samples.
+    var sampleCount: UInt32 = 0
+
+    init(kind: Kind, seen: Int64, addresses: (MACAddress, MACAddress)? = nil) {
+        self.kind = kind
+        self.seen = seen
+        pair = addresses
+    }
+
+    package var addresses: [MACAddress] { pair.map { [$0, $1] } ?? [] }
+    package var samples: Int? { [.mac, .adapter, .counters].contains(kind) ? Int(sampleCount) : nil }
 }
 
 extension Inventory {
     /// The configured links at a port, or at the members of a LAG.
     package func configuredLinkNames(at end: Endpoint) -> [String] { physicalPorts(end).compactMap { self[$0]?.link } }
 
-    /// The links of the configured topology that have a monitored end, by name.
-    func configuredLinks(_ topology: Topology) -> [FabricLink] {
-        var ports: [String: [Endpoint]] = [:]
-        for (index, device) in devices.enumerated() where device.node != nil {
-            for port in device.ports.indices {
-                guard let link = device.ports[port].link else { continue }
-                ports[link, default: []].append(Endpoint(device: index, ifIndex: device.ports[port].ifIndex))
+    /// nil unless it has a monitored end.
+    func monitored(_ link: Topology.Link, agentsOfNode: [String: Set<IPAddress>]) -> FabricLink? {
+        let isLoop = link.end1.node == link.end2.node
+        let ends = [link.end1, link.end2].compactMap { end in
+            var found: [Endpoint] = []
+            for device in (agentsOfNode[end.node] ?? []).compactMap({ indexOfAgent[$0] }).ordered() {
+                let ports = devices[device].ports
+                for index in ports.indices where ports[index].link == link.name {
+                    guard ports[index].node ?? devices[device].node == end.node else { continue }
+                    guard !isLoop || ports[index].name == end.port else { continue }
+                    found.append(Endpoint(device: device, ifIndex: ports[index].ifIndex))
+                }
             }
+            return endpoint(among: found)
         }
-        return topology.links.compactMap { link in
-            let found = ports[link.name] ?? []
-            let ends = [link.end1, link.end2].compactMap { end in
-                endpoint(
-                    among: found.filter { endpoint in
-                        guard let port = self[endpoint], port.node ?? devices[endpoint.device].node == end.node else {
-                            return false
-                        }
-                        return link.end1.node != link.end2.node || port.name == end.port
-                    })
-            }
-            return ends.isEmpty ? nil : FabricLink(name: link.name, ends: ends.ordered())
-        }
+        return ends.isEmpty ? nil : FabricLink(name: link.name, ends: ends.ordered())
     }
 
     /// The one end that the ports of a link at one node form.

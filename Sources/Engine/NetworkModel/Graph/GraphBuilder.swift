@@ -4,100 +4,247 @@ package import Bytes
 package import NetworkTopology
 package import ShardEngine
 
+/// What one poll has read from the shards.
+package struct FabricReading: Sendable {
+    /// All agents in ascending order. Their ports are not used.
+    package let agents: [DeviceState]
+    /// Some of them with all their ports. The counters of those with packet counts are compared.
+    package var devices: [DeviceState] = []
+    /// The packet counts of the `farPorts` of those.
+    package var farEnds: [DeviceState] = []
+    package var reported: [PolledDevice] = []
+    /// Whether all shards responded. A missing one may hide what makes a link or an identity ambiguous.
+    package var isComplete = true
+
+    package init(agents: [DeviceState]) { self.agents = agents }
+}
+
+/// What an update has touched, for the checks that depend on it.
+package struct GraphChanges {
+    /// The devices whose ports were read, and those of them with packet counts.
+    package var read: Set<Int> = [], compared: Set<Int> = []
+    /// The devices all of whose links were decided again.
+    package var reviewed: Set<Int> = []
+    /// The ports whose known link was decided again.
+    package var decided: [Endpoint] = []
+    /// The ports that have gained or lost a link in use, or have another peer.
+    package var relinked: Set<Endpoint> = []
+    /// Whether devices were added or removed, which changes their indices.
+    package var hasShifted = false
+}
+
 package struct GraphBuilder: Sendable {
+    /// The state in which the graph has a device.
+    private struct Version {
+        var revision: UInt64?
+        var outline = 0
+        var adapters: [NetworkAdapter] = []
+        var isSilent = false
+        /// The time of its latest neighbor from SNMP.
+        var walked: Int64?
+    }
+
     private var discovered = DiscoveredLinks()
-    /// The revision in which each agent's ports were last read.
-    private var revisions: [IPAddress: UInt64] = [:]
-    /// The agents whose ports were replaced since the last discovery.
-    private var replaced: Set<IPAddress> = []
-    /// Devices that are new or have other names or ports. They enter the graph with its next build.
-    private var reshaped: [IPAddress: DeviceState] = [:]
+    private var configured = ConfiguredLinks()
+    private var versions: [IPAddress: Version] = [:]
+    /// The agents whose links were decided while shards were missing, and are not stored yet.
+    private var unstored: Set<IPAddress> = []
+    private var topologyVersion: UInt64?
+    private var lastExpiry: Int64 = 0
+
+    private static let expiryPeriod = 300 * Nanoseconds.second
 
     package init() {}
 
     /// Number of ports that the last discovery has examined.
     package var examinedPorts: Int { discovered.examinedPorts }
-    package var hasChanges: Bool { !replaced.isEmpty || !reshaped.isEmpty }
 
     /// The agents whose ports must be read again.
     /// - Parameter devices: with their revisions.
     package func changedAgents(among devices: [DeviceState], stored: StoredInventory) -> [IPAddress] {
-        let reporting = devices.lazy.filter { $0.revision != nil }
-        return reporting.filter { $0.revision != revisions[$0.agent] || stored.unsettled[$0.agent] != nil }.map(\.agent)
+        let changed = devices.filter { device in
+            guard let revision = device.revision else { return false }
+            return revision != versions[device.agent]?.revision || stored.unsettled[device.agent] != nil
+        }
+        return changed.map(\.agent)
     }
 
-    /// Shows the new state of known ports at once. Links follow with `applyChanges`.
-    package mutating func note(
-        changed devices: [DeviceState], in graph: inout NetworkGraph, stored: StoredInventory, at now: Int64
-    ) {
-        for device in devices {
-            revisions[device.agent] = device.revision
-            let index = graph.inventory.indexOfAgent[device.agent]
-            if index != nil, device.isSilent(at: now) { continue }
-            let current = stored.withCurrentPorts(device)
-            let isIdentityOpen =
-                stored.unsettled[device.agent] != nil || stored.possibleSuccessors.contains(device.agent)
-            guard let index, !isIdentityOpen, graph.inventory.devices[index].outline == current.outline else {
-                reshaped[device.agent] = device
-                continue
+    /// The ports of other agents with whose packet counts those of some agents are compared.
+    package func farPorts(of agents: [IPAddress], in graph: NetworkGraph) -> [IPAddress: [UInt32]] {
+        let devices = Set(agents.compactMap { graph.inventory.indexOfAgent[$0] })
+        let peers = devices.flatMap { graph.links.starting(at: $0).compactMap(\.second) }
+        let ends = Set(peers + discovered.comparedPorts(with: devices)).filter { !devices.contains($0.device) }
+        var ports: [IPAddress: [UInt32]] = [:]
+        for port in ends.flatMap(graph.inventory.physicalPorts).map(graph.inventory.switchPort) {
+            ports[port.agent, default: []].append(port.ifIndex)
+        }
+        return ports
+    }
+
+    package mutating func update(
+        _ graph: inout NetworkGraph, stored: inout StoredInventory, with reading: FabricReading, topology: Topology,
+        at now: Int64
+    ) -> GraphChanges {
+        graph.time = now
+        var changes = GraphChanges()
+        let reshaped = noteVersions(of: reading.devices, stored: stored)
+        let devices = identify(reading, reshaped: reshaped.devices, graph, stored: &stored, topology: topology)
+        replaceDevices(of: &graph, with: devices, &changes)
+        if topology.version != topologyVersion || topology.links.count != graph.topology.links.count {
+            // Shards name ports by the topology, which their revisions do not show.
+            for agent in Set(versions.keys).subtracting(reading.devices.map(\.agent)) {
+                versions[agent]?.revision = nil
             }
-            reshaped[device.agent] = nil
-            graph.inventory.devices[index] = current
-            replaced.insert(device.agent)
+            topologyVersion = topology.version
+            configured.adopt(topology, in: &graph)
+            changes.reviewed = Set(devices.indices)
+        }
+        let polled = Dictionary(reading.reported.map { ($0.agent, $0) }) { $1 }
+        var due = reshaped.devices.map(\.agent) + stored.relinked + agentsChangedUnread(devices, polled, at: now)
+        stored.relinked = []
+        if reading.isComplete { due += unstored }
+        // Absent switches are never read, but their evidence and their links expire too.
+        let isSurvey = reading.devices.count == reading.agents.count && !reading.agents.isEmpty
+        if isSurvey || abs(now - lastExpiry) > Self.expiryPeriod {
+            due += Set(devices.map(\.agent)).subtracting(reading.agents.map(\.agent))
+            lastExpiry = now
+        }
+        changes.reviewed.formUnion(due.compactMap { graph.inventory.indexOfAgent[$0] })
+        changes.read = Set(reading.devices.compactMap { graph.inventory.indexOfAgent[$0.agent] })
+        changes.compared = changes.read.filter { !devices[$0].series.isEmpty }
+        if reshaped.hasOtherServers || changes.hasShifted {
+            graph.serverAddresses = Set(devices.filter(\.isHost).flatMap(\.adapters).map(\.mac))
+        }
+        graph.describe(changes.reviewed, from: stored)
+        graph.addSeries(of: reading.farEnds.map(stored.withCurrentPorts))
+        updateLinks(of: &graph, stored: stored, polled: polled, &changes)
+        if reading.isComplete {
+            stored.remember(linksAt: changes.decided, of: graph)
+            unstored = []
+        } else {
+            unstored.formUnion(changes.decided.map { devices[$0.device].agent })
+        }
+        if versions.count > devices.count {
+            let present = Set(reading.agents.map(\.agent))
+            versions = versions.filter { present.contains($0.key) || graph.inventory.indexOfAgent[$0.key] != nil }
+        }
+        return changes
+    }
+
+    // MARK: Devices
+
+    /// - Returns: the devices that have more news than samples, and whether the NICs of servers have changed.
+    private mutating func noteVersions(
+        of devices: [DeviceState], stored: StoredInventory
+    ) -> (devices: [DeviceState], hasOtherServers: Bool) {
+        var hasOtherServers = false
+        let reshaped = devices.filter { device in
+            let old = versions[device.agent] ?? Version()
+            var new = old
+            new.revision = device.revision
+            new.outline = device.outline
+            new.adapters = device.isHost ? device.adapters : []
+            versions[device.agent] = new
+            if new.adapters != old.adapters { hasOtherServers = true }
+            return new.outline != old.outline || !device.series.isEmpty || stored.unsettled[device.agent] != nil
+        }
+        return (reshaped, hasOtherServers)
+    }
+
+    /// Silence and the results of SNMP change no revision.
+    private mutating func agentsChangedUnread(
+        _ devices: [DeviceState], _ polled: [IPAddress: PolledDevice], at now: Int64
+    ) -> [IPAddress] {
+        devices.compactMap { device in
+            var version = versions[device.agent] ?? Version()
+            let isSilent = device.isSilent(at: now)
+            let walked = polled[device.agent]?.neighbors.last?.neighbor.seen
+            guard isSilent != version.isSilent || walked != version.walked else { return nil }
+            // Its ports were ignored while it was silent.
+            if version.isSilent, !isSilent { version.revision = nil }
+            version.isSilent = isSilent
+            version.walked = walked
+            versions[device.agent] = version
+            return device.agent
         }
     }
 
-    /// Call it only while all shards respond.
-    /// - Returns: the next graph; nil if the changes have left devices and links as they were.
-    package mutating func applyChanges(
-        to graph: NetworkGraph, stored: inout StoredInventory, reported: [PolledDevice], at now: Int64
-    ) -> NetworkGraph? {
-        if reshaped.isEmpty {
-            let candidates = replaced.compactMap { graph.inventory.indexOfAgent[$0] }
-            replaced = []
-            let discovery = LinkDiscovery(graph.inventory, stored: stored, reported: reported, at: now)
-            guard discovered.update(discovery, candidates: candidates) else { return nil }
+    /// Follows new addresses and ifIndexes.
+    /// - Returns: all devices of the next graph.
+    private func identify(
+        _ reading: FabricReading, reshaped: [DeviceState], _ graph: NetworkGraph, stored: inout StoredInventory,
+        topology: Topology
+    ) -> [DeviceState] {
+        let now = graph.time
+        let read = Dictionary(reading.devices.enumerated().map { ($1.agent, $0) }) { $1 }
+        var devices: [DeviceState] = []
+        // Two workers may have an agent while its shard moves.
+        for agent in reading.agents where agent.agent != devices.last?.agent {
+            if let index = read[agent.agent] {
+                devices.append(reading.devices[index])
+            } else if let index = graph.inventory.indexOfAgent[agent.agent] {
+                devices.append(graph.inventory.devices[index])
+                devices[devices.count - 1].lastArrival = agent.lastArrival
+            }
         }
-        let fresh = Array(reshaped.values)
-        let devices = (graph.inventory.devices.filter { reshaped[$0.agent] == nil } + fresh).ordered {
-            $0.agent < $1.agent
+        var renumbered = reshaped
+        if reading.isComplete {
+            let before = stored.relinked
+            stored.followAddresses(of: devices, at: now)
+            // A switch that was recognized under its new address may have other ifIndexes too.
+            let moved = stored.relinked.subtracting(before).subtracting(reshaped.map(\.agent))
+            renumbered += devices.filter { moved.contains($0.agent) && stored.unsettled[$0.agent] == nil }
         }
-        stored.followAddresses(of: devices, at: now)
-        stored.followPorts(of: fresh, topology: graph.topology, at: now)
-        let next = join(devices, after: graph, stored: &stored, topology: graph.topology, reported: reported, at: now)
-        stored.remember(linksOf: next)
-        return next
+        stored.followPorts(of: renumbered, topology: topology, at: now)
+        let fresh = devices.indices.filter { read[devices[$0].agent] != nil }
+        for index in fresh { devices[index] = stored.withCurrentPorts(devices[index]) }
+        stored.admit(fresh.map { devices[$0] }, topology: topology, at: now)
+        return withAbsentSwitches(devices, previous: graph.inventory, stored: stored, at: now)
     }
 
-    /// - Parameters:
-    ///   - devices: all that shards have, with all their ports, ordered by agent.
-    ///   - isComplete: whether all shards responded. A missing one may hide what makes a link or an identity ambiguous.
-    package mutating func build(
-        _ devices: [DeviceState], isComplete: Bool, after graph: NetworkGraph, stored: inout StoredInventory,
-        topology: Topology, reported: [PolledDevice], at now: Int64
-    ) -> NetworkGraph {
-        revisions = devices.reduce(into: [:]) { $0[$1.agent] = $1.revision }
-        if isComplete { stored.followAddresses(of: devices, at: now) }
-        stored.followPorts(of: devices, topology: topology, at: now)
-        let next = join(devices, after: graph, stored: &stored, topology: topology, reported: reported, at: now)
-        if isComplete { stored.remember(linksOf: next) }
-        return next
+    private mutating func replaceDevices(
+        of graph: inout NetworkGraph, with devices: [DeviceState], _ changes: inout GraphChanges
+    ) {
+        assert(zip(devices, devices.dropFirst()).allSatisfy { $0.agent < $1.agent }, "BUG: devices are out of order")
+        let former = graph.inventory.devices
+        let (shift, renamed) = graph.inventory.replace(devices)
+        changes.reviewed.formUnion(renamed)
+        guard let shift else { return }
+        changes.hasShifted = true
+        for device in former.indices where shift.indices[device] == nil {
+            let links = graph.known.all(at: device) + graph.configured.all(at: device)
+            changes.relinked.formUnion(links.flatMap(\.ends).compactMap { shift($0) })
+            graph.usedPorts[former[device].agent] = nil
+            versions[former[device].agent] = nil
+        }
+        changes.reviewed.formUnion((discovered.apply(shift) + changes.relinked).map(\.device))
+        graph.known.apply(shift)
+        graph.configured.apply(shift)
     }
 
-    private mutating func join(
-        _ devices: [DeviceState], after graph: NetworkGraph, stored: inout StoredInventory, topology: Topology,
-        reported: [PolledDevice], at now: Int64
-    ) -> NetworkGraph {
-        replaced = []
-        reshaped = [:]
-        let current = devices.map(stored.withCurrentPorts)
-        stored.admit(current, topology: topology, at: now)
-        let all = withAbsentSwitches(current, previous: graph.inventory, stored: stored, at: now)
-        let discovery = LinkDiscovery(Inventory(all, stored: stored), stored: stored, reported: reported, at: now)
-        discovered.update(discovery, candidates: Array(all.indices))
-        return NetworkGraph(
-            discovery.inventory, discovered: discovered.links.map(discovery.described), topology: topology,
-            stored: stored, at: now)
+    // MARK: Links
+
+    private mutating func updateLinks(
+        of graph: inout NetworkGraph, stored: StoredInventory, polled: [IPAddress: PolledDevice],
+        _ changes: inout GraphChanges
+    ) {
+        let before = graph.links
+        let discovery = LinkDiscovery(inventory: graph.inventory, stored: stored, now: graph.time, polled: polled)
+        var ports = discovered.update(discovery, candidates: changes.read.union(changes.reviewed), links: graph.known)
+        for device in changes.reviewed.ordered() {
+            let storedLinks = stored.switches[graph.inventory.devices[device].agent]?.links ?? [:]
+            ports += storedLinks.keys.map { Endpoint(device: device, ifIndex: $0) }
+            ports += discovered.proposedPorts(of: device) + graph.known.ports(of: device)
+        }
+        changes.decided = graph.decideLinks(at: ports, discovered, stored: stored, polled: polled)
+        let matching = CounterMatching(inventory: graph.inventory, stored: stored, links: graph.known)
+        let matched = discovered.match(towards: changes.compared, matching)
+        changes.decided += graph.decideLinks(at: matched, discovered, stored: stored, polled: polled)
+        let configuredEnds = configured.update(changes.reviewed, in: &graph)
+        let after = graph.links
+        for port in changes.decided + configuredEnds where before[at: port]?.ends != after[at: port]?.ends {
+            changes.relinked.insert(port)
+        }
     }
 
     /// The names and ports of a switch expire before the switch does, so one that is not heard retains its last known
@@ -128,5 +275,28 @@ package struct GraphBuilder: Sendable {
                     hostName: record.hostName, node: record.node)
         }
         return absent.isEmpty ? present : (present + absent).ordered { $0.agent < $1.agent }
+    }
+}
+
+extension NetworkGraph {
+    /// Takes over what the stored inventory knows about some devices.
+    fileprivate mutating func describe(_ devices: Set<Int>, from stored: StoredInventory) {
+        for device in devices {
+            let agent = inventory.devices[device].agent
+            inventory.updateLAGs(of: device, formerLAGs: stored.switches[agent]?.lagOfMember ?? [:])
+            usedPorts[agent] = stored.switches[agent]?.usedPorts
+        }
+        guard !topology.links.isEmpty else { return }
+        let nodes = stored.switches.compactMap { agent, record in record.node.map { ($0, agent) } }
+        agentOfNode = Dictionary(nodes, uniquingKeysWith: min)
+    }
+
+    fileprivate mutating func addSeries(of farEnds: [DeviceState]) {
+        for device in farEnds {
+            for (port, series) in zip(device.ports, device.series) {
+                guard let end = inventory.endpoint(device.agent, port.ifIndex) else { continue }
+                inventory.farSeries[end] = (series, port.counters.polled)
+            }
+        }
     }
 }

@@ -5,18 +5,21 @@ package import ShardEngine
 
 /// The unit of all times in the graph.
 enum Nanoseconds {
+    static let millisecond: Int64 = 1_000_000
     static let second: Int64 = 1_000_000_000
     static let hour = 3_600 * second
 }
 
 /// A port or a LAG.
 package struct Endpoint: Hashable, Comparable, Sendable {
-    /// Index in the inventory's `devices`.
-    package let device: Int
+    private let deviceIndex: UInt32
     package let ifIndex: UInt32
 
+    /// Index in the inventory's `devices`.
+    package var device: Int { Int(deviceIndex) }
+
     package init(device: Int, ifIndex: UInt32) {
-        self.device = device
+        deviceIndex = UInt32(device)
         self.ifIndex = ifIndex
     }
 
@@ -25,43 +28,77 @@ package struct Endpoint: Hashable, Comparable, Sendable {
 
 package struct Inventory: Sendable {
     /// Ordered by agent address.
-    package internal(set) var devices: [DeviceState]
+    package internal(set) var devices: [DeviceState] = []
     /// A unique name for each device: its node in the configured topology, its host name, or its address.
-    package let names: [String]
-    package let indexOfAgent: [IPAddress: Int]
+    package private(set) var names: [String] = []
+    package private(set) var indexOfAgent: [IPAddress: Int] = [:]
     /// The members of each LAG, ordered by ifIndex.
-    package let lags: [Endpoint: [Endpoint]]
+    package private(set) var lags: [Endpoint: [Endpoint]] = [:]
+    /// The LAGs of each device, in ascending order.
+    package private(set) var lagsOfDevice: [[Endpoint]] = []
 
     /// The stored names of the ends of links, for ports that are not reported now.
-    private var formerPortNames: [Endpoint: String] = [:]
+    var formerPortNames: [Endpoint: String] = [:]
+    /// The packet counts of single ports, while their neighbors are compared with them.
+    var farSeries: [Endpoint: (series: PacketSeries, polled: Int64)] = [:]
 
-    package init(_ devices: [DeviceState], stored: StoredInventory = StoredInventory()) {
-        self.devices = devices
-        let indexOfAgent = Dictionary(devices.enumerated().map { ($1.agent, $0) }) { first, _ in first }
-        self.indexOfAgent = indexOfAgent
+    package init(_ devices: [DeviceState]) {
+        _ = replace(devices)
+        for index in devices.indices { updateLAGs(of: index, formerLAGs: [:]) }
+    }
+
+    /// - Returns: the shift, unless the agents are the same, and the devices that are new or have another name.
+    mutating func replace(_ new: [DeviceState]) -> (shift: DeviceShift?, renamed: [Int]) {
+        let old = devices
+        devices = new
+        var shift: DeviceShift?
+        if old.count != new.count || new.indices.contains(where: { old[$0].agent != new[$0].agent }) {
+            indexOfAgent = Dictionary(new.enumerated().map { ($1.agent, $0) }) { first, _ in first }
+            shift = DeviceShift(indices: old.map { indexOfAgent[$0.agent] }, count: new.count)
+        } else if new.indices.allSatisfy({ old[$0].node == new[$0].node && old[$0].hostName == new[$0].hostName }) {
+            return (nil, [])
+        }
+        if let shift { apply(shift) }
+        let formerNames = names
         let wanted = devices.map { $0.node ?? $0.hostName ?? $0.agent.description }
         let counts = Dictionary(wanted.map { ($0, 1) }, uniquingKeysWith: +)
         names = zip(devices, wanted).map { counts[$1] == 1 ? $1 : $0.agent.description }
-        var lags: [Endpoint: [Endpoint]] = [:]
-        for (index, device) in devices.enumerated() {
-            let record = stored.switches[device.agent]
-            for (ifIndex, link) in record?.links ?? [:] {
-                formerPortNames[Endpoint(device: index, ifIndex: ifIndex)] = link.portName
-                if let peer = indexOfAgent[link.peer] {
-                    formerPortNames[Endpoint(device: peer, ifIndex: link.peerIfIndex)] = link.peerPortName
-                }
-            }
-            for port in device.ports.indices {
-                let former =
-                    device.ports[port].counters.status == .up ? nil : record?.lagOfMember[device.ports[port].ifIndex]
-                guard let lag = device.ports[port].aggregation?.ifIndex ?? former, lag != device.ports[port].ifIndex
-                else { continue }
-                lags[Endpoint(device: index, ifIndex: lag), default: []].append(
-                    Endpoint(device: index, ifIndex: device.ports[port].ifIndex))
-            }
-        }
-        self.lags = lags
+        return (shift, names.indices.filter { names[$0] != formerNames[$0] })
     }
+
+    private mutating func apply(_ shift: DeviceShift) {
+        shift.move(&names, filling: "")
+        shift.move(&lagsOfDevice) { shift($0) }
+        lags = lags.reduce(into: [:]) { moved, lag in
+            if let end = shift(lag.key) { moved[end] = lag.value.compactMap { shift($0) } }
+        }
+        formerPortNames = formerPortNames.reduce(into: [:]) { moved, port in
+            if let end = shift(port.key) { moved[end] = port.value }
+        }
+    }
+
+    /// - Parameter formerLAGs: by member. Some agents omit the LAG while a member is down.
+    mutating func updateLAGs(of device: Int, formerLAGs: [UInt32: UInt32]) {
+        var found: [Endpoint: [Endpoint]] = [:]
+        for port in devices[device].ports {
+            let former = port.counters.status == .up ? nil : formerLAGs[port.ifIndex]
+            guard let lag = port.aggregation?.ifIndex ?? former, lag != port.ifIndex else { continue }
+            let member = Endpoint(device: device, ifIndex: port.ifIndex)
+            found[Endpoint(device: device, ifIndex: lag), default: []].append(member)
+        }
+        for lag in lagsOfDevice[device] + found.keys where lags[lag] != found[lag] { lags[lag] = found[lag] }
+        lagsOfDevice[device] = found.keys.ordered()
+    }
+
+    /// The members of a LAG, or the LAG of a member.
+    func relatives(of port: Endpoint) -> [Endpoint] {
+        if let members = lags[port] { return members }
+        if let lag = self[port]?.aggregation { return [Endpoint(device: port.device, ifIndex: lag.ifIndex)] }
+        guard counters(port)?.status != .up else { return [] }
+        return lagsOfDevice[port.device].filter { physicalPorts($0).contains(port) }
+    }
+
+    package func switchPort(_ end: Endpoint) -> SwitchPort { SwitchPort(devices[end.device].agent, end.ifIndex) }
 
     package func endpoint(_ agent: IPAddress, _ ifIndex: UInt32) -> Endpoint? {
         indexOfAgent[agent].map { Endpoint(device: $0, ifIndex: ifIndex) }

@@ -67,7 +67,38 @@ package struct LossWindow: Sendable {
     }
 }
 
+/// A window in half the memory. Twelve are retained for each link.
+package struct CompactLossWindow: Sendable {
+    /// Relative to a time that the owner retains. Unit: milliseconds.
+    fileprivate let end: Int32, length: Int32
+    fileprivate let sent: Float, lost: Float, detectable: Float
+
+    package init(_ window: LossWindow, relativeTo time: Int64) {
+        end = Int32(clamping: window.end / Nanoseconds.millisecond - time / Nanoseconds.millisecond)
+        length = Int32(clamping: (window.end - window.start) / Nanoseconds.millisecond)
+        sent = Float(window.sent)
+        lost = Float(window.lost)
+        detectable = Float(window.detectable)
+    }
+}
+
+extension LossWindow {
+    /// It can show that a loss has ended, but is no evidence of a sustained one.
+    package init(_ compact: CompactLossWindow, relativeTo time: Int64) {
+        end = (time / Nanoseconds.millisecond + Int64(compact.end)) * Nanoseconds.millisecond
+        start = end - Int64(compact.length) * Nanoseconds.millisecond
+        sent = Double(compact.sent)
+        lost = Double(compact.lost)
+        detectable = Double(compact.detectable)
+        isSustained = false
+    }
+}
+
 extension Inventory {
+    func hasSeries(_ end: Endpoint) -> Bool {
+        !devices[end.device].series.isEmpty || physicalPorts(end).allSatisfy { farSeries[$0] != nil }
+    }
+
     /// From the shortest to the longest; empty if the ends cannot be compared.
     package func lossWindows(from sender: Endpoint, to receiver: Endpoint) -> [LossWindow] {
         // Servers count offloaded segments as one packet, and the members of an MLAG lead to different switches.
@@ -126,9 +157,9 @@ extension Inventory {
         return isUncounted ? [] : windows
     }
 
-    /// nil also for a switch that only an earlier survey has seen.
+    /// nil unless its packet counts have just been read.
     func series(_ port: Endpoint) -> (series: PacketSeries, polled: Int64)? {
-        guard let index = index(of: port), !devices[port.device].series.isEmpty else { return nil }
+        guard let index = index(of: port), !devices[port.device].series.isEmpty else { return farSeries[port] }
         return (devices[port.device].series[index], devices[port.device].ports[index].counters.polled)
     }
 

@@ -22,7 +22,7 @@ extension NetworkGraph {
         guard let port = inventory[end] else { return .unknown }
         let isDown = port.counters.status == .down || port.counters.status == .disabled
         let wasUsed = port.counters.hasChanged || usedPorts[device.agent]?.contains(end.ifIndex) == true
-        if isDown, !wasUsed, linkAt[end] == nil { return .unused }
+        if isDown, !wasUsed, links[at: end] == nil { return .unused }
         let facesServer = port.frames.isPointToPoint && serverAddresses.contains(port.frames.pair.remote)
         return device.isHost || facesServer || port.frames.comeFromOneHost ? .host : .unknown
     }
@@ -30,7 +30,7 @@ extension NetworkGraph {
     /// Evidence takes precedence over the configuration, which may be miscabled.
     private func peerDevice(_ port: Endpoint) -> Int? {
         let candidates = [
-            confirmedLink(at: port), linkAt[port].map { links[$0] }, rememberedAt[port].map { remembered[$0] },
+            confirmedLink(at: port), links[at: port], known[at: port],
         ]
         for case let link? in candidates {
             if link.ends.count == 2 { return link.ends[link.ends[0].device == port.device ? 1 : 0].device }
@@ -42,27 +42,22 @@ extension NetworkGraph {
 
 extension Inventory {
     /// What a LAG is said to lead to also applies to its members.
-    func statedKinds(in topology: Topology) -> [IPAddress: [UInt32: PortKind]] {
-        let nodes = topology.nodes.filter { node in node.ports.contains { $0.kind != nil } }
-        guard !nodes.isEmpty else { return [:] }
-        let devicesOfNode = Dictionary(grouping: devices, by: \.node)
-        var stated: [IPAddress: [UInt32: PortKind]] = [:]
-        for node in nodes {
-            for agent in Set((devicesOfNode[node.name] ?? []).map(\.agent) + [node.agent].compactMap(\.self)) {
-                let byName = Dictionary(grouping: indexOfAgent[agent].map { devices[$0].ports } ?? [], by: \.name)
-                for port in node.ports {
-                    guard let kind = port.kind.flatMap(PortKind.init) else { continue }
-                    for ifIndex in port.ifIndex.map({ [$0] }) ?? (byName[port.name] ?? []).map(\.ifIndex) {
-                        stated[agent, default: [:]][ifIndex] = kind
-                    }
-                }
-            }
+    /// - Parameter nodes: those of the topology that stand for the device.
+    func statedKinds(of device: Int?, in nodes: [Topology.Node]) -> [UInt32: PortKind]? {
+        let ports = nodes.flatMap { $0.ports.filter { $0.kind != nil } }
+        guard !ports.isEmpty else { return nil }
+        let byName = Dictionary(grouping: device.map { devices[$0].ports } ?? [], by: \.name)
+        var stated: [UInt32: PortKind] = [:]
+        for port in ports {
+            guard let kind = port.kind.flatMap(PortKind.init) else { continue }
+            let named = (byName[port.name] ?? []).map(\.ifIndex)
+            let numbered = port.followsName && !named.isEmpty ? nil : port.ifIndex
+            for ifIndex in numbered.map({ [$0] }) ?? named { stated[ifIndex] = kind }
         }
-        for (lag, members) in lags {
-            let agent = devices[lag.device].agent
-            guard let kind = stated[agent]?[lag.ifIndex], kind != .lag else { continue }
-            for member in members where stated[agent]?[member.ifIndex] == nil { stated[agent]?[member.ifIndex] = kind }
+        for lag in device.map({ lagsOfDevice[$0] }) ?? [] {
+            guard let kind = stated[lag.ifIndex], kind != .lag else { continue }
+            for member in physicalPorts(lag) where stated[member.ifIndex] == nil { stated[member.ifIndex] = kind }
         }
-        return stated
+        return stated.isEmpty ? nil : stated
     }
 }

@@ -96,8 +96,15 @@ extension StoredInventory {
         }
     }
 
-    package func json(naming inventory: Inventory, isReporting: (IPAddress) -> Bool) -> JSONValue {
-        let all = self.switches.ordered { $0.key < $1.key }
+    /// A page has some switches, and the links of which they are the first end. Exact matches come first.
+    package func json(_ page: ListPage, naming inventory: Inventory, isReporting: (IPAddress) -> Bool) -> JSONValue {
+        typealias Entry = (key: IPAddress, value: Switch)
+        func texts(_ entry: Entry) -> [String?] { ["\(entry.key)", entry.value.hostName, entry.value.node] }
+        func isExact(_ entry: Entry) -> Bool { page.hasSearch && texts(entry).contains(page.search) }
+        let matching = self.switches.filter { page.matches(texts($0)) }.ordered { $0.key < $1.key }
+        let exact = matching.filter(isExact)
+        let all = page.part(of: exact + matching.filter { !isExact($0) })
+        let limits = reachedLimits
         let switches = all.map { agent, record in
             JSONValue.members([
                 "agent": .string("\(agent)"), "name": .string(inventory.location(agent: agent, ifIndex: nil).node),
@@ -128,6 +135,8 @@ extension StoredInventory {
         }
         return .members([
             "switches": .array(switches), "links": .array(links), "formerLinks": former.isEmpty ? nil : .array(former),
+            "count": all.count == matching.count ? nil : .count(matching.count),
+            "reachedLimits": limits.isEmpty ? nil : .array(limits.map(JSONValue.string)),
         ])
     }
 }

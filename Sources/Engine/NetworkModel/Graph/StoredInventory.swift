@@ -40,6 +40,8 @@ package struct StoredInventory: Sendable {
         var lastSeen: Int64
         /// When it was discovered; nil if release 0.3 did that.
         var since: Int64?
+
+        var peerPort: SwitchPort { SwitchPort(peer, peerIfIndex) }
     }
 
     /// With the peer's address and the ifIndexes of its time.
@@ -55,15 +57,17 @@ package struct StoredInventory: Sendable {
     package internal(set) var retired: [IPAddress: (time: Int64, reason: String)] = [:]
     /// The switches whose stored records are outdated, and when each was last written.
     private var changed: Set<IPAddress> = [], written: [IPAddress: Int64] = [:]
+    /// The last switch that was written while others had to wait.
+    private var lastWritten: IPAddress?
+    /// The switches whose links or retired ports the graph has yet to follow.
+    var relinked: Set<IPAddress> = []
     private var restored: Int64?
     var unsettled: [IPAddress: UnsettledPorts] = [:]
-    /// New agents that further samples may show to be a switch that is overdue.
-    var possibleSuccessors: Set<IPAddress> = []
 
     private static let retention = 30 * 24 * Nanoseconds.hour
     /// These bound the memory that forged datagrams can occupy.
-    package static let switchesMax = 20_000, linksMax = 200_000, portsMax = 2_000
-    private static let formerLinksMax = 64
+    package static let switchesMax = 50_000, linksMax = 500_000, portsMax = 2_000
+    private static let formerLinksMax = 256
     /// How long a port without a known link counts as used after going down.
     package static let edgeLifetime = Nanoseconds.hour
     /// A record is rewritten this often if only its times have changed.
@@ -76,6 +80,7 @@ package struct StoredInventory: Sendable {
     /// - Parameter lastListening: when Weir last confirmed that the switches that were not silent were reporting.
     package mutating func restore(_ stored: [IPAddress: Switch], lastListening: Int64?, at now: Int64) {
         restored = now
+        relinked.formUnion(stored.keys)
         for (agent, var record) in stored {
             written[agent] = record.lastSeen
             if !record.isSilent { record.lastSeen = max(record.lastSeen, lastListening ?? 0) }
@@ -94,11 +99,33 @@ package struct StoredInventory: Sendable {
     }
 
     /// The switches to store; nil for those to delete.
-    package mutating func takeChanges() -> [(agent: IPAddress, record: Switch?)] {
-        defer { changed = [] }
-        for agent in changed { written[agent] = switches[agent]?.lastSeen }
-        return changed.ordered().map { ($0, switches[$0]) }
+    /// - Parameter limit: of the records that a successor could learn again from the shards. The others wait their turn.
+    package mutating func takeChanges(limit: Int = .max) -> [(agent: IPAddress, record: Switch?)] {
+        var taken = changed.ordered()
+        if taken.count > limit {
+            let start = lastWritten.flatMap { last in taken.firstIndex { $0 > last } } ?? 0
+            let turn = start..<min(start + limit, taken.count)
+            lastWritten = taken[turn].last
+            let due = taken.indices.filter { turn.contains($0) || switches[taken[$0]]?.isIrreplaceable ?? true }
+            taken = due.map { taken[$0] }
+        }
+        changed.subtract(taken)
+        for agent in taken { written[agent] = switches[agent]?.lastSeen }
+        return taken.map { ($0, switches[$0]) }
     }
+
+    /// The limits that keep further switches or links from being stored.
+    package var reachedLimits: [String] {
+        var limits: [String] = []
+        if switches.count >= Self.switchesMax { limits.append("\(Self.switchesMax) switches") }
+        if linkCount >= Self.linksMax { limits.append("\(Self.linksMax) links") }
+        if switches.values.contains(where: { $0.usedPorts.count >= Self.portsMax }) {
+            limits.append("\(Self.portsMax) ports of one switch")
+        }
+        return limits
+    }
+
+    private var linkCount: Int { switches.values.reduce(0) { $0 + $1.links.count } }
 
     /// For changes that must be stored.
     package mutating func change(_ agent: IPAddress, _ body: (inout Switch) -> Void) {
@@ -119,10 +146,11 @@ package struct StoredInventory: Sendable {
     mutating func insert(_ record: Switch, at agent: IPAddress) {
         switches[agent] = record
         retired[agent] = nil
+        relinked.insert(agent)
         changed.insert(agent)
     }
 
-    /// Adds the switches among all devices, updates their names, and removes those that have expired.
+    /// Adds the switches among some devices, updates their names, and removes those that have expired.
     mutating func admit(_ devices: [DeviceState], topology: Topology, at now: Int64) {
         retired = retired.filter { abs(now - $0.value.time) < Nanoseconds.hour }
         for device in devices where !device.isHost || device.node != nil {
@@ -175,46 +203,53 @@ package struct StoredInventory: Sendable {
         }
     }
 
-    /// Stores the links that the graph has confirmed, and removes those that they replace or that have expired.
-    mutating func remember(linksOf graph: NetworkGraph) {
+    func link(startingAt port: SwitchPort) -> Link? { switches[port.agent]?.links[port.ifIndex] }
+
+    /// Ends a stored link if another has replaced it, or if it has expired.
+    private mutating func review(linkAt first: Endpoint, in graph: NetworkGraph) {
         let inventory = graph.inventory
-        for (agent, record) in switches {
-            for (ifIndex, link) in record.links where isSettled(agent, link.peer) {
-                let ends = [inventory.endpoint(agent, ifIndex), inventory.endpoint(link.peer, link.peerIfIndex)]
-                    .compactMap(\.self)
-                let others = ends.flatMap { [$0] + inventory.physicalPorts($0) }.compactMap(graph.confirmedLink)
-                if others.contains(where: { $0.ends != ends }) {
-                    endLink(of: agent, ifIndex, at: graph.time)
-                    // Otherwise only the level has changed, between a LAG and its members.
-                    let hasLAG = (ends + others.flatMap(\.ends)).contains { inventory.lags[$0] != nil }
-                    guard !hasLAG || others.contains(where: { $0.ends.map(\.device) != ends.map(\.device) }) else {
-                        continue
-                    }
-                    let unused = ends.filter { graph.confirmedLink(at: $0) == nil }.flatMap(inventory.physicalPorts)
-                    retirePorts(unused.filter { inventory.counters($0)?.status ?? .unknown != .unknown }, in: inventory)
-                } else if ends.count == 2, let polled = inventory.lastUp(ends) {
-                    switches[agent]?.links[ifIndex]?.lastSeen = polled
-                } else if hasExpired(link.lastSeen, at: graph.time) {
-                    endLink(of: agent, ifIndex, at: link.lastSeen)
-                    retirePorts(ends, in: inventory)
-                }
-            }
+        let port = inventory.switchPort(first)
+        guard let link = link(startingAt: port), isSettled(port.agent, link.peer) else { return }
+        let ends = [first, inventory.endpoint(link.peer, link.peerIfIndex)].compactMap(\.self)
+        let others = ends.flatMap { [$0] + (inventory.lags[$0] ?? []) }.compactMap(graph.confirmedLink)
+        if others.contains(where: { $0.ends != ends }) {
+            endLink(of: port.agent, port.ifIndex, at: graph.time)
+            // Otherwise only the level has changed, between a LAG and its members.
+            let hasLAG = (ends + others.flatMap(\.ends)).contains { inventory.lags[$0] != nil }
+            guard !hasLAG || others.contains(where: { $0.ends.map(\.device) != ends.map(\.device) }) else { return }
+            let unused = ends.filter { graph.confirmedLink(at: $0) == nil }.flatMap(inventory.physicalPorts)
+            retirePorts(unused.filter { inventory.counters($0)?.status ?? .unknown != .unknown }, in: inventory)
+        } else if ends.count == 2, let polled = inventory.lastUp(ends) {
+            switches[port.agent]?.links[port.ifIndex]?.lastSeen = polled
+        } else if hasExpired(link.lastSeen, at: graph.time) {
+            endLink(of: port.agent, port.ifIndex, at: link.lastSeen)
+            retirePorts(ends, in: inventory)
         }
-        var count = switches.values.reduce(0) { $0 + $1.links.count }
-        for link in graph.confirmed {
+    }
+
+    /// Stores the links that the graph has confirmed at some ports, and removes those that they replace.
+    mutating func remember(linksAt ports: [Endpoint], of graph: NetworkGraph) {
+        let inventory = graph.inventory
+        for port in ports { review(linkAt: port, in: graph) }
+        var count = linkCount
+        for port in ports {
+            guard let link = graph.confirmedLink(at: port), link.first == port else { continue }
             let near = inventory.location(link.ends[0])
             let far = inventory.location(link.ends[1])
-            guard let agent = near.agent, let peer = far.agent, let record = switches[agent], switches[peer] != nil
+            guard let agent = near.agent, let peer = far.agent, let ownCount = switches[agent]?.links.count,
+                switches[peer] != nil
             else { continue }
             guard isSettled(agent, peer) else { continue }
-            let known = record.links[link.ends[0].ifIndex]
-            guard known != nil || count < StoredInventory.linksMax && record.links.count < StoredInventory.portsMax
+            let known = switches[agent]?.links[port.ifIndex]
+            guard known != nil || count < StoredInventory.linksMax && ownCount < StoredInventory.portsMax
             else { continue }
             let current = Link(
                 peer: peer, peerIfIndex: link.ends[1].ifIndex, portName: near.port, peerPortName: far.port,
                 lastSeen: known?.lastSeen ?? graph.time, since: known == nil ? graph.time : known?.since)
             if known == nil { count += 1 }
-            if known != current { change(agent) { $0.links[link.ends[0].ifIndex] = current } }
+            guard known != current else { continue }
+            switches[agent]?.links[port.ifIndex] = current
+            changed.insert(agent)
         }
     }
 
@@ -224,6 +259,7 @@ package struct StoredInventory: Sendable {
     }
 
     private mutating func endLink(of agent: IPAddress, _ ifIndex: UInt32, at time: Int64) {
+        relinked.insert(agent)
         change(agent) { record in
             guard let link = record.links.removeValue(forKey: ifIndex) else { return }
             let all = record.formerLinks + [FormerLink(ifIndex: ifIndex, link: link, until: time)]
@@ -242,6 +278,7 @@ package struct StoredInventory: Sendable {
                 let new = old.compactMap(current)
                 let ends = new.ordered()
                 guard ends != old else { continue }
+                relinked.formUnion((old + new).map(\.agent))
                 change(agent) { $0.links[ifIndex] = nil }
                 guard ends.count == 2, ends[0].agent != ends[1].agent else { continue }
                 if ends != new { (link.portName, link.peerPortName) = (link.peerPortName, link.portName) }
@@ -262,6 +299,7 @@ package struct StoredInventory: Sendable {
         switches[agent] = nil
         unsettled[agent] = nil
         retired[agent] = (now, reason)
+        relinked.insert(agent)
         changed.insert(agent)
     }
 
@@ -282,6 +320,7 @@ package struct StoredInventory: Sendable {
 
     package mutating func retirePorts(_ ends: [Endpoint], in inventory: Inventory) {
         for port in ends.flatMap(inventory.physicalPorts) where inventory.counters(port)?.status != .up {
+            relinked.insert(inventory.devices[port.device].agent)
             change(inventory.devices[port.device].agent) { record in
                 if record.retiredPorts.count < StoredInventory.portsMax { record.retiredPorts.insert(port.ifIndex) }
             }
@@ -294,6 +333,11 @@ package struct StoredInventory: Sendable {
 }
 
 extension StoredInventory.Switch {
+    /// Whether it has facts that shards cannot show.
+    fileprivate var isIrreplaceable: Bool {
+        isSilent || renumbering != nil || !formerAddresses.isEmpty || !retiredPorts.isEmpty
+    }
+
     fileprivate mutating func describe(_ device: DeviceState, at now: Int64) {
         hostName = device.hostName ?? hostName
         if device.node != nil || device.hostName != nil { node = device.node }

@@ -9,8 +9,8 @@ package struct ObservationIndex: Sendable {
     private var countAtAgent: [IPAddress: Int] = [:]
     package private(set) var count = 0
 
-    /// About 300 bytes each.
-    static let countMax = 1 << 20
+    /// About 300 bytes each. It allows for 750,000 hosts with two addresses at two ports.
+    static let countMax = 3_000_000
     /// Forged source addresses at one switch must not displace the hosts of others.
     static let perAgentMax = 32_768
     /// These two bound the work for an observation. The oldest gives way.

@@ -64,7 +64,9 @@ extension PortFrames {
         digest.add(pair.remote.bits)
         digest.add(pair.local.bits)
         digest.add(UInt64(traits.rawValue))
-        digest.add(isSettled ? 0 : UInt64(samples))
+        // Most ports face hosts and are sampled rarely. Their first samples would be news for a long time.
+        let progress = comeFromOneHost ? 1 : UInt64(samples)
+        digest.add(isSettled ? 0 : progress)
         return digest.value
     }
 }

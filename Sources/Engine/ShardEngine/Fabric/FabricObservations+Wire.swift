@@ -5,7 +5,12 @@ package import Wire
 
 extension WireWriter {
     fileprivate mutating func write(float value: Float) { write((value.isNaN ? .nan : value).bitPattern) }
-    fileprivate mutating func write(mac: MACAddress?) { write(mac?.bits) }
+
+    /// As an `Optional`, whose generic code would take a third of the time for a port.
+    fileprivate mutating func write(mac: MACAddress?) {
+        write(mac != nil)
+        if let mac { write(unsigned: mac.bits) }
+    }
 }
 
 extension WireReader {
@@ -19,7 +24,8 @@ extension WireReader {
     }
 
     fileprivate mutating func optionalMAC() throws(WireError) -> MACAddress? {
-        guard let bits = try value(UInt64?.self) else { return nil }
+        guard try Bool(from: &self) else { return nil }
+        let bits = try unsigned()
         guard bits >> 48 == 0 else { throw fault(.badValue) }
         return MACAddress(bits)
     }
@@ -253,8 +259,11 @@ extension PortState.Details: WireCodable {
 
 extension PortState: WireCodable {
     package func encode(into writer: inout WireWriter) {
-        writer.write(name)
-        writer.write(details)
+        // As `Optional`s, without their generic code.
+        writer.write(name != nil)
+        name?.encode(into: &writer)
+        writer.write(details != nil)
+        details?.encode(into: &writer)
         writer.write(frames)
         writer.write(counters)
         writer.write(isOutput)
@@ -263,9 +272,10 @@ extension PortState: WireCodable {
 
     package init(from reader: inout WireReader) throws(WireError) {
         self.init(
-            name: try reader.value(), details: try reader.value(), frames: try reader.value(),
-            counters: try reader.value(),
-            isOutput: try reader.value(), ifIndex: try reader.value())
+            name: try Bool(from: &reader) ? String(from: &reader) : nil,
+            details: try Bool(from: &reader) ? Details(from: &reader) : nil,
+            frames: try PortFrames(from: &reader), counters: try PortPoll(from: &reader),
+            isOutput: try Bool(from: &reader), ifIndex: try UInt32(from: &reader))
     }
 }
 

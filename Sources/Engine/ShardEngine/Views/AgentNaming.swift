@@ -16,8 +16,8 @@ package struct AgentNaming: Sendable {
         ports = topology.ports(of: agent, hostName: name)
     }
 
-    /// Whether the topology gives some of the agent's ports only by name.
-    var needsMatching: Bool { ports?.hasUnnumberedPorts ?? false }
+    /// Whether the topology finds some of the agent's ports by name.
+    var needsMatching: Bool { ports?.dependsOnNames ?? false }
 
     /// The same, but it also finds the ports that the topology names differently from the agent.
     package func matching(_ interfaces: @autoclosure () -> [NamedInterface]) -> AgentNaming {

@@ -55,6 +55,9 @@ int csocket_semaphore_wait(sem_t *semaphore, int64_t nanoseconds);
 /// Returns freed memory of the allocator to the system (malloc_trim).
 void csocket_trim_memory(void);
 
+/// Limits the number of the allocator's arenas (mallopt).
+void csocket_limit_heaps(int count);
+
 /// Makes the allocator retain this much freed memory, and serve blocks of up to an eighth of it from there (mallopt).
 void csocket_retain_memory(int bytes);
 

@@ -98,11 +98,12 @@ export const problemTable = (place, { label, empty }) =>
  * Fills a section with the current problems at some locations, and hides it while there are none or the range is in the
  * past.
  * @param {HTMLElement} section @param {(location: import('../data/fabric.js').Location) => boolean} isRelevant
+ * @param {() => string[]} [agents] of those locations, which finds their problems among many others
  */
-export function showProblemsAt(section, isRelevant) {
+export function showProblemsAt(section, isRelevant, agents) {
   const problems = problemTable(section.appendChild(element('div')), { label: 'Problems' });
   return refresh(section, async (signal) => {
-    const all = range.isOpen ? (await currentProblems(signal)).problems : [];
+    const all = range.isOpen ? (await currentProblems(signal, agents?.())).problems : [];
     const relevant = await withIncidentSeverity(
       all.filter(({ location, peer }) => isRelevant(location) || peer && isRelevant(peer)),
       signal,

@@ -19,8 +19,8 @@ async function importFile(file) {
 
 /**
  * @param {() => void} reload
- * @returns {(configured: {version?: number, links?: object}, source: string, isMiscabled: boolean) => void} shows the
- *   current state
+ * @returns {(configured: {version?: number, links?: object} | null, source: string, isMiscabled: boolean) => void}
+ *   shows the current state; a topology that is too large to edit here is null
  */
 export function topologyEditor(reload) {
   const editor = /** @type {HTMLTextAreaElement} */ (byId('document')),
@@ -54,9 +54,14 @@ export function topologyEditor(reload) {
     picker.value = '';
   });
 
-  return ({ version, ...document }, source, isMiscabled) => {
-    hasLinks = Object.keys(document.links ?? {}).length > 0;
-    if (!isEdited && editor.dataset.version !== String(version)) {
+  return (configured, source, isMiscabled) => {
+    const { version, ...document } = configured ?? {};
+    hasLinks = source === 'configured';
+    editor.disabled = byId('put').toggleAttribute('disabled', !configured);
+    if (!configured) {
+      editor.value = 'This fabric is too large to edit here. Import a file, or use /topology/json.';
+      delete editor.dataset.version;
+    } else if (!isEdited && editor.dataset.version !== String(version)) {
       [editor.value, editor.dataset.version] = [JSON.stringify(document, null, 1), String(version)];
     }
     const accept = async () => {

@@ -35,6 +35,20 @@ export const get = (path, parameters = {}, signal = undefined) =>
   });
 
 /**
+ * One page of an object that is keyed by name, and the number of its members on all pages.
+ * @param {string} path @param {Parameters} parameters @param {AbortSignal} signal
+ * @returns {Promise<{entries: [string, any][], total: number}>}
+ */
+export async function getPage(path, parameters, signal) {
+  let total = 0;
+  const onHeaders = (/** @type {Headers} */ headers) => {
+    total = Number(headers.get('weir-count'));
+  };
+  const entries = Object.entries(await send(withQuery(path, parameters), { signal, onHeaders }));
+  return { entries, total: Math.max(total, entries.length) };
+}
+
+/**
  * The result of a request, or null if the server responds with 404.
  * @template T @param {Promise<T>} request @returns {Promise<T | null>}
  */

@@ -2,7 +2,7 @@
 // Links, problems and load-sharing groups. For a fixed time range, their state comes from the recorded port counters.
 
 import { isNumber } from '../format.js';
-import { get } from './api.js';
+import { get, getPage } from './api.js';
 import { portKey, portMeans } from './history.js';
 import { loadHostsOf } from './hosts.js';
 import { range, setServerTime } from './time-range.js';
@@ -31,23 +31,62 @@ import { range, setServerTime } from './time-range.js';
 
 /** More agents than this would make a URL too long. */
 const listedAgentsMax = 100;
+/** These keep what a page downloads below 1 MB. */
+export const linksMax = 1_200;
+const problemsMax = 500;
 
 /** @param {Location} location */
 export const keyOf = ({ agent, ifindex }) => portKey(agent, ifindex);
 
 /**
- * The current links. With `agents`, those at these agents, including the cables of servers.
- * @param {string[] | null} agents @param {AbortSignal} signal @returns {Promise<Link[]>}
+ * The links at the end of the time range, and their number on all pages.
+ * @param {import('./api.js').Parameters} selection @param {AbortSignal} signal
+ * @returns {Promise<{links: Link[], total: number}>}
  */
-export async function links(agents, signal) {
-  if (agents?.length === 0) return [];
-  const listed = [...new Set(agents)];
-  const parameters = {
-    brief: true,
-    servers: agents ? true : undefined,
-    agent: listed.length <= listedAgentsMax ? listed : undefined,
-  };
-  return Object.entries(await get('fabric/links/json', parameters, signal)).map(([name, { ends }]) => ({ name, ends }));
+export async function linkPage(selection, signal) {
+  const parameters = { brief: true, limit: linksMax, to: range.isOpen ? undefined : range.interval.to, ...selection };
+  const { entries, total } = await getPage('fabric/links/json', parameters, signal);
+  return { links: entries.map(([name, { ends }]) => ({ name, ends })), total };
+}
+
+/** Including the cables of servers. @param {string} agent @param {AbortSignal} signal */
+export const linksOf = async (agent, signal) =>
+  (await linkPage({ agent, servers: true, limit: undefined }, signal)).links;
+
+/** @param {Location[]} ports @param {boolean} servers whether to include their cables @param {AbortSignal} signal */
+export async function linksAt(ports, servers, signal) {
+  const known = ports.filter(({ agent, ifindex }) => agent && /^\d+$/.test(ifindex ?? ''));
+  const wanted = [...new Set(known.map(({ agent, ifindex }) => `${agent}>${ifindex}`))].slice(0, linksMax);
+  /** @type {Map<string, Link>} */
+  const found = new Map();
+  for (let start = 0; start < wanted.length; start += listedAgentsMax) {
+    const page = await linkPage({ port: wanted.slice(start, start + listedAgentsMax), servers }, signal);
+    for (const link of page.links) found.set(link.name, link);
+  }
+  return [...found.values()];
+}
+
+/** All links of a small fabric, or else those at some ports. @param {Location[]} ports @param {AbortSignal} signal */
+export async function linksAround(ports, signal) {
+  const { total } = await linkPage({ limit: 0 }, signal);
+  return total <= linksMax ? (await linkPage({}, signal)).links : linksAt(ports, false, signal);
+}
+
+/**
+ * Like `portMeans`, for single ports. The history selects one ifIndex of many agents at a time.
+ * @param {Location[]} ports @param {string[]} metrics @param {AbortSignal} signal
+ */
+async function meansAt(ports, metrics, signal) {
+  const found = new Map();
+  for (const [ifindex, group] of Map.groupBy(ports, (port) => port.ifindex)) {
+    const agents = [...new Set(group.map((port) => port.agent))].join(';');
+    const names = metrics.map((metric) => `${ifindex}.${metric}`);
+    for (const [key, { means }] of await portMeans(agents, names, signal)) {
+      const entries = Object.entries(means).map(([name, mean]) => [name.replace(`${ifindex}.`, ''), mean]);
+      found.set(key, { means: Object.fromEntries(entries) });
+    }
+  }
+  return found;
 }
 
 /** The other end of each link end, by `keyOf`. @param {Link[]} all @returns {Map<string, End | undefined>} */
@@ -55,14 +94,15 @@ export const peersOf = (all) =>
   new Map(all.flatMap(({ ends }) => ends.map((end, index) => [keyOf(end), ends[1 - index]])));
 
 /**
- * All links between switches, with their state in the time range.
- * @param {AbortSignal} signal
+ * Links with their state in the time range.
+ * @param {Link[]} all @param {boolean} isPart whether the fabric has many more @param {AbortSignal} signal
  * @returns {Promise<Link[]>}
  */
-export async function linksInRange(signal) {
-  const all = await links(null, signal);
+export async function linksInRange(all, isPart, signal) {
   if (range.isLive) return all;
-  const ports = await portMeans('ALL', ['ifoperstatus', 'ifinutilization', 'ifoututilization'], signal);
+  const metrics = ['ifoperstatus', 'ifinutilization', 'ifoututilization'];
+  const ends = all.flatMap((link) => link.ends).flatMap((end) => end.members ?? [end]);
+  const ports = await (isPart ? meansAt(ends, metrics, signal) : portMeans('ALL', metrics, signal));
   return all.map(({ name, ends }) => ({
     name,
     ends: ends.map((end) => {
@@ -70,9 +110,7 @@ export async function linksInRange(signal) {
       const members = (ports.has(keyOf(end)) ? [end] : end.members ?? []).map((member) =>
         ports.get(keyOf(member))?.means ?? {}
       );
-      const [statuses, ...loads] = ['ifoperstatus', 'ifinutilization', 'ifoututilization'].map((metric) =>
-        members.flatMap((means) => means[metric] ?? [])
-      );
+      const [statuses, ...loads] = metrics.map((metric) => members.flatMap((means) => means[metric] ?? []));
       const up = Math.max(...statuses),
         [ifinutilization, ifoututilization] = loads.map((all) =>
           all.length > 0 ? all.reduce((a, b) => a + b) / all.length : null
@@ -100,33 +138,40 @@ export function utilizationOf(link) {
 }
 
 /**
- * @param {AbortSignal} signal
+ * @param {AbortSignal} signal @param {string[]} [agents] the problems of others may be left out
  * @returns {Promise<{complete: boolean, count: number, coverage: {topology: string, ports: number, links: number},
  *   problems: Problem[]}>}
  */
-export async function currentProblems(signal) {
-  const report = await get('fabric/problems/json', {}, signal);
+export async function currentProblems(signal, agents = []) {
+  const agent = agents.length <= listedAgentsMax ? agents : undefined;
+  const report = await get('fabric/problems/json', { agent, maxProblems: problemsMax }, signal);
   setServerTime(report.time);
   return report;
 }
 
 /** Counters remain for a while after an agent has stopped. @param {string} agent @param {AbortSignal} signal */
 export const isSilent = async (agent, signal) =>
-  (await get('fabric/problems/json', { kind: 'switch_silent' }, signal)).problems
+  (await get('fabric/problems/json', { kind: 'switch_silent', agent }, signal)).problems
     .some((/** @type {Problem} */ problem) => problem.location.agent === agent);
 
 /**
- * The ECMP groups and LAGs of one agent, or of all.
- * @param {string | undefined} agent
+ * A page of the ECMP groups and LAGs. The counts are those of all pages, and of the present.
+ * @param {import('./api.js').Parameters} selection
  * @param {AbortSignal} signal
- * @returns {Promise<Group[]>}
+ * @returns {Promise<{groups: Group[], count: number, imbalancedCount: number}>}
  */
-export async function loadSharingGroups(agent, signal) {
-  /** @type {{groups: Group[], history?: {to?: number}}} */
-  const { groups, history } = await get('fabric/ecmp/json', { node: agent, maxGroups: 10_000 }, signal);
-  if (history?.to) setServerTime(history.to);
-  if (range.isLive) return loadHostsOf(groups.slice(0, 100).flatMap((group) => group.flows ?? [])).then(() => groups);
-  const ports = await portMeans(agent ?? 'ALL', ['ifoututilization'], signal);
+export async function loadSharingGroups(selection, signal) {
+  const page = await get('fabric/ecmp/json', selection, signal);
+  if (page.history?.to) setServerTime(page.history.to);
+  return { ...page, groups: await groupsInRange(page.groups, signal) };
+}
+
+/** @param {Group[]} groups @param {AbortSignal} signal */
+async function groupsInRange(groups, signal) {
+  if (range.isLive) return loadHostsOf(groups.flatMap((group) => group.flows ?? [])).then(() => groups);
+  if (groups.length === 0) return groups;
+  const agents = [...new Set(groups.map((group) => group.agent))];
+  const ports = await portMeans(agents.join(';'), ['ifoututilization'], signal);
   return groups.map((group) => {
     const members = group.members.map((member) => ({
       ...member,

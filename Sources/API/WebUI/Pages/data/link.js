@@ -2,6 +2,7 @@
 // One link with the physical ports at both ends.
 
 import { get, unlessMissing } from './api.js';
+import { range } from './time-range.js';
 
 /** @typedef {{microwatts: number, dBm?: number, minDBm?: number, maxDBm?: number, wavelength?: number}} Power */
 /** @typedef {{lane: number, rx?: Power, tx?: Power, biasMicroamps?: number}} Lane */
@@ -21,7 +22,8 @@ import { get, unlessMissing } from './api.js';
  * @param {AbortSignal} signal
  * @returns {Promise<LinkDetails | null>} with this port's end first
  */
-export const linkAt = (agent, ifindex, signal) => unlessMissing(get('fabric/link/json', { agent, ifindex }, signal));
+export const linkAt = (agent, ifindex, signal) =>
+  unlessMissing(get('fabric/link/json', { agent, ifindex, to: range.isOpen ? undefined : range.interval.to }, signal));
 
 /** The latest poll can be this old. Unit: milliseconds. */
 const pollAgeMax = 60_000;

@@ -2,7 +2,7 @@
 // Finds the other end of a port's cable.
 
 import { get } from './api.js';
-import { keyOf, links, peersOf } from './fabric.js';
+import { keyOf, linksAt, peersOf } from './fabric.js';
 import { range } from './time-range.js';
 
 /** @typedef {import('./fabric.js').End} End */
@@ -56,7 +56,7 @@ async function switchPortOf(agent, signal) {
  * @param {AbortSignal} signal
  */
 export async function neighborsOf(ports, signal) {
-  const peers = peersOf(await links(ports.flatMap((port) => port.agent ?? []), signal));
+  const peers = peersOf(await linksAt(ports, true, signal));
   for (const port of ports.filter((port) => !peers.has(keyOf(port))).slice(0, lookupsMax)) {
     const switchPort = peers.has(keyOf(port)) ? undefined : await switchPortOf(port.agent ?? '', signal);
     if (switchPort) peers.set(keyOf(port), switchPort).set(keyOf(switchPort), { ...port, server: true });

@@ -9,6 +9,7 @@ import { get } from './api.js';
 import { narrowed } from './flow-language.js';
 import { addressesNamed, findHosts } from './hosts.js';
 import { findJobs } from './jobs.js';
+import { hostName, loadHostNames } from './names.js';
 import { portNumber } from './services.js';
 import { around, range } from './time-range.js';
 import { hostURL, jobURL, pageURL, pathURL, portURL, switchURL } from './urls.js';
@@ -22,27 +23,20 @@ const filterSyntax =
   /^(tcp|udp|icmp|arp|ip6)$|^(tcp|udp|src|dst|host|net|port|portrange|vlan|not)\s+\S|^\w+!?[=~]|\s(and|or)\s/i;
 /** A server reports itself and a few interfaces. */
 const serverSourcesMax = 5;
-/** Unit: milliseconds. */
-const lifetime = 60_000;
-/** @type {{time: number, agents: Agent[]} | null} */
-let directory = null;
 
-/** @param {AbortSignal} signal */
-async function allAgents(signal) {
-  if (!directory || performance.now() - directory.time > lifetime) {
-    const agents = Object.entries(await get('agents/json', {}, signal)).map(([address, agent]) => ({
-      address,
-      name: agent.hostName || address,
-      isSwitch: agent.sFlowCounterDatasources > serverSourcesMax || agent.sFlowFlowDatasources > 2 ||
-        agent.sFlowCounterDatasources === 0,
-    }));
-    directory = { time: performance.now(), agents: agents.sort((a, b) => natural.compare(a.name, b.name)) };
-  }
-  return directory.agents;
-}
-
-/** Exact matches first, with or without the domain. @param {Agent[]} agents @param {string} text */
-function matchingAgents(agents, text) {
+/** Exact matches first, with or without the domain. @param {string} text @param {AbortSignal} signal */
+async function matchingAgents(text, signal) {
+  const found = await get(
+    'agents/json',
+    { search: text.slice(0, 60), sort: 'relevance', limit: 4 * resultsMax },
+    signal,
+  );
+  const agents = Object.entries(found).map(([address, agent]) => ({
+    address,
+    name: agent.hostName || address,
+    isSwitch: agent.sFlowCounterDatasources > serverSourcesMax || agent.sFlowFlowDatasources > 2 ||
+      agent.sFlowCounterDatasources === 0,
+  })).sort((a, b) => natural.compare(a.name, b.name));
   const wanted = text.toLowerCase();
   /** @param {Agent} agent */
   const isExact = ({ name, address }) =>
@@ -79,10 +73,10 @@ function workloadResult({ name, start, end }) {
 
 /**
  * Ports by name or description. Metric filters are case-sensitive, so the usual spellings are tried.
- * @param {string} selector @param {string} text @param {Agent[]} agents @param {AbortSignal} signal @returns
+ * @param {string} selector @param {string} text @param {AbortSignal} signal @returns
  *   {Promise<Result[]>}
  */
-async function matchingPorts(selector, text, agents, signal) {
+async function matchingPorts(selector, text, signal) {
   const word = text.replace(/[*?[\]\\,;]/g, '?'), lower = word.toLowerCase();
   const spellings = [...new Set([word, lower, word.toUpperCase(), lower[0].toUpperCase() + lower.slice(1)])];
   const partial = spellings.map((spelling) => `*${spelling}*`);
@@ -91,9 +85,10 @@ async function matchingPorts(selector, text, agents, signal) {
   const tables = await Promise.all(
     [{ ifname: spellings }, { ifname: partial }, { ifalias: partial }].map((filter) => get(path, filter, signal)),
   );
+  await loadHostNames(tables.flat().map(([cell]) => cell.agent));
   return tables.flat().map(([{ agent, dataSource }, name, alias]) => ({
     kind: 'Port',
-    text: `${agents.find(({ address }) => address === agent)?.name ?? agent} ${name?.metricValue ?? dataSource}`,
+    text: `${hostName(agent) || agent} ${name?.metricValue ?? dataSource}`,
     detail: alias?.metricValue,
     url: portURL(agent, dataSource),
   }));
@@ -112,7 +107,7 @@ export async function search(text, signal) {
   const host = { kind: 'Host', text, url: hostURL(text) };
   if (isPrefix(text) || filterSyntax.test(text)) return [flows];
   if (isMAC(text)) return [host, flows];
-  const agents = await allAgents(signal), named = matchingAgents(agents, text);
+  const named = await matchingAgents(text, signal);
   const jobs = (await findJobs(text, signal)).slice(0, jobsMax).map(({ id, status }) => ({
     kind: 'Job',
     text: id,
@@ -128,9 +123,9 @@ export async function search(text, signal) {
     return named[0]?.isSwitch ? [...exported, host, flows] : [host, flows, ...exported, ...jobs];
   }
   const [, device, port] = text.match(/^([^\s:]+)[\s:]+(.+)$/) ?? [],
-    owner = device ? matchingAgents(agents, device)[0] : undefined;
+    owner = device ? (await matchingAgents(device, signal))[0] : undefined;
   const [ports, hosts, workloads] = await Promise.all([
-    matchingPorts(owner?.address ?? 'ALL', owner ? port : text, agents, signal),
+    matchingPorts(owner?.address ?? 'ALL', owner ? port : text, signal),
     findHosts(text, signal),
     findWorkloads({ search: text }, signal),
   ]);

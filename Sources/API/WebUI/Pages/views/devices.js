@@ -5,11 +5,12 @@ import { read, write } from '../address.js';
 import { count, duration, natural, percent } from '../format.js';
 import { showCurl } from '../frame.js';
 import { faultsText, lossPercent } from '../data/agents.js';
-import { get } from '../data/api.js';
+import { getPage } from '../data/api.js';
 import { currentProblems } from '../data/fabric.js';
 import { parameter, switchURL } from '../data/urls.js';
 import { exported, nameColumn, numberColumn, table, viewColumn, wide } from '../components/columns.js';
 import { badge, byId, notice, render } from '../components/elements.js';
+import { pager } from '../components/pager.js';
 import { refresh } from '../components/refresh.js';
 
 /**
@@ -24,8 +25,21 @@ const defaults = { find: '', sort: '0', down: '' };
 let state = read(defaults);
 /** Unit: milliseconds. Hosts send a datagram or two in half a minute. */
 const rateLength = 30_000, silentAfter = 60_000;
-/** @type {Row[]} */
-let rows = [];
+const pageSize = 200;
+/** The server's order for each column. */
+const orders = [
+  'name',
+  'address',
+  'dataSources',
+  'datagrams',
+  'flowSamples',
+  'lost',
+  'drops',
+  'lastSeen',
+  'uptime',
+  'faults',
+  'lastSeen',
+];
 /** @type {{time: number, received: Map<string, number>}[]} */
 const snapshots = [];
 
@@ -33,6 +47,7 @@ const snapshots = [];
 function remember(changes) {
   state = { ...state, ...changes };
   write(state, defaults);
+  pages.restart();
 }
 
 /** @param {Row} row @returns {[text: string, level: string]} */
@@ -71,40 +86,38 @@ const agents = table(byId('agents'), {
       : notice('No agents.', 'See the Overview for the cause and the next step.'),
 });
 
-function show() {
-  const wanted = state.find.toLowerCase(), silent = rows.filter((row) => stateOf(row)[0] === 'silent').length;
-  agents.show(
-    rows.filter((row) => [row.address, row.hostName ?? ''].some((text) => text.toLowerCase().includes(wanted))),
-  );
-  render(byId('count'), count(rows.length), silent > 0 && `, ${count(silent)} silent`);
-}
-
+const pages = pager(byId('agents'), () => reload());
 const filter = /** @type {HTMLInputElement} */ (byId('find'));
 filter.value = state.find;
-filter.addEventListener('input', () => {
-  remember({ find: filter.value });
-  show();
-});
+filter.addEventListener('input', () => remember({ find: filter.value }));
 
-refresh(byId('devices'), async (signal) => {
-  /** @type {[Record<string, import('../data/agents.js').Agent>, Awaited<ReturnType<typeof currentProblems>>]} */
-  const [all, report] = await Promise.all([get('agents/json', {}, signal), currentProblems(signal)]);
+const reload = refresh(byId('devices'), async (signal) => {
+  const sort = (state.down === 'y' ? '-' : '') + (orders[Number(state.sort)] ?? 'name');
+  const selection = { search: state.find.slice(0, 60), sort, offset: pages.offset, limit: pageSize };
+  const [{ entries, total }, report] = await Promise.all([
+    getPage('agents/json', selection, signal),
+    currentProblems(signal),
+  ]);
   const time = performance.now(), problems = Map.groupBy(report.problems, (problem) => problem.location.agent);
   while (snapshots.length > 1 && time - snapshots[1].time > rateLength) snapshots.shift();
-  const first = snapshots[0];
   snapshots.push({
     time,
-    received: new Map(Object.entries(all).map(([address, agent]) => [address, agent.sFlowDatagramsReceived])),
+    received: new Map(entries.map(([address, agent]) => [address, agent.sFlowDatagramsReceived])),
   });
-  rows = Object.entries(all).map(([address, agent]) => {
-    const increase = agent.sFlowDatagramsReceived - (first?.received.get(address) ?? NaN);
+  const rows = entries.map(([address, agent]) => {
+    const first = snapshots.find((snapshot) => snapshot.received.has(address)) ?? snapshots[0];
+    const increase = agent.sFlowDatagramsReceived - (first.received.get(address) ?? NaN);
     return {
       ...agent,
       address,
-      rate: increase >= 0 ? 1_000 * increase / (time - first.time) : null,
+      rate: increase >= 0 && time > first.time ? 1_000 * increase / (time - first.time) : null,
       problems: problems.get(address) ?? [],
     };
   }).sort((a, b) => natural.compare(a.address, b.address));
-  show();
+  agents.show(rows);
+  pages.show(pageSize, total);
+  const silent = rows.filter((row) => stateOf(row)[0] === 'silent').length;
+  const scope = total > rows.length ? ' on this page' : '';
+  render(byId('count'), count(total), silent > 0 && `, ${count(silent)} silent${scope}`);
 }, { interval: 4_000, isTimed: false });
 showCurl([['All agents', 'agents/json']]);

@@ -16,8 +16,8 @@ import { refresh } from '../components/refresh.js';
 let rates = {};
 /** @type {{analyzer: any, shards: string | null} | null} */
 let previous = null;
-/** @type {import('../data/agents.js').Agent[] | null} */
-let agents = null;
+/** @type {Record<string, number>} */
+let totals = {};
 
 /** @param {any} analyzer @param {string | null} shards the header that says how many shards its counters cover */
 function updateRates(analyzer, shards) {
@@ -67,16 +67,11 @@ refresh(byId('collector'), async (signal) => {
   ]);
   updateRates(analyzer, shards);
   render(byId('stage'), collectorNotice(analyzer));
-  /** @param {(agent: import('../data/agents.js').Agent) => number} value */
-  const sum = (value) => agents?.reduce((total, agent) => total + value(agent), 0) ?? NaN;
-  const loss = lossPercent({
-    sFlowDatagramsReceived: sum((agent) => agent.sFlowDatagramsReceived),
-    sFlowDatagramsLost: sum((agent) => agent.sFlowDatagramsLost),
-  });
+  const loss = lossPercent(totals);
   render(
     byId('figures'),
     figure('Agents', count(analyzer.sFlowAgents)),
-    figure('Data sources', count(sum((agent) => Math.max(agent.sFlowFlowDatasources, agent.sFlowCounterDatasources)))),
+    figure('Data sources', count(totals.dataSources)),
     figure('Datagrams/s', scaled(rates.datagrams)),
     figure('Samples/s', scaled(rates.samples)),
     figure('Lost in transit', percent(loss), Number(loss) > 0.1 ? 'warn' : ''),
@@ -87,7 +82,7 @@ refresh(byId('collector'), async (signal) => {
 }, { interval: 1_000, isTimed: false });
 
 refresh(byId('collector'), async (signal) => {
-  agents = Object.values(await get('agents/json', {}, signal));
+  totals = await get('agents/totals/json', {}, signal);
 }, { interval: 10_000, isTimed: false });
 
 const chart = new RangeChart(byId('chart'), 'Flow samples per second', (value) => scaled(value));

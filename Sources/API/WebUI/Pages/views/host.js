@@ -118,6 +118,7 @@ function showLocation(dependents) {
       observations.some((row) =>
         row.location.agent === location.agent && (location.ifindex ?? row.location.ifindex) === row.location.ifindex
       ),
+    () => observations.flatMap((row) => row.location.agent ?? []),
   );
   const reloadIncidents = showIncidentsInRange(
     byId('incidents'),

@@ -5,7 +5,7 @@ import { count, counted, isNumber, nothing, percent, scaled } from '../format.js
 import { showCurl } from '../frame.js';
 import { addressText } from '../data/addresses.js';
 import { get, unlessMissing } from '../data/api.js';
-import { currentProblems, keyOf, links } from '../data/fabric.js';
+import { currentProblems, keyOf, linksAround } from '../data/fabric.js';
 import { isOfJob, jobsPath, stepOf } from '../data/jobs.js';
 import { hostURL, pageURL, parameter } from '../data/urls.js';
 import {
@@ -205,7 +205,10 @@ refresh(byId('job'), async (signal) => {
   /** @type {JobDetails | null} */
   const job = id ? await unlessMissing(get(jobsPath(id), {}, signal)) : null;
   // After the job, whose analysis updates the problems.
-  const [report, known] = await Promise.all([currentProblems(signal), job ? links(null, signal) : []]);
+  const [report, known] = await Promise.all([
+    currentProblems(signal),
+    job ? linksAround(job.ports.filter((port) => port.link).map((port) => port.location), signal) : [],
+  ]);
   showCurl([['Job', jobsPath(id)], ['Problems', 'fabric/problems/json']]);
   byId('details').hidden = !job;
   render(

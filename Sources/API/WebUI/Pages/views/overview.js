@@ -111,6 +111,8 @@ refresh(
 // Busiest links
 
 const linksMax = 10;
+/** Many more than are listed, so that most of those have both directions. */
+const rankedPortsMax = 500;
 
 /** Twice as many ports as links, because a link has two. @param {string} direction */
 function busiestPath(direction) {
@@ -123,7 +125,7 @@ function busiestPath(direction) {
 /** @param {AbortSignal} signal @returns {Promise<End[]>} */
 async function busiestPorts(signal) {
   if (!range.isLive) {
-    const ports = await portMeans('ALL', ['ifinutilization', 'ifoututilization'], signal);
+    const ports = await portMeans('ALL', ['ifinutilization', 'ifoututilization'], signal, rankedPortsMax);
     return [...ports.values()].map(({ means, ...port }) => ({
       ...port,
       inUtilization: means.ifinutilization,

@@ -6,7 +6,7 @@ import { count, scaled } from '../format.js';
 import { showCurl } from '../frame.js';
 import { addressText, isIP, isPrefix } from '../data/addresses.js';
 import { get, withQuery } from '../data/api.js';
-import { keyOf, links, statusOf } from '../data/fabric.js';
+import { keyOf, linksAround, statusOf } from '../data/fabric.js';
 import { allOf, expandFilter, resolveNames, rethrowForUser } from '../data/flow-language.js';
 import { flowsThrough } from '../data/flows.js';
 import { loadHosts } from '../data/hosts.js';
@@ -152,6 +152,7 @@ function showPath() {
         step.agent === location.agent &&
         (!location.ifindex || [step.input, step.output].some((port) => keyOf(at(step, port) ?? {}) === keyOf(location)))
       ),
+    () => [...new Set(steps.map((step) => step.agent))],
   );
   refresh(byId('path'), async (signal) => {
     await resolveNames(filter, signal);
@@ -167,9 +168,8 @@ function showPath() {
       error.status === 404 && [source, destination].every((text) => !text || isIP(text) || isPrefix(text))
         ? get(path.replace('verdict', 'path'), {}, signal)
         : Promise.reject(error);
-    const [response, known] = await Promise.all([
+    const [response] = await Promise.all([
       get(path, {}, signal).catch(withoutVerdict).catch((error) => rethrowForUser(error, filter)),
-      links(null, signal),
       loadHosts([source, destination]),
     ]);
     /** @type {Hop[]} */
@@ -178,6 +178,10 @@ function showPath() {
     if (response.forward) await showVerdict(byId('verdict'), response);
     setBandScope(hops.length <= allNodesMax ? { agent: hops.map((hop) => hop.agent) } : {});
     steps = hops.flatMap((hop) => hop.branches.map((branch) => ({ ...hop, ...branch })));
+    const ports = steps.flatMap((step) =>
+      [step.input, step.output].flatMap((port) => port?.link && at(step, port) || [])
+    );
+    const known = await linksAround(ports, signal);
     hopTable.show(steps);
     draw(drawing, hops, known);
     reloadProblems();

@@ -202,7 +202,11 @@ if (isIP(agent) && isPort(ifindex)) {
   showDirection('in');
   showDirection('out');
   showStatus();
-  showProblemsAt(byId('problems'), (location) => location.agent === agent && (location.ifindex ?? ifindex) === ifindex);
+  showProblemsAt(
+    byId('problems'),
+    (location) => location.agent === agent && (location.ifindex ?? ifindex) === ifindex,
+    () => [agent],
+  );
   showIncidentsInRange(byId('incidents'), () => port);
   showDiscards();
 } else {

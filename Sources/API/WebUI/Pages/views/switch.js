@@ -7,7 +7,7 @@ import { showCurl } from '../frame.js';
 import { segment } from '../server.js';
 import { faultsText, lossPercent } from '../data/agents.js';
 import { get, send, unlessMissing } from '../data/api.js';
-import { isSilent, links, loadSharingGroups, peersOf } from '../data/fabric.js';
+import { isSilent, linksOf, loadSharingGroups, peersOf } from '../data/fabric.js';
 import { flowsThrough } from '../data/flows.js';
 import { portKey, portMeans } from '../data/history.js';
 import { setBandScope } from '../data/incidents.js';
@@ -94,7 +94,7 @@ function showTraffic(address) {
   );
   const groups = heatMap(byId('groups-table'), () => notice('No ECMP groups or LAGs are known.'));
   refresh(byId('balance'), async (signal) => {
-    const all = await loadSharingGroups(address, signal);
+    const { groups: all } = await loadSharingGroups({ node: address, maxGroups: 10_000 }, signal);
     byId('balance').hidden = all.length === 0;
     groups.show(all);
   }, { interval: 5_000 });
@@ -109,7 +109,7 @@ function showTraffic(address) {
 async function dataSources(address, metrics, signal) {
   const [sampling, peers, recorded] = await Promise.all([
     get(`datasources/${segment(address)}/json`, {}, signal),
-    links([address], signal).then(peersOf),
+    linksOf(address, signal).then(peersOf),
     range.isLive ? null : portMeans(address, recordedMetrics, signal),
   ]);
   /** @type {Map<string, Source>} */
@@ -266,7 +266,9 @@ const reload = refresh(byId('export'), async (signal) => {
   if (!address) {
     lastSeen = Infinity;
     /** @type {Parameters<typeof showAbsent>[0][]} */
-    const switches = (await unlessMissing(get('inventory/json', {}, signal)))?.switches ?? [];
+    const switches =
+      (await unlessMissing(get('inventory/json', { search: selector.slice(0, 60), limit: 10 }, signal)))?.switches ??
+        [];
     const [known] = switches.filter((one) => one.agent === selector || one.name === selector).sort((a, b) =>
       b.lastSeen - a.lastSeen
     );
@@ -289,7 +291,7 @@ const reload = refresh(byId('export'), async (signal) => {
   isStarted = true;
   setBandScope({ agent: address });
   showTraffic(address);
-  showProblemsAt(byId('problems'), (location) => location.agent === address);
+  showProblemsAt(byId('problems'), (location) => location.agent === address, () => [address]);
   showSources(address, () => lastSeen > silentAfter);
   showCurl([['Agent', `agents/json?agent=${address}`], ['Sampling', `datasources/${address}/json`], [
     'All metrics',

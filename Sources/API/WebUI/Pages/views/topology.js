@@ -4,7 +4,7 @@
 import { count, counted, percent } from '../format.js';
 import { showCurl } from '../frame.js';
 import { get } from '../data/api.js';
-import { currentProblems, linksInRange, statusOf, utilizationOf } from '../data/fabric.js';
+import { currentProblems, linkPage, linksInRange, linksMax, statusOf, utilizationOf } from '../data/fabric.js';
 import { range } from '../data/time-range.js';
 import { linkURL, parameter, portURL } from '../data/urls.js';
 import { exported, locationColumn, table, utilizationColumn, viewColumn } from '../components/columns.js';
@@ -12,12 +12,16 @@ import { badge, byId, element, notice, render } from '../components/elements.js'
 import { FabricDrawing } from '../components/fabric-drawing.js';
 import { legendEntry, shadeLegend, shadeOf } from '../components/heat-map.js';
 import { statusBadge } from '../components/mentions.js';
+import { pager } from '../components/pager.js';
 import { refresh } from '../components/refresh.js';
+import { textFilter } from '../components/text-filter.js';
 import { topologyEditor } from '../components/topology-editor.js';
 
 /** @typedef {import('../data/fabric.js').Link} Link */
 /** @typedef {import('../data/fabric.js').Problem} Problem */
 /** @typedef {Link & {problem?: Problem, look: import('../components/fabric-drawing.js').Look}} Row */
+
+const pageSize = 50;
 
 /**
  * Adds the configured links and ends that no agent monitors.
@@ -32,7 +36,10 @@ function withUnmonitored(monitored, configured) {
       byName.set(name, { name, ends: !known ? ends : known.node === node1 ? [known, ends[1]] : [ends[0], known] });
     }
   }
-  return [...byName.values()].filter((link) => link.ends.length === 2);
+  return [...byName.values()].map(({ name, ends: [near, far = { node: 'unmonitored' }] }) => ({
+    name,
+    ends: [near, far],
+  }));
 }
 
 /** @param {Link} link @param {Problem | undefined} problem */
@@ -65,7 +72,7 @@ const stateText = (/** @type {Row} */ row) =>
 const linkTable = table(byId('links'), {
   label: 'Links',
   key: (row) => row.name,
-  limit: 50,
+  limit: pageSize,
   columns: [
     exported({ title: 'Link', text: (row) => row.name }),
     locationColumn('End A', (row) => row.ends[0]),
@@ -85,7 +92,7 @@ const linkTable = table(byId('links'), {
     utilizationColumn('Utilization', utilizationOf),
   ],
   empty: () =>
-    notice(
+    parameter('find') ? notice('No link matches the filter.') : notice(
       'No links are known yet.',
       'Weir discovers links from sampled LLDP, LACP and routed packets, which takes a few minutes. ',
       'You can also import a topology file.',
@@ -100,13 +107,26 @@ render(
   legendEntry('unknown', 'no data'),
 );
 
+const pages = pager(byId('links'), () => reload());
+textFilter(byId('find'), pages.restart);
+
+/** All links that match, or one page of them if there are many. @param {boolean} isLarge @param {AbortSignal} signal */
+async function selectedLinks(isLarge, signal) {
+  const search = parameter('find') || parameter('link');
+  if (!isLarge) return linkPage({ search }, signal);
+  const page = await linkPage({ search, ranked: true, offset: pages.offset, limit: pageSize }, signal);
+  return range.isLive && page.total <= linksMax ? linkPage({ search }, signal) : page;
+}
+
 const reload = refresh(byId('topology'), async (signal) => {
-  const [monitored, configured, report] = await Promise.all([
-    linksInRange(signal),
-    get('topology/json', {}, signal),
-    currentProblems(signal),
+  const report = await currentProblems(signal), isLarge = report.coverage.links > linksMax;
+  const [{ links, total }, configured] = await Promise.all([
+    selectedLinks(isLarge, signal),
+    isLarge ? null : get('topology/json', {}, signal),
   ]);
-  const all = withUnmonitored(monitored, configured.links ?? {});
+  const isPaged = links.length < total, shown = parameter('find') ? {} : configured ?? {};
+  const all = withUnmonitored(await linksInRange(links, isLarge, signal), shown.links ?? {});
+  pages.show(isPaged ? pageSize : total, total);
   // Links of version 0.1 select a link by name.
   const selected = all.find((link) => link.name === parameter('link'))?.ends.find((end) => end.agent);
   if (selected?.agent) return location.replace(portURL(selected.agent, selected.ifindex));
@@ -121,26 +141,28 @@ const reload = refresh(byId('topology'), async (signal) => {
     ),
   );
   const agents = new Map(
-    Object.keys(configured.nodes ?? {}).map((node) => [node, /** @type {string | undefined} */ (undefined)]),
+    Object.keys(shown.nodes ?? {}).map((node) => [node, /** @type {string | undefined} */ (undefined)]),
   );
   for (const { node = '', agent } of all.flatMap((link) => link.ends)) agents.set(node, agent ?? agents.get(node));
-  drawing.show(agents, all, (link) => /** @type {Row} */ (rows.get(link.name)).look, (node) => {
+  drawing.show(isPaged ? new Map() : agents, all, (link) => /** @type {Row} */ (rows.get(link.name)).look, (node) => {
     const problem = atNode.get(node);
     return problem
       ? { classes: problem.severity === 'critical' ? 'bad' : 'warn', text: problem.summary.slice(0, 300), rank: 0 }
       : null;
   });
   linkTable.show([...rows.values()].sort((a, b) => b.look.rank - a.look.rank));
-  byId('legend').hidden = all.length === 0;
+  byId('legend').hidden = all.length === 0 || isPaged;
   const counts = Map.groupBy(all, statusOf), source = report.coverage.topology;
   render(
     byId('summary'),
-    all.length > 0 && [
+    isPaged && `${counted(total, `${source} link`)}. Filter them to see a drawing`,
+    isPaged && !range.isLive && '. Pages are in the order of the current state',
+    !isPaged && all.length > 0 && [
       `${counted(agents.size, 'node')}, ${counted(all.length, `${source} link`)}: `,
       ['up', 'down', 'disabled', 'unknown'].flatMap((status) =>
         counts.has(status) ? `${count(counts.get(status)?.length)} ${status}` : []
       ).join(', '),
-      !range.isLive && '. Current links, with their state and mean load in the range',
+      !range.isLive && '. The links at the end of the range, with their state and mean load in it',
     ],
   );
   showEditor(configured, source, report.problems.some((problem) => problem.kind === 'miscabling'));

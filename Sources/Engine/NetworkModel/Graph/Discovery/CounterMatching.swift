@@ -8,7 +8,6 @@ internal import ShardEngine
 /// A port that receives routed packets from another switch.
 struct UnresolvedPort {
     let end: Endpoint
-    let frames: PortFrames
     /// Index in the inventory's `devices`.
     let neighbor: Int
     /// The neighbor's port that receives the same addresses in the opposite direction.
@@ -16,50 +15,27 @@ struct UnresolvedPort {
 }
 
 struct CounterMatching {
-    private let discovery: LinkDiscovery
-    private let isLinked: (Endpoint) -> Bool
-    private var storedPeers: [Endpoint: Endpoint] = [:]
-    /// The links that the last packet counts have shown.
-    private var matchedPeers: [Endpoint: Endpoint] = [:]
-    private var inventory: Inventory { discovery.inventory }
+    let inventory: Inventory
+    let stored: StoredInventory
+    /// Those that are confirmed or stored.
+    let links: LinkTable
 
     /// Fewer may agree by chance.
     private static let packetsMin = 16.0
     /// Bounds the time.
     private static let candidatesMax = 1_024
 
-    /// - Parameter isLinked: whether other evidence has resolved a port.
-    static func links(of ports: [UnresolvedPort], _ discovery: LinkDiscovery, isLinked: @escaping (Endpoint) -> Bool)
-        -> [FabricLink]
-    {
-        guard !ports.isEmpty else { return [] }
-        let matching = CounterMatching(discovery, isLinked: isLinked)
-        return Dictionary(grouping: ports, by: \.neighbor).ordered { $0.key < $1.key }.flatMap {
-            matching.links(of: $1, to: $0)
-        }
+    /// Whether other evidence has resolved a port.
+    func isLinked(_ end: Endpoint) -> Bool {
+        links[at: end].map { !$0.isRemembered && $0.evidence[0].kind != .counters } ?? false
     }
 
-    private init(_ discovery: LinkDiscovery, isLinked: @escaping (Endpoint) -> Bool) {
-        self.discovery = discovery
-        self.isLinked = isLinked
-        for (ends, kinds) in discovery.known where kinds == [.counters] {
-            matchedPeers[ends[0]] = ends[1]
-            matchedPeers[ends[1]] = ends[0]
-        }
-        for agent in discovery.scope.map({ discovery.inventory.devices[$0].agent }) {
-            for (ifIndex, link) in discovery.stored.switches[agent]?.links ?? [:] {
-                guard let near = inventory.endpoint(agent, ifIndex),
-                    let far = inventory.endpoint(link.peer, link.peerIfIndex)
-                else {
-                    continue
-                }
-                storedPeers[near] = far
-                storedPeers[far] = near
-            }
-        }
+    private func isStored(_ a: Endpoint, _ b: Endpoint) -> Bool {
+        stored.link(startingAt: inventory.switchPort(min(a, b)))?.peerPort == inventory.switchPort(max(a, b))
     }
 
-    private func links(of ports: [UnresolvedPort], to neighbor: Int) -> [FabricLink] {
+    /// - Parameter ports: all that receive from the neighbor.
+    func proposals(of ports: [UnresolvedPort], to neighbor: Int) -> [LinkProposal] {
         let all = inventory.devices[neighbor].ports
         let unsampled = all.indices.filter { all[$0].frames.samples == 0 && all[$0].aggregation == nil }
             .compactMap { counts(Endpoint(device: neighbor, ifIndex: all[$0].ifIndex)) }
@@ -69,10 +45,6 @@ struct CounterMatching {
         var claims = UniqueIndex<Endpoint, Endpoint>()
         var found: [(port: UnresolvedPort, peer: Endpoint)] = []
         for port in ports {
-            if inventory.devices[neighbor].series.isEmpty, let peer = matchedPeers[port.end], peer.device == neighbor {
-                claims.add(peer, port.end)
-                found.append((port, peer))
-            }
             guard let own = counts(port.end) else { continue }
             let matches = matches(of: own, among: port.mirror.flatMap(counts).map { unsampled + [$0] } ?? unsampled)
             let convincing = matches.filter { isConvincing(own, $0) }
@@ -84,11 +56,10 @@ struct CounterMatching {
             guard claims[peer] != nil,
                 inventory.configuredLinkNames(at: port.end) == inventory.configuredLinkNames(at: peer)
             else { return nil }
-            let pair = port.frames.pair
-            let evidence = LinkEvidence(
-                kind: .counters, seen: port.frames.seen, addresses: [pair.local, pair.remote],
-                samples: Int(port.frames.samples))
-            return discovery.proposal(port.end, peer, evidence)
+            guard let frames = inventory[port.end]?.frames else { return nil }
+            let addresses = (frames.pair.local, frames.pair.remote)
+            let evidence = LinkEvidence(kind: .counters, seen: frames.seen, addresses: addresses)
+            return LinkProposal(origin: port.end, target: peer, evidence: evidence)
         }
     }
 
@@ -105,7 +76,7 @@ struct CounterMatching {
         func isPossible(_ other: PacketCounts) -> Bool {
             own.packetsMatched(by: other, slack: LossWindow.stalenessSeconds) != nil
         }
-        if let peer = storedPeers[own.end], let known = candidates.first(where: { $0.end == peer }), isPossible(known) {
+        if let known = candidates.first(where: { isStored(own.end, $0.end) }), isPossible(known) {
             return [known]
         }
         guard own.total.map({ $0.sum() >= CounterMatching.packetsMin }) ?? true else { return [] }
@@ -117,7 +88,7 @@ struct CounterMatching {
 
     /// A link that was found earlier remains while it is idle.
     private func isConvincing(_ own: PacketCounts, _ other: PacketCounts) -> Bool {
-        if storedPeers[own.end] == other.end || own.hasTotal(of: other) { return true }
+        if isStored(own.end, other.end) || own.hasTotal(of: other) { return true }
         guard own.hasRates(of: other) else { return false }
         return own.packetsMatched(by: other, slack: LossWindow.stalenessSeconds) ?? 0 >= CounterMatching.packetsMin
             || own.packetsMatched(by: other, slack: PacketCounts.noSlack) ?? 0 >= CounterMatching.packetsMin

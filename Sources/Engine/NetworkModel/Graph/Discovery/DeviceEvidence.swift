@@ -5,45 +5,53 @@ internal import NetworkTopology
 internal import ShardEngine
 
 struct DeviceEvidence: Sendable {
-    let digest: Int
-    /// Hashes of the addresses and names of the device, and of its neighbors. A collision only causes more work.
-    let own: [UInt32], neighbors: [UInt32]
+    /// Of everything but `receptions`.
+    private var digest = 0
+    /// Its names, adapters and LACP identities.
+    private var identities: [EvidenceKey] = []
+    /// Ordered by their local address.
+    private(set) var receptions: [Reception] = []
+    private(set) var listsPortAddresses = false
 
     /// For this long after a change of status, the order of old and new evidence decides whether a cable was moved.
     private static let recablingTime = 600 * Nanoseconds.second
 
-    init(_ device: DeviceState, polled: PolledDevice?, digest: Int) {
-        func key(_ value: (some Hashable)?) -> UInt32? { value.map { UInt32(truncatingIfNeeded: $0.hashValue) } }
-        func key(name: String?) -> UInt32? { key(name.map { HostName($0).label }) }
-        func keys(_ neighbor: LLDPNeighbor) -> [UInt32?] {
-            [key(neighbor.managementAddress), key(neighbor.chassisMAC), key(name: neighbor.systemName)]
+    init() {}
+
+    init(of index: Int, in discovery: LinkDiscovery) {
+        let device = discovery.inventory.devices[index]
+        let polled = discovery.polled[device.agent]
+        digest = Self.digest(of: device, polled: polled, in: discovery)
+        let names = [device.hostName, device.node, polled?.systemName, polled?.names?.systemName]
+        identities = [EvidenceKey(hashing: device.agent)] + names.compactMap { $0.map(EvidenceKey.init(name:)) }
+        identities += (device.adapters.map(\.mac) + [polled?.chassisMAC].compactMap(\.self)).map { EvidenceKey($0) }
+        guard !device.isHost else { return }
+        for port in device.ports {
+            if let lacp = port.lacp { identities.append(EvidenceKey(hashing: [lacp.local, lacp.remote])) }
+            if let systems = port.lagSystems { identities.append(EvidenceKey(hashing: systems)) }
         }
-        var own = [key(device.agent), key(polled?.chassisMAC)]
-        own += device.adapters.map { key($0.mac) }
-        own += [device.hostName, device.node, polled?.systemName, polled?.names?.systemName].map { key(name: $0) }
-        var neighbors = (polled?.neighbors ?? []).flatMap { keys($0.neighbor) }
-        for port in device.ports where !device.isHost {
-            for pair in [port.frames.pair, port.frames.previous] where pair.local.bits != 0 {
-                own.append(key(pair.local))
-                neighbors.append(key(pair.remote))
-            }
-            if let lacp = port.lacp {
-                own.append(key(lacp.local))
-                neighbors.append(key(lacp.remote))
-            }
-            if let lag = port.aggregation {
-                own.append(key(lag.actor))
-                neighbors.append(key(lag.partner))
-            }
-            if let lldp = port.lldp { neighbors += keys(lldp) }
-        }
-        self.digest = digest
-        self.own = Array(Set(own.compactMap(\.self)))
-        self.neighbors = Array(Set(neighbors.compactMap(\.self)))
+        receptions = discovery.receptions(of: index)
+        listsPortAddresses = device.listsPortAddresses
+    }
+
+    /// By which other devices find it.
+    var keys: [EvidenceKey] { identities + receptions.map { EvidenceKey($0.pair.local) } }
+
+    func receptions(for local: MACAddress) -> ArraySlice<Reception> {
+        receptions[receptions.range(of: local.bits) { $0.pair.local.bits }]
+    }
+
+    /// The keys under which other devices may now find something else; empty if nothing has changed.
+    func changedKeys(since old: DeviceEvidence) -> [EvidenceKey] {
+        guard digest == old.digest, listsPortAddresses == old.listsPortAddresses else { return old.keys + keys }
+        guard receptions != old.receptions else { return [] }
+        let added = receptions.filter { !old.receptions(for: $0.pair.local).contains($0) }
+        let removed = old.receptions.filter { !receptions(for: $0.pair.local).contains($0) }
+        return (added + removed).map { EvidenceKey($0.pair.local) } + (listsPortAddresses ? identities : [])
     }
 
     /// It includes the conditions that depend on the time, so evidence that expires is a change too.
-    static func digest(of device: DeviceState, polled: PolledDevice?, in discovery: LinkDiscovery) -> Int {
+    private static func digest(of device: DeviceState, polled: PolledDevice?, in discovery: LinkDiscovery) -> Int {
         var hasher = Hasher()
         hasher.combine(device.outline)
         hasher.combine(device.adapters)
@@ -59,10 +67,7 @@ struct DeviceEvidence: Sendable {
                 if isRecent { hasher.combine(seen) }
             }
             if isRecent { mayBeRecabled = true }
-            hasher.combine(port.counters.statusSince)
-            hasher.combine(port.isOutput)
-            hasher.combine(port.frames.revision)
-            combine(seen: port.frames.seen)
+            if isRecent { hasher.combine(port.frames.seen) }
             if let lldp = port.lldp {
                 hasher.combine(lldp.withoutTime)
                 combine(seen: lldp.seen)
@@ -100,7 +105,7 @@ extension LLDPNeighbor {
 }
 
 extension DeviceState {
-    /// A hash of what the indexes of the graph are built from: names, ports, LAGs and configured links.
+    /// A hash of what the indexes of the graph are built from: names, ports and their status, LAGs and configured links.
     var outline: Int {
         var hasher = Hasher()
         hasher.combine([hostName, node])
@@ -108,8 +113,9 @@ extension DeviceState {
         for port in ports {
             hasher.combine(port.ifIndex)
             hasher.combine(port.name)
-            hasher.combine(port.link)
-            hasher.combine(port.aggregation)
+            hasher.combine(port.counters.statusSince)
+            if let link = port.link { hasher.combine(link) }
+            if let aggregation = port.aggregation { hasher.combine(aggregation) }
         }
         return hasher.finalize()
     }

@@ -1,105 +1,153 @@
-// Maintains the discovered links. Discovery is repeated only around the devices whose evidence has changed.
+// Maintains the proposed links. A device is searched again only if its evidence, or what it has looked up, has changed.
 
 internal import Bytes
 internal import ShardEngine
 
 struct DiscoveredLinks: Sendable {
-    /// Ordered by their ends, and without names.
-    private(set) var links: [FabricLink] = []
     /// Number of ports that the last update has examined.
     private(set) var examinedPorts = 0
-    /// These are indexed like the inventory's `devices`.
-    private var agents: [IPAddress] = [], evidence: [DeviceEvidence?] = []
-    /// The devices with a port whose link only packet counts can decide.
-    private var undecided: Set<IPAddress> = []
+    /// These are indexed like the inventory's `devices`. Proposals are ordered by their origin.
+    private var evidence: [DeviceEvidence] = [], findings: [LinkSearch.Findings] = []
+    private var index = EvidenceIndex()
+    /// The origins of the proposals that point to each port.
+    private var origins = PortReferences()
+    private var changedKeys = EvidenceKeySet()
+
+    func proposals(from port: Endpoint) -> ArraySlice<LinkProposal> { findings[port.device].proposals.from(port) }
+
+    /// The other ends of the proposals at a port.
+    func candidates(at port: Endpoint) -> [Endpoint] {
+        proposals(from: port).map(\.target) + origins[port].map(\.target)
+    }
+
+    func proposedPorts(of device: Int) -> [Endpoint] {
+        findings[device].proposals.map(\.origin) + origins.ports(of: device)
+    }
+
+    /// The ports whose packet counts decide about the links of some devices.
+    func comparedPorts(with devices: Set<Int>) -> [Endpoint] {
+        let targets = devices.flatMap { findings[$0].proposals.filter(\.restsOnAddresses).map(\.target) }
+        return targets + unresolvedPorts(towards: devices).map(\.end)
+    }
+
+    private func unresolvedPorts(towards devices: Set<Int>) -> [UnresolvedPort] {
+        devices.isEmpty ? [] : findings.flatMap { $0.unresolved.filter { devices.contains($0.neighbor) } }
+    }
 
     /// - Parameter candidates: the devices that may have changed.
-    /// - Returns: whether the links have changed.
-    @discardableResult mutating func update(_ discovery: LinkDiscovery, candidates: [Int]) -> Bool {
+    /// - Returns: the ports whose links may differ from `links` now.
+    mutating func update(_ discovery: LinkDiscovery, candidates: Set<Int>, links: LinkTable) -> [Endpoint] {
         let devices = discovery.inventory.devices
-        var changes = reindex(for: discovery.inventory)
-        let contradicted = contradictedDevices(in: discovery.inventory)
-        for index in candidates {
-            let device = devices[index]
-            let polled = discovery.polled[device.agent]
-            let digest = DeviceEvidence.digest(of: device, polled: polled, in: discovery)
-            let hasAwaitedCounts = !device.series.isEmpty && undecided.contains(device.agent)
-            guard digest != evidence[index]?.digest || hasAwaitedCounts || contradicted.contains(index) else {
-                continue
-            }
-            let current = DeviceEvidence(device, polled: polled, digest: digest)
-            changes += [evidence[index], current].compactMap(\.self)
-            evidence[index] = current
-        }
+        let changed = candidates.filter { updateEvidence(of: $0, discovery) }
+        var search = LinkSearch(discovery, evidence: evidence, index: index)
+        var ports: [Endpoint] = []
         examinedPorts = 0
-        return !changes.isEmpty && rediscover(around: related(to: changes), discovery)
-    }
-
-    /// A link that appears or vanishes can displace or release another at its far end, so the area grows until all
-    /// differences lie within it.
-    private mutating func rediscover(around start: Set<Int>, _ whole: LinkDiscovery) -> Bool {
-        var discovery = whole
-        var area = start
-        func touchesArea(_ link: FabricLink) -> Bool { link.ends.contains { area.contains($0.device) } }
-        while true {
-            let isWidespread = 2 * area.count > agents.count
-            if isWidespread { area = Set(agents.indices) }
-            let scope = isWidespread ? area : related(to: area.compactMap { evidence[$0] })
-            discovery.scope = scope.ordered()
-            discovery.known = LinkDiscovery.kinds(of: links.filter { scope.contains($0.ends[0].device) })
-            examinedPorts += scope.reduce(0) { $0 + whole.inventory.devices[$1].ports.count }
-            let result = discovery.result
-            let found = result.links.filter(touchesArea)
-            let before = LinkDiscovery.kinds(of: links.filter(touchesArea))
-            let after = LinkDiscovery.kinds(of: found)
-            let differing = (Array(before.keys) + after.keys).filter { before[$0] != after[$0] }.joined().map(\.device)
-            guard area.isSuperset(of: differing) else {
-                area.formUnion(differing)
+        for device in devices.indices {
+            var proposals = findings[device].proposals
+            if changed.contains(device) || changedKeys.containsAny(of: findings[device].lookups) {
+                examinedPorts += devices[device].ports.count
+                let found = search.search(device)
+                findings[device].lookups = found.lookups
+                findings[device].unresolved = found.unresolved
+                // What packet counts have decided remains while there are no new ones.
+                let matched = proposals.filter { old in
+                    guard old.evidence.kind == .counters else { return false }
+                    return found.unresolved.contains { $0.end == old.origin && $0.neighbor == old.target.device }
+                }
+                proposals = found.proposals + matched
+            } else if devices[device].series.isEmpty {
                 continue
             }
-            links = (links.filter { !touchesArea($0) } + found).ordered { $0.ends[0] < $1.ends[0] }
-            undecided.subtract(area.map { agents[$0] })
-            undecided.formUnion(result.undecided.filter(area.contains).map { agents[$0] })
-            assert(Set(links.flatMap(\.ends)).count == 2 * links.count, "BUG: a port has two links")
-            return !differing.isEmpty
+            for (index, new) in proposals.enumerated() {
+                let wasAccepted = self.proposals(from: new.origin).contains { $0.isSame(as: new) && !$0.isDoubtful }
+                proposals[index].isDoubtful = discovery.isSharedSegment(new, wasAccepted: wasAccepted)
+                // A proposal that has lost against another may win with its newer time.
+                let isContested = !proposals[index].isDoubtful && links.peer(of: new.origin) != new.target
+                if isContested { ports.append(new.origin) }
+            }
+            ports += replaceProposals(of: device, with: proposals)
         }
+        changedKeys = EvidenceKeySet()
+        return ports
     }
 
-    /// The devices themselves, those that they name or that name them, and those that share an address or a name.
-    private func related(to devices: [DeviceEvidence]) -> Set<Int> {
-        let own = Set(devices.lazy.flatMap(\.own))
-        let all = own.union(devices.lazy.flatMap(\.neighbors))
-        let found = evidence.indices.filter { index in
-            guard let other = evidence[index] else { return false }
-            return other.own.contains(where: all.contains) || other.neighbors.contains(where: own.contains)
+    /// - Parameter devices: those with new packet counts.
+    /// - Returns: the ports whose proposals have changed.
+    mutating func match(towards devices: Set<Int>, _ matching: CounterMatching) -> [Endpoint] {
+        var changed: [Endpoint] = []
+        for (neighbor, ports) in Dictionary(grouping: unresolvedPorts(towards: devices), by: \.neighbor) {
+            let open = ports.filter { !matching.isLinked($0.end) }
+            // A port without counts could be the better match.
+            guard open.allSatisfy({ matching.inventory.hasSeries($0.end) }) else { continue }
+            let matches = open.isEmpty ? [] : matching.proposals(of: open, to: neighbor)
+            for device in Set(ports.map(\.end.device)) {
+                let old = findings[device].proposals
+                let others = old.filter { $0.evidence.kind != .counters || $0.target.device != neighbor }
+                let new = matches.filter { $0.origin.device == device }
+                guard others.count < old.count || !new.isEmpty else { continue }
+                changed += replaceProposals(of: device, with: others + new)
+            }
         }
-        return Set(found)
+        return changed
     }
 
-    /// Those with a link that rests on MAC addresses, and that new packet counts disprove.
-    private func contradictedDevices(in inventory: Inventory) -> Set<Int> {
-        let contradicted = links.filter { link in
-            guard !inventory.devices[link.ends[0].device].series.isEmpty else { return false }
-            let restsOnAddresses = link.evidence.contains { $0.kind == .mac || $0.kind == .adapter }
-            return restsOnAddresses && inventory.receivesMoreThanSent(link.ends[0], link.ends[1])
-        }
-        return Set(contradicted.map { $0.ends[0].device })
+    /// - Returns: whether it has changed.
+    private mutating func updateEvidence(of device: Int, _ discovery: LinkDiscovery) -> Bool {
+        let current = DeviceEvidence(of: device, in: discovery)
+        let keys = current.changedKeys(since: evidence[device])
+        guard !keys.isEmpty else { return false }
+        let present = Set(current.keys)
+        for key in keys { index.set(key, of: device, isPresent: present.contains(key)) }
+        changedKeys.insert(keys)
+        evidence[device] = current
+        return true
     }
 
-    /// Follows devices that were added or removed.
-    /// - Returns: the evidence of the removed ones.
-    private mutating func reindex(for inventory: Inventory) -> [DeviceEvidence] {
-        let former = agents
-        agents = inventory.devices.map(\.agent)
-        guard agents != former else { return [] }
-        var retained = Dictionary(zip(former, evidence)) { first, _ in first }
-        evidence = agents.map { retained.removeValue(forKey: $0) ?? nil }
-        undecided.subtract(retained.keys)
-        links = links.compactMap { link in
-            let ends = link.ends.compactMap { inventory.endpoint(former[$0.device], $0.ifIndex) }
-            return ends.count == 2 ? FabricLink(name: "", ends: ends, evidence: link.evidence) : nil
+    /// - Returns: the ends of those that differ.
+    private mutating func replaceProposals(of device: Int, with proposals: [LinkProposal]) -> [Endpoint] {
+        let old = findings[device].proposals
+        let new = proposals.ordered { $0.origin < $1.origin }
+        findings[device].proposals = new
+        let differing = old.missing(in: new) + new.missing(in: old)
+        for proposal in differing {
+            origins.remove(proposal.origin, at: proposal.target)
+            if new.from(proposal.origin).contains(where: { $0.target == proposal.target }) {
+                origins.insert(proposal.origin, at: proposal.target)
+            }
         }
-        return retained.values.compactMap(\.self)
+        return differing.flatMap { [$0.origin, $0.target] }
+    }
+
+    /// - Returns: the ports that have lost a proposal with a removed device.
+    mutating func apply(_ shift: DeviceShift) -> [Endpoint] {
+        let removed = shift.indices.indices.filter { shift.indices[$0] == nil }
+        let orphans = removed.flatMap(proposedPorts).flatMap(candidates).compactMap { shift($0) }
+        for device in removed { changedKeys.insert(evidence[device].keys) }
+        index.apply(shift)
+        origins.apply(shift)
+        shift.move(&evidence, filling: DeviceEvidence())
+        shift.move(&findings, filling: LinkSearch.Findings())
+        for device in findings.indices {
+            findings[device].proposals = findings[device].proposals.compactMap { old in
+                guard let origin = shift(old.origin), let target = shift(old.target) else { return nil }
+                return LinkProposal(origin: origin, target: target, evidence: old.evidence, isDoubtful: old.isDoubtful)
+            }
+            findings[device].unresolved = findings[device].unresolved.compactMap { old in
+                guard let end = shift(old.end), let neighbor = shift.indices[old.neighbor] else { return nil }
+                return UnresolvedPort(end: end, neighbor: neighbor, mirror: old.mirror.flatMap { shift($0) })
+            }
+        }
+        return orphans
+    }
+}
+
+extension [LinkProposal] {
+    fileprivate func from(_ port: Endpoint) -> ArraySlice<LinkProposal> {
+        self[range(of: UInt64(port.ifIndex)) { UInt64($0.origin.ifIndex) }]
+    }
+
+    fileprivate func missing(in others: [LinkProposal]) -> [LinkProposal] {
+        filter { own in !others.from(own.origin).contains { $0.isSame(as: own) && $0.isDoubtful == own.isDoubtful } }
     }
 }
 
@@ -119,7 +167,7 @@ extension LinkDiscovery {
             case .mac, .adapter, .counters, .inventory:
                 let frames = ports.map(\.frames).filter { evidence.addresses.contains($0.pair.remote) }
                 times = frames.map(\.seen)
-                link.evidence[index].samples = frames.reduce(0) { $0 + Int($1.samples) }
+                link.evidence[index].sampleCount = UInt32(clamping: frames.reduce(0) { $0 + Int($1.samples) })
             }
             // While the ends may be recabled, one of them can have new evidence of another link.
             let hasChangedSince = ports.contains { $0.counters.hasChanged && $0.counters.statusSince > evidence.seen }

@@ -5,123 +5,162 @@
 internal import Bytes
 internal import ShardEngine
 
-struct FrameEvidence {
-    private struct PortObservation {
-        let end: Endpoint
-        let frames: PortFrames
+/// A pair of addresses at a port, with what the port's own device shows about it.
+struct Reception: Equatable, Sendable {
+    enum Role {
+        /// The port has several neighbors, and this is the latest pair or the one before.
+        case latest, previous
+        /// The port has one neighbor.
+        case only
+        /// In addition, the local address is the device's own.
+        case routed
     }
 
-    private let discovery: LinkDiscovery
-    /// Ports with one neighbor.
-    private var observations: [PortObservation] = []
-    private var ports = UniqueIndex<PortFrames.Pair, Endpoint>()
-    /// The device that receives frames for an address. None for an address that several routers share.
-    private var receivers = UniqueIndex<MACAddress, Int>()
-    private let summaries: [Int: AddressSummary]
-    private var inventory: Inventory { discovery.inventory }
+    let pair: PortFrames.Pair
+    let ifIndex: UInt32
+    let role: Role
+    /// Up to `samplesMin`.
+    let samples: UInt8
+    let hasPassedRouter: Bool
+    /// Whether the local address also arrives as a source.
+    let isBridged: Bool
 
     /// With fewer, a second neighbor or a parallel link has probably not been sampled yet.
-    private static let samplesMin = 4
+    static let samplesMin: UInt8 = 4
+}
 
-    init(_ discovery: LinkDiscovery) {
-        self.discovery = discovery
-        summaries = discovery.scope.reduce(into: [:]) { $0[$1] = AddressSummary(discovery.inventory.devices[$1]) }
-        var last: (MACAddress, Int)?
-        discovery.forEachPort { device, port in
-            let frames = port.frames
-            guard frames.samples > 0, discovery.isCurrent(frames.seen, at: port) else { return }
-            let end = discovery.inventory.logicalPort(port, of: device)
-            ports.add(frames.pair, end)
-            if last.map({ $0 != (frames.pair.local, device) }) ?? true { receivers.add(frames.pair.local, device) }
-            last = (frames.pair.local, device)
-            if frames.isPointToPoint {
-                observations.append(PortObservation(end: end, frames: frames))
+extension LinkDiscovery {
+    func receptions(of device: Int) -> [Reception] {
+        let ports = inventory.devices[device].ports
+        let summary = AddressSummary(inventory.devices[device])
+        var found: [Reception] = []
+        for port in ports where port.frames.samples > 0 && isCurrent(port.frames.seen, at: port) {
+            func add(_ pair: PortFrames.Pair, as role: Reception.Role) {
+                found.append(
+                    Reception(
+                        pair: pair, ifIndex: port.ifIndex, role: role,
+                        samples: role == .routed ? min(UInt8(clamping: port.frames.samples), Reception.samplesMin) : 0,
+                        hasPassedRouter: port.frames.hasPassedRouter, isBridged: summary.sources.contains(pair.local)))
+            }
+            if port.frames.isPointToPoint {
+                add(port.frames.pair, as: hasOwnAddress(port, of: device, summary) ? .routed : .only)
             } else {
-                ports.add(frames.previous, end)
+                add(port.frames.pair, as: .latest)
+                add(port.frames.previous, as: .previous)
             }
         }
+        return found.ordered { $0.pair.local < $1.pair.local }
     }
 
-    var mirroredLinks: [FabricLink] {
-        var found: [PortFrames.Pair: PortObservation] = [:]
-        var links: [FabricLink] = []
-        for observation in observations
-        where ports[observation.frames.pair.mirrored] != nil && isRouterPort(observation) {
-            let pair = observation.frames.pair
-            found[pair] = observation
-            guard let other = found[pair.mirrored],
-                Int(observation.frames.samples) + Int(other.frames.samples) >= FrameEvidence.samplesMin
-            else { continue }
-            let evidence = LinkEvidence(
-                kind: .mac, seen: max(observation.frames.seen, other.frames.seen),
-                addresses: [pair.local, pair.remote],
-                samples: Int(observation.frames.samples) + Int(other.frames.samples))
-            if let link = discovery.proposal(observation.end, other.end, evidence) { links.append(link) }
-        }
-        return links
-    }
-
-    /// Traffic in one direction suffices if the sender lists an address for each of its ports, as Linux does.
-    var adapterLinks: [FabricLink] {
-        var owners = UniqueIndex<MACAddress, Endpoint>()
-        for index in discovery.scope {
-            let device = inventory.devices[index]
-            guard !device.isHost, device.listsPortAddresses else { continue }
-            for adapter in device.adapters {
-                owners.add(adapter.mac, Endpoint(device: index, ifIndex: adapter.ifIndex))
-            }
-        }
-        return observations.compactMap { observation in
-            let frames = observation.frames
-            guard frames.samples >= FrameEvidence.samplesMin, frames.hasPassedRouter,
-                let other = owners[frames.pair.remote], let port = inventory[other],
-                port.aggregation == nil,
-                port.frames.samples == 0 || port.frames.isPointToPoint && port.frames.pair == frames.pair.mirrored,
-                isRouterPort(observation)
-            else { return nil }
-            let evidence = LinkEvidence(
-                kind: .adapter, seen: frames.seen, addresses: [frames.pair.local, frames.pair.remote],
-                samples: Int(frames.samples))
-            return discovery.proposal(observation.end, other, evidence)
-        }
-    }
-
-    /// The ports without a link whose only neighbor has the address for which another switch receives frames.
-    func unresolvedPorts(isLinked: (Endpoint) -> Bool) -> [UnresolvedPort] {
-        observations.compactMap { observation in
-            let end = observation.end
-            let pair = observation.frames.pair
-            guard !isLinked(end), observation.frames.hasPassedRouter, ports[pair] == end,
-                let neighbor = receivers[pair.remote],
-                neighbor != end.device, summaries[neighbor]?.sources.contains(pair.remote) == false,
-                !inventory.devices[neighbor].isSilent(at: discovery.now),
-                !inventory.devices[end.device].isSilent(at: discovery.now)
-            else { return nil }
-            let mirror = ports[pair.mirrored].flatMap { $0.device == neighbor ? $0 : nil }
-            return UnresolvedPort(end: end, frames: observation.frames, neighbor: neighbor, mirror: mirror)
-        }
-    }
-
-    /// Whether this is the only port with its pair of addresses, and the local one is the device's own.
-    private func isRouterPort(_ observation: PortObservation) -> Bool {
-        let end = observation.end
-        let frames = observation.frames
-        let local = observation.frames.pair.local
-        guard ports[frames.pair] == end, receivers[local] == end.device else { return false }
-        guard let device = summaries[end.device] else { return false }
-        let members = inventory.physicalPorts(end).compactMap(inventory.index(of:))
-        var isOutput = inventory.lags[end] != nil && inventory[end]?.isOutput == true
-        for index in members {
-            let member = inventory.devices[end.device].ports[index].frames
-            if member.samples > 0, !member.isPointToPoint { return false }
-            if inventory.devices[end.device].ports[index].isOutput { isOutput = true }
+    private func hasOwnAddress(_ port: PortState, of device: Int, _ summary: AddressSummary) -> Bool {
+        let frames = port.frames
+        let local = frames.pair.local
+        let end = inventory.logicalPort(port, of: device)
+        var isOutput = port.isOutput
+        var memberCount = 1
+        if let members = inventory.lags[end]?.compactMap({ inventory[$0] }) {
+            if members.contains(where: { $0.frames.samples > 0 && !$0.frames.isPointToPoint }) { return false }
+            isOutput = inventory[end]?.isOutput == true || members.contains(where: \.isOutput)
+            memberCount = members.count
         }
         // An address that also arrives as a source belongs to a station behind a bridge. With parallel links, each
         // direction may use a different one.
-        guard !device.sources.contains(local), isOutput || !device.hasOneWayOutput else { return false }
-        if frames.traits.contains(.routed) || device.adapters.contains(local) { return true }
-        let isOnOtherPorts = device.receivingPorts[local, default: 0] > members.count
-        return !frames.traits.contains(.sameVLAN) && (frames.hasPassedRouter || isOnOtherPorts)
+        guard isOutput || !summary.hasOneWayOutput, !summary.sources.contains(local) else { return false }
+        if frames.traits.contains(.routed) || summary.adapters.contains(local) { return true }
+        guard !frames.traits.contains(.sameVLAN) else { return false }
+        return frames.hasPassedRouter || summary.receivingPorts[local, default: 0] > memberCount
+    }
+}
+
+/// Where a pair of addresses is received, among all devices.
+private struct PairLocation {
+    /// The device that receives frames for the local address. None for an address that several routers share.
+    var receiver = Unique<Int>()
+    var port = Unique<Endpoint>()
+    var isBridged = false
+    /// The one with the most samples.
+    var routed: Reception?
+
+    /// The only port with the pair, if the local address is its device's own.
+    var routerPort: Endpoint? { routed != nil && port.value?.device == receiver.value ? port.value : nil }
+}
+
+extension LinkSearch {
+    mutating func searchFrames(of device: Int) {
+        for reception in evidence[device].receptions where reception.role == .only || reception.role == .routed {
+            guard reception.role == .routed || reception.hasPassedRouter else { continue }
+            let owners = devices(with: EvidenceKey(reception.pair.remote))
+            if !owners.isEmpty { search(reception, of: device, among: owners) }
+        }
+    }
+
+    /// - Parameter owners: the devices that may have the remote address.
+    private mutating func search(_ reception: Reception, of device: Int, among owners: [Int]) {
+        let pair = reception.pair
+        let far = locate(pair.mirrored, among: owners)
+        let adapter = adapter(with: pair.remote, among: owners)
+        guard far.receiver.value != nil || adapter != nil else { return }
+        guard let port = inventory[Endpoint(device: device, ifIndex: reception.ifIndex)] else { return }
+        let end = inventory.logicalPort(port, of: device)
+        let sharers = devices(with: EvidenceKey(pair.local))
+        let near = locate(pair, among: sharers.isEmpty ? [device] : sharers)
+        guard near.port.value == end else { return }
+        if reception.role == .routed, near.routerPort == end, !sharers.isEmpty {
+            if let adapter { proposeAdapterLink(from: end, port.frames, to: adapter) }
+            if let peer = far.routerPort, let other = far.routed,
+                reception.samples + other.samples >= Reception.samplesMin
+            {
+                // The other end finds the same link.
+                guard end < peer else { return }
+                let farSeen = inventory[Endpoint(device: peer.device, ifIndex: other.ifIndex)]?.frames.seen ?? 0
+                let seen = max(port.frames.seen, farSeen)
+                return propose(end, peer, LinkEvidence(kind: .mac, seen: seen, addresses: (pair.local, pair.remote)))
+            }
+        }
+        guard reception.hasPassedRouter, let neighbor = far.receiver.value, neighbor != device, !far.isBridged else {
+            return
+        }
+        guard ![device, neighbor].contains(where: { inventory.devices[$0].isSilent(at: discovery.now) }) else { return }
+        let mirror = far.port.value.flatMap { $0.device == neighbor ? $0 : nil }
+        findings.unresolved.append(UnresolvedPort(end: end, neighbor: neighbor, mirror: mirror))
+    }
+
+    private func locate(_ pair: PortFrames.Pair, among devices: [Int]) -> PairLocation {
+        var found = PairLocation()
+        for device in devices {
+            for reception in evidence[device].receptions(for: pair.local) {
+                if reception.role != .previous {
+                    found.receiver.add(device)
+                    found.isBridged = reception.isBridged
+                }
+                guard reception.pair == pair else { continue }
+                let end = Endpoint(device: device, ifIndex: reception.ifIndex)
+                let member = inventory.lagsOfDevice[device].isEmpty ? nil : inventory[end]
+                found.port.add(member.map { inventory.logicalPort($0, of: device) } ?? end)
+                if reception.samples > found.routed?.samples ?? 0 { found.routed = reception }
+            }
+        }
+        return found
+    }
+
+    private func adapter(with mac: MACAddress, among devices: [Int]) -> Endpoint? {
+        var found = Unique<Endpoint>()
+        for device in devices where evidence[device].listsPortAddresses {
+            for adapter in inventory.devices[device].adapters where adapter.mac == mac {
+                found.add(Endpoint(device: device, ifIndex: adapter.ifIndex))
+            }
+        }
+        return found.value
+    }
+
+    /// Traffic in one direction suffices if the sender lists an address for each of its ports, as Linux does.
+    private mutating func proposeAdapterLink(from end: Endpoint, _ frames: PortFrames, to adapter: Endpoint) {
+        guard frames.samples >= Reception.samplesMin, frames.hasPassedRouter else { return }
+        guard let port = inventory[adapter], port.aggregation == nil else { return }
+        let isMirror = port.frames.isPointToPoint && port.frames.pair == frames.pair.mirrored
+        guard port.frames.samples == 0 || isMirror else { return }
+        let addresses = (frames.pair.local, frames.pair.remote)
+        propose(end, adapter, LinkEvidence(kind: .adapter, seen: frames.seen, addresses: addresses))
     }
 }
 
@@ -136,6 +175,8 @@ private struct AddressSummary {
 
     init(_ device: DeviceState) {
         adapters = Set(device.adapters.map(\.mac))
+        sources.reserveCapacity(device.ports.count)
+        receivingPorts.reserveCapacity(device.ports.count)
         for index in device.ports.indices {
             let frames = device.ports[index].frames
             guard frames.samples > 0 else {
@@ -155,7 +196,7 @@ extension PortFrames {
 
 extension DeviceState {
     /// Whether samples confirm that its adapters are its ports, with the same ifIndexes and an address each.
-    fileprivate var listsPortAddresses: Bool {
+    var listsPortAddresses: Bool {
         guard adapters.count > 1 else { return false }
         let addresses = Dictionary(adapters.map { ($0.mac, [$0.ifIndex]) }, uniquingKeysWith: +)
         let matches = ports.compactMap { port in addresses[port.frames.pair.local].map { $0.contains(port.ifIndex) } }

@@ -36,6 +36,9 @@ struct LLDPDirectory {
     private let byName: HostNameIndex<Int>
     private var directories: [Int: PortDirectory] = [:]
 
+    /// Each takes about 10 kB.
+    private static let cachedDirectoriesMax = 2_000
+
     init(_ inventory: Inventory, polled devices: [PolledDevice]) {
         self.inventory = inventory
         for device in devices { if let index = inventory.indexOfAgent[device.agent] { polled[index] = device } }
@@ -57,6 +60,7 @@ struct LLDPDirectory {
             }
             ?? (named.count == 1 ? named.first : nil)
         guard let device = found else { return nil }
+        if directories.count > Self.cachedDirectoriesMax { directories = [:] }
         if directories[device] == nil { directories[device] = PortDirectory(inventory.devices[device], polled[device]) }
         return directories[device]?.port(advertisedAs: neighbor).map { Endpoint(device: device, ifIndex: $0) }
     }

@@ -68,7 +68,6 @@ extension StoredInventory {
             record.lastSeen = arrivals[agent] ?? record.lastSeen
             if now - record.lastSeen > record.pollingInterval { overdue[agent] = record }
         }
-        possibleSuccessors = []
         guard let earliestEnd = overdue.values.map(\.lastSeen).min() else { return }
         let newcomers = devices.filter { device in
             let start = start(of: device)
@@ -77,7 +76,6 @@ extension StoredInventory {
             return isNew && overdue[device.agent] == nil && device.lastArrival > retired[device.agent]?.time ?? .min
         }
         guard !newcomers.isEmpty else { return }
-        possibleSuccessors = Set(newcomers.filter { !$0.isHost }.map(\.agent))
         let moves = matches(of: newcomers, among: overdue)
         for (old, device) in moves {
             guard let record = overdue.removeValue(forKey: old) else { continue }
@@ -164,12 +162,12 @@ extension StoredInventory {
         record.lastSeen = device.lastArrival
         retire(address, because: StoredInventory.newAddressReason, at: now)
         insert(record, at: device.agent)
-        possibleSuccessors.remove(device.agent)
     }
 
     /// A silent switch whose name has passed to a new agent was replaced, unless that one is cabled elsewhere. The name
     /// alone does not make them one device, so nothing is inherited.
     private mutating func retireReplaced(_ overdue: [IPAddress: Switch], by newcomers: [DeviceState], at now: Int64) {
+        let switchCount = switches.count
         let heirs = Dictionary(grouping: newcomers.filter { !$0.isHost || $0.node != nil }, by: \.hostName)
         let namesakes = Dictionary(switches.values.compactMap(\.hostName).map { ($0, 1) }, uniquingKeysWith: +)
         for (agent, record) in overdue where now - record.lastSeen > silenceLimit(record.pollingInterval) {
@@ -179,7 +177,7 @@ extension StoredInventory {
             guard heir.pollingInterval > 0, record.fingerprint.hasNeighbors(of: heir) != false else { continue }
             retire(agent, because: StoredInventory.newAddressReason, at: now)
         }
-        removeLinksToRetiredSwitches()
+        if switches.count < switchCount { removeLinksToRetiredSwitches() }
     }
 
     private mutating func noteReusedAddresses(_ devices: [DeviceState]) {

@@ -115,7 +115,7 @@ struct PortNames {
         let configured = topology.ports(of: device.agent, hostName: device.hostName)
         names = device.ports.map { port in
             // Such a port has the topology's name, whatever the device calls it.
-            let isNumbered = configured?.place(numbered: port.ifIndex) != nil
+            let isNumbered = configured?.isFixed(port.ifIndex) ?? false
             return isNumbered || port.counters.status == .unknown ? nil : port.name
         }
         for case (let index, let name?) in names.enumerated() {

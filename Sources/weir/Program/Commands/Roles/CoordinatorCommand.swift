@@ -8,6 +8,7 @@ internal import ClusterLeadership
 internal import ClusterRPC
 internal import ClusterStore
 internal import DataFiles
+internal import Datagrams
 internal import Definitions
 internal import EventLogs
 internal import FlowExport
@@ -43,6 +44,8 @@ struct CoordinatorCommand {
 
     func run() async throws {
         if settings.exportDefinitions { return try await exportDefinitions() }
+        ProcessMemory.retainFreed()
+        ProcessMemory.shareHeaps()
         let define = try settings.define.map(defineFile)
         let ends = EndOfService()
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)

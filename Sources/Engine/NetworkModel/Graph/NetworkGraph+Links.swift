@@ -1,0 +1,129 @@
+// Decides the known links at some ports again, and restores those of an earlier time.
+
+internal import Bytes
+internal import NetworkTopology
+internal import ShardEngine
+
+extension NetworkGraph {
+    /// Bounds the temporary memory when all links are new.
+    private static let portsPerBatch = 4_096
+
+    /// - Returns: those ports and all others whose links depend on them, in ascending order.
+    mutating func decideLinks(
+        at seeds: [Endpoint], _ discovered: DiscoveredLinks, stored: StoredInventory, polled: [IPAddress: PolledDevice]
+    ) -> [Endpoint] {
+        var visited: Set<Endpoint> = []
+        var batches: [[Endpoint]] = []
+        var batch: [Endpoint] = []
+        for seed in seeds where visited.insert(seed).inserted {
+            var next = batch.count
+            batch.append(seed)
+            while next < batch.count {
+                let port = batch[next]
+                var related = discovered.candidates(at: port) + (known[at: port]?.ends ?? [])
+                if !inventory.lagsOfDevice[port.device].isEmpty { related += inventory.relatives(of: port) }
+                if let peer = storedLink(startingAt: port, stored)?.peer { related.append(peer) }
+                for other in related where visited.insert(other).inserted { batch.append(other) }
+                next += 1
+            }
+            guard batch.count >= Self.portsPerBatch else { continue }
+            batches.append(batch.ordered())
+            batch = []
+        }
+        batches.append(batch.ordered())
+        let ports = batches.joined().ordered()
+        for port in ports { known.removeLinks(at: port) }
+        restoreNames(of: ports, stored)
+        let discovery = LinkDiscovery(inventory: inventory, stored: stored, now: time, polled: polled)
+        for batch in batches {
+            for link in discovery.links(from: batch.flatMap(discovered.proposals)) where isInUse(link, stored) {
+                known.insert(discovery.described(link), inventory)
+            }
+        }
+        for port in ports { addRememberedLink(startingAt: port, stored) }
+        return ports
+    }
+
+    private func storedLink(
+        startingAt port: Endpoint, _ stored: StoredInventory
+    ) -> (link: StoredInventory.Link, peer: Endpoint?)? {
+        stored.link(startingAt: inventory.switchPort(port)).map { ($0, inventory.endpoint($0.peer, $0.peerIfIndex)) }
+    }
+
+    private mutating func restoreNames(of ports: [Endpoint], _ stored: StoredInventory) {
+        func restore(_ name: String?, at end: Endpoint) {
+            if inventory[end]?.name == nil, name != String(end.ifIndex) { inventory.formerPortNames[end] = name }
+        }
+        for port in ports where inventory.formerPortNames[port] != nil { inventory.formerPortNames[port] = nil }
+        for port in ports {
+            guard let (link, peer) = storedLink(startingAt: port, stored) else { continue }
+            restore(link.portName, at: port)
+            if let peer { restore(link.peerPortName, at: peer) }
+        }
+    }
+
+    private func isInUse(_ link: FabricLink, _ stored: StoredInventory) -> Bool {
+        let isRetired = link.ends.contains { end in
+            inventory.physicalPorts(end).allSatisfy {
+                stored.isRetired(inventory.devices[end.device].agent, $0.ifIndex)
+            }
+        }
+        return !isRetired && !stored.hasLAGLink(containing: link, inventory)
+    }
+
+    private mutating func addRememberedLink(startingAt port: Endpoint, _ stored: StoredInventory) {
+        guard confirmedLink(at: port) == nil, case (let link, let peer?)? = storedLink(startingAt: port, stored) else {
+            return
+        }
+        let ends = [port, peer]
+        guard (ends + ends.flatMap(inventory.physicalPorts)).allSatisfy({ confirmedLink(at: $0) == nil }) else {
+            return
+        }
+        let evidence = [LinkEvidence(kind: .inventory, seen: link.lastSeen)]
+        let name = FabricLink.name(ends.map(inventory.location))
+        known.insert(FabricLink(name: name, ends: ends, evidence: evidence), inventory)
+    }
+
+    // MARK: The past
+
+    /// Undoes the changes of links since a time. Discovery takes a while, so a link counts as older than its discovery,
+    /// unless one of its ports had another link or has come up since.
+    package mutating func restoreLinks(at past: Int64, from stored: StoredInventory) {
+        guard past < time else { return }
+        var ended: [(agent: IPAddress, former: StoredInventory.FormerLink)] = []
+        for (agent, record) in stored.switches {
+            ended += record.formerLinks.filter { $0.until > past }.map { (agent, $0) }
+            for (ifIndex, link) in record.links where link.since ?? .min > past {
+                guard let end = inventory.endpoint(agent, ifIndex), let poll = inventory.counters(end) else { continue }
+                let wasPluggedInLater =
+                    poll.hasChanged && poll.statusSince > past && poll.statusSince <= link.since ?? .min
+                if wasPluggedInLater, poll.status == .up { known.removeLinks(at: end) }
+            }
+        }
+        guard !ended.isEmpty else { return }
+        let addresses = stored.currentAddresses
+        // The history presents samples under the current ifIndexes of their ports.
+        func current(_ agent: IPAddress, _ ifIndex: UInt32, named name: String?) -> Endpoint? {
+            let port = SwitchPort(addresses[agent] ?? agent, ifIndex)
+            return inventory.endpoint(port.agent, name.flatMap { stored.newIfIndex(of: port, named: $0) } ?? ifIndex)
+        }
+        for (agent, former) in ended.ordered(by: { ($1.former.until, $0.agent) < ($0.former.until, $1.agent) }) {
+            let link = former.link
+            guard let near = current(agent, former.ifIndex, named: link.portName) else { continue }
+            let far = current(link.peer, link.peerIfIndex, named: link.peerPortName)
+            let retiredEnd = NetworkLocation(agent: link.peer, node: "\(link.peer)", port: link.peerPortName)
+            let name = FabricLink.name([inventory.location(near), far.map(inventory.location) ?? retiredEnd])
+            let evidence = [LinkEvidence(kind: .inventory, seen: link.lastSeen)]
+            restore(FabricLink(name: name, ends: [near, far].compactMap(\.self).ordered(), evidence: evidence))
+        }
+    }
+
+    private mutating func restore(_ link: FabricLink) {
+        let ports = link.ends + link.ends.flatMap(inventory.physicalPorts)
+        for port in ports { known.removeLinks(at: port) }
+        known.insert(link, inventory)
+        guard configured[at: link.first]?.ends != link.ends else { return }
+        for port in ports { configured.removeLinks(at: port) }
+        configured.insert(link, inventory)
+    }
+}

@@ -1,0 +1,37 @@
+// The query for the packet counts of single ports: the far ends of the links whose counters are compared next.
+
+package import Bytes
+package import ShardEngine
+package import Wire
+
+package struct PortSeriesQuery: GatheredQuery {
+    package typealias Answer = FabricQuery.Answer
+
+    /// The ifIndexes of each agent.
+    private let ports: [IPAddress: [UInt32]]
+
+    package init(ports: [IPAddress: [UInt32]]) { self.ports = ports }
+
+    package static let number: UInt8 = 80
+    package static let protocolVersion = 6
+
+    package func answer(of shards: [Shard], at instant: Instant) -> Answer {
+        var answer = Answer(shardCount: shards.count)
+        shards.forEachView(of: .listed(addresses: Set(ports.keys), names: []), at: instant) { view in
+            var device = view.deviceState(allPorts: true)
+            let wanted = Set(ports[device.agent] ?? [])
+            let indices = device.ports.indices.filter { wanted.contains(device.ports[$0].ifIndex) }
+            device.series = indices.map { device.series[$0] }
+            device.ports = indices.map { device.ports[$0] }
+            device.adapters = []
+            answer.devices.append(device)
+        }
+        return answer
+    }
+
+    package func merge(_ answers: [Answer]) -> Answer { FabricQuery(allPorts: true).merge(answers) }
+    package func sorted(_ answer: Answer) -> Answer { answer }
+
+    package func encode(into writer: inout WireWriter) { writer.write(ports) }
+    package init(from reader: inout WireReader) throws(WireError) { self.init(ports: try reader.value()) }
+}
