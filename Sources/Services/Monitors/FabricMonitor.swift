@@ -18,7 +18,7 @@ internal import ShardEngine
 package import Supervision
 
 package actor FabricMonitor: PersistentService {
-    private struct Evaluation: Equatable {
+    struct Evaluation: Equatable {
         let surveys: Bool
         /// nil for the time at which the evaluation begins.
         var instant: Instant?
@@ -26,7 +26,7 @@ package actor FabricMonitor: PersistentService {
         var isPeriodic = false
     }
 
-    private let queries: QueryCoordinator
+    let queries: QueryCoordinator
     private let reportedNeighbors: @Sendable () async -> [PolledDevice]
     private let collector: @Sendable () -> CollectorStatus
     private let storage: InventoryStorage
@@ -35,13 +35,13 @@ package actor FabricMonitor: PersistentService {
     /// The agents that export the two directions of PFC frames reversed.
     let pfcReversed: PrefixSet
     private let evaluations = SharedComputation<Evaluation>()
-    private var tracker = FabricTracker()
+    var tracker = FabricTracker()
     /// The shards that contributed to the last evaluation.
     private var share: Completeness.Share?
     private var secondsSinceSurvey = Int.max / 2
-    private var schedule = ReadSchedule()
+    var schedule = ReadSchedule()
     /// Whether agents take turns instead of being surveyed together.
-    private var takesTurns = false
+    var takesTurns = false
     /// When the last evaluation for a request ended.
     private var lastRequested: Duration?
     /// That of the job's latest run; nil unless this process leads.
@@ -56,11 +56,11 @@ package actor FabricMonitor: PersistentService {
 
     static let intervalSeconds = 2
     /// Up to this number of ports, requests get a new survey.
-    private static let smallFabric = 2_000
+    static let smallFabric = 2_000
     /// Requests that follow each other more closely share an evaluation, in a small and in a large fabric.
     private static let requestSpacing = (small: Duration.milliseconds(50), large: Duration.seconds(intervalSeconds))
     /// Beyond this number of ports, their packet counts are never read together, and requests use the last poll.
-    private static let hugeFabric = 100_000
+    static let hugeFabric = 100_000
     /// While links are being discovered, most records would otherwise be rewritten after each poll.
     private static let recordsPerWrite = 300
     /// Number of ports whose samples are compared with their counters in one run.
@@ -94,7 +94,7 @@ package actor FabricMonitor: PersistentService {
     package var report: FabricReport { tracker.report }
 
     /// One second per thousand ports.
-    private var surveySeconds: Int { min(max(report.survey.portCount / 1_000, FabricMonitor.intervalSeconds), 300) }
+    var surveySeconds: Int { min(max(report.survey.portCount / 1_000, FabricMonitor.intervalSeconds), 300) }
 
     package nonisolated var job: Job {
         var job = Job("fabric-health", every: .seconds(FabricMonitor.intervalSeconds), [.leaderOnly, .followsData]) {
@@ -165,7 +165,7 @@ package actor FabricMonitor: PersistentService {
         return report
     }
 
-    private func isSurveyOutdated(at instant: Instant) -> Bool {
+    func isSurveyOutdated(at instant: Instant) -> Bool {
         let survey = report.survey
         let updated = takesTurns ? survey.graph.time : survey.time
         return abs(instant.nanoseconds - updated) > Int64(surveySeconds + 10) * FabricMonitor.second
@@ -227,76 +227,6 @@ package actor FabricMonitor: PersistentService {
         if gap > .seconds(FabricMonitor.intervalSeconds) + FabricMonitor.delayMax { status.pause = gap.nanoseconds }
         status.hasClockJumped =
             abs(now - last.now - (begin - last.elapsed).nanoseconds) > FabricMonitor.delayMax.nanoseconds
-    }
-
-    private func gather(
-        at instant: Instant, _ evaluation: Evaluation
-    ) async throws -> (reading: FabricReading, shardCount: Int) {
-        let faults = try await queries.gather(FabricQuery(allPorts: false), at: instant)
-        let reader = DeviceReader(queries: queries, summary: faults, instant: instant)
-        takesTurns = reader.hasRevisions && max(faults.sourceCount, report.survey.portCount) > DeviceReader.pageSize
-        let isHuge = takesTurns && faults.sourceCount > FabricMonitor.hugeFabric
-        if evaluation.surveys, !isHuge || isSurveyOutdated(at: instant) {
-            return try await readAll(reader, includesCounts: !isHuge)
-        }
-        var reading = FabricReading(agents: withPausesCorrected(faults.devices))
-        // A page that fails is read by the next poll, and does not make this one's faults partial.
-        try? await Completeness.$current.withValue(Completeness()) {
-            try await readChanges(reader, into: &reading, comparesCounters: takesTurns && evaluation.isPeriodic)
-        }
-        return (reading, faults.shardCount)
-    }
-
-    private func readAll(
-        _ reader: DeviceReader, includesCounts: Bool
-    ) async throws -> (reading: FabricReading, shardCount: Int) {
-        let isSmall = report.survey.portCount <= FabricMonitor.smallFabric
-        let agents = isSmall ? [] : reader.summary.devices.map(\.agent)
-        let uncompared = includesCounts ? report.survey.uncomparedPorts(of: agents) : nil
-        var pages: [FabricQuery.Answer] = []
-        for page in reader.allPages {
-            let response = try await reader.read(page, uncompared: uncompared)
-            tracker.replacePorts(of: response.devices, at: reader.instant.nanoseconds)
-            pages.append(response)
-        }
-        let query = FabricQuery(allPorts: true)
-        var reading = FabricReading(agents: withPausesCorrected(query.sorted(query.merge(pages)).devices))
-        reading.devices = reading.agents
-        return (reading, pages.map(\.shardCount).reduce(reader.summary.shardCount, min))
-    }
-
-    private func readChanges(_ reader: DeviceReader, into reading: inout FabricReading, comparesCounters: Bool)
-        async throws
-    {
-        var compared: [IPAddress] = []
-        if comparesCounters {
-            let agents = reading.agents.map(\.agent)
-            compared = schedule.nextCompared(among: agents, problems: report.problems, roundSeconds: surveySeconds)
-        }
-        let changed = Set(tracker.changedAgents(among: reading.agents)).subtracting(compared).ordered()
-        for page in reader.pages(of: schedule.select(changed: changed, among: reading.agents)) {
-            reading.devices += withPausesCorrected(try await reader.read(page, uncompared: nil).devices)
-        }
-        guard !compared.isEmpty else { return }
-        let farPorts = tracker.builder.farPorts(of: compared, in: report.survey.graph)
-        reading.farEnds = try await queries.gather(PortSeriesQuery(ports: farPorts), at: reader.instant).devices
-        let uncompared = report.survey.uncomparedPorts(of: compared)
-        for page in reader.pages(of: compared) {
-            reading.devices += withPausesCorrected(try await reader.read(page, uncompared: uncompared).devices)
-        }
-    }
-
-    /// Has the counters of agents that somebody looks at compared more often.
-    package func watch(_ agents: [IPAddress]) {
-        for agent in agents where takesTurns && report.survey.inventory.indexOfAgent[agent] != nil {
-            schedule.watch(agent)
-        }
-    }
-
-    private func withPausesCorrected(_ devices: [DeviceState]) -> [DeviceState] {
-        var devices = devices
-        for index in devices.indices where pfcReversed.contains(devices[index].agent) { devices[index].reversePauses() }
-        return devices
     }
 
     func note(_ findings: JobFindings) { tracker.note(findings) }

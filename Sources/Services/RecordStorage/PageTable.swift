@@ -4,17 +4,34 @@
 // between two writes can leave a record in two pages but never in none, and the higher page has the later value.
 
 internal import Bytes
+internal import ClusterStore
 internal import JSON
 
 struct PageTable {
     private struct Record {
-        /// `"ID":VALUE`. A tree of values would take eight times the memory.
-        let member: [UInt8]
+        private var bytes: [UInt8]
+        /// Of `member`.
+        let byteCount: Int
 
-        var byteCount: Int { member.count }
+        private static let compressedBytesMin = 2_048
 
         init(_ id: String, _ value: JSONValue) {
-            member = JSONValue.string(id).bytes(indent: 0) + [UInt8(ascii: ":")] + value.bytes(indent: 0)
+            bytes = JSONValue.string(id).bytes(indent: 0) + [UInt8(ascii: ":")] + value.bytes(indent: 0)
+            byteCount = bytes.count
+        }
+
+        /// `"ID":VALUE`. A tree of values would take eight times the memory.
+        var member: [UInt8] {
+            guard bytes.starts(with: Compression.signature) else { return bytes }
+            guard let text = try? Compression.decompress(bytes, name: "a record", bytesMax: byteCount) else {
+                preconditionFailure("BUG: a record in memory is corrupt")
+            }
+            return text
+        }
+
+        mutating func compress() {
+            guard byteCount >= Self.compressedBytesMin else { return }
+            bytes = (try? Compression.compress(bytes, name: "a record")) ?? bytes
         }
     }
 
@@ -65,9 +82,10 @@ struct PageTable {
 
     /// False if the value is too large, which changes nothing.
     mutating func set(_ id: String, to value: JSONValue) -> Bool {
-        let record = Record(id, value)
+        var record = Record(id, value)
         guard record.member != self[id]?.member else { return true }
         guard record.byteCount <= PageTable.recordBytesMax else { return false }
+        record.compress()
         if let number = remove(id), (pages[number]?.byteCount ?? 0) + record.byteCount <= PageTable.pageBytesMax {
             insert(record, id: id, into: number)
         } else {

@@ -7,6 +7,7 @@ internal import Bytes
 internal import Definitions
 internal import HTTPRouter
 internal import JSON
+internal import NetworkModel
 internal import QueryDistribution
 internal import ShardEngine
 internal import Transport
@@ -60,7 +61,7 @@ enum IncidentRoutes {
                     "maxIncidents", "Maximum number of incidents; the most severe are listed (default: all).",
                     example: "100"),
                 Route.Parameter("brief", "true omits `symptoms` and `severities`.", example: "true"),
-            ],
+            ] + Route.Parameter.paging(searching: "the summary", limit: nil),
             answer: .json(
                 schema: #"{"type":"object","properties":{"incidents":{"type":"array"},"changes":{"type":"array"}}}"#),
             problems: [400: "invalid parameter"]
@@ -69,12 +70,11 @@ enum IncidentRoutes {
             // After the end of a capture, incidents and changes are later than its time.
             let period = request.text("to") == nil ? interval.lowerBound..<Int64.max : interval
             let found = await service.incidents(in: period)
-            let matching = try select(found.incidents, request)
+            let page = try request.page(size: request.count("maxIncidents", default: 1_000_000, max: 1_000_000))
+            let matching = try select(found.incidents, request).filter { page.matches([$0.summary]) }
             let isBrief = try request.isSet("brief")
-            let listed = matching.indices.ordered { (matching[$1].severity, $0) < (matching[$0].severity, $1) }
-                .prefix(try request.count("maxIncidents", default: .max, max: 1_000_000)).ordered().map {
-                    matching[$0].json
-                }
+            let ranked = matching.indices.ordered { (matching[$1].severity, $0) < (matching[$0].severity, $1) }
+            let listed = page.part(of: ranked).ordered().map { matching[$0].json }
                 .map { isBrief ? .object($0.object?.without("symptoms").without("severities") ?? JSONObject()) : $0 }
             let body = JSONObject([
                 "time": .number(Double(context.queries.now.nanoseconds / 1_000_000)),

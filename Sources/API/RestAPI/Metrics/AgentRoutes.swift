@@ -3,6 +3,7 @@
 internal import Bytes
 internal import HTTPRouter
 internal import JSON
+internal import NetworkModel
 internal import Queries
 internal import QueryDistribution
 internal import SFlow
@@ -104,17 +105,19 @@ enum AgentRoutes {
             .get, "/datasources/{agents}/json", needs: .read, group: "Agents", summary: "Get the sampling statistics of data sources",
             details: "Weir extension. `effectiveSamplingRate` is the increase of the sample pool per received sample, which "
                 + "compensates for lost samples. It equals `samplingRate` if the agent's sample pool is implausible.",
-            pathParameters: [RestAPI.agents],
+            pathParameters: [RestAPI.agents], queryParameters: Route.Parameter.paging(searching: "the agent address or port name"),
             answer: .json(schema: #"{"type":"array","items":{"type":"object"}}"#),
             problems: [400: "invalid agents"]
         ) { request in
             let selector = try await context.agents(of: request)
+            let page = try request.page()
             let sources = try await context.queries.gather(DataSourceQuery(agents: selector), at: context.queries.now)
+                .filter { page.matches([$0.agent.description, $0.interfaceName]) }
             return .json(indent: context.indent) { json in
                 json.array { json in
-                    for source in sources { json.element { $0.object { write(source, &$0) } } }
+                    for source in page.part(of: sources) { json.element { $0.object { write(source, &$0) } } }
                 }
-            }
+            }.counting(sources.count)
         }
     }
 

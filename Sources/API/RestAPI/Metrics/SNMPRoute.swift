@@ -4,6 +4,7 @@ internal import Bytes
 package import HTTPRouter
 internal import JSON
 internal import Membership
+internal import NetworkModel
 internal import Queries
 internal import QueryDistribution
 internal import SNMP
@@ -25,12 +26,15 @@ package enum SNMPRoute {
                 neighbors. `lastPoll` \
                 and `nextPoll` are milliseconds from now.
                 """,
-            pathParameters: [RestAPI.agents],
+            pathParameters: [RestAPI.agents], queryParameters: Route.Parameter.paging(searching: "the address"),
             answer: .json(schema: #"{"type":"object","additionalProperties":{"type":"object"}}"#),
             problems: [400: "invalid agents"]
         ) { request in
-            let agents = try await context.queries.gather(
+            let all = try await context.queries.gather(
                 NamingQuery(agents: context.agents(of: request)), at: context.queries.now)
+            let page = try request.page()
+            let matching = all.filter { page.matches(["\($0.agent)"]) }
+            let agents = page.part(of: matching)
             let statuses = await poller.statuses(of: agents.map(\.agent))
             return .json(indent: context.indent) { json in
                 json.object { json in
@@ -38,7 +42,7 @@ package enum SNMPRoute {
                         json.member("\(agent.agent)") { $0.object { write(agent, status, &$0) } }
                     }
                 }
-            }
+            }.counting(matching.count)
         }
     }
 

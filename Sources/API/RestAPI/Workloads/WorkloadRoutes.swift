@@ -158,6 +158,7 @@ package struct WorkloadRoutes: Sendable {
                 Route.Parameter("from", "Only assignments that end after this time.", example: "-1h"),
                 Route.Parameter("to", "Only assignments that start before this time."),
                 Route.Parameter("limit", "Number of assignments, up to 10000; by default 100."),
+                Route.Parameter("offset", "Number of assignments to skip."),
             ],
             answer: .json(
                 schema:
@@ -165,6 +166,7 @@ package struct WorkloadRoutes: Sendable {
             ), problems: [400: "invalid parameter"]
         ) { request in
             let limit = try request.count("limit", default: 100, max: 10_000)
+            let offset = try request.count("offset", default: 0, max: 100_000_000)
             let name = request.text("name")
             let from = try time("from", of: request) ?? 0
             let to = try time("to", of: request) ?? .max
@@ -180,7 +182,8 @@ package struct WorkloadRoutes: Sendable {
                     json.member("workloads") { json in
                         json.array { json in
                             var byteCount = 0
-                            for workload in found.prefix(limit) where byteCount < Self.listedBytesMax {
+                            for workload in found.dropFirst(offset).prefix(limit) where byteCount < Self.listedBytesMax
+                            {
                                 byteCount += workload.byteCount
                                 json.element { $0.value(.object(workload.json)) }
                             }

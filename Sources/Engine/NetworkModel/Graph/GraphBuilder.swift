@@ -69,6 +69,11 @@ package struct GraphBuilder: Sendable {
         return changed.map(\.agent)
     }
 
+    /// Those with a link that waits for packet counts.
+    package func agentsInDoubt(in graph: NetworkGraph) -> [IPAddress] {
+        discovered.devicesInDoubt.map { graph.inventory.devices[$0].agent }
+    }
+
     /// The ports of other agents with whose packet counts those of some agents are compared.
     package func farPorts(of agents: [IPAddress], in graph: NetworkGraph) -> [IPAddress: [UInt32]] {
         let devices = Set(agents.compactMap { graph.inventory.indexOfAgent[$0] })

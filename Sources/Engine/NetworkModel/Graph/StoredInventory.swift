@@ -61,13 +61,14 @@ package struct StoredInventory: Sendable {
     private var lastWritten: IPAddress?
     /// The switches whose links or retired ports the graph has yet to follow.
     var relinked: Set<IPAddress> = []
+    private var recentLayouts: [(names: [UInt32: String], used: Set<UInt32>)] = []
     private var restored: Int64?
     var unsettled: [IPAddress: UnsettledPorts] = [:]
 
     private static let retention = 30 * 24 * Nanoseconds.hour
     /// These bound the memory that forged datagrams can occupy.
     package static let switchesMax = 50_000, linksMax = 500_000, portsMax = 2_000
-    private static let formerLinksMax = 256
+    private static let formerLinksMax = 256, layoutsMax = 16
     /// How long a port without a known link counts as used after going down.
     package static let edgeLifetime = Nanoseconds.hour
     /// A record is rewritten this often if only its times have changed.
@@ -89,7 +90,7 @@ package struct StoredInventory: Sendable {
                 record.isSilent = current.isSilent
                 record.links.merge(current.links) { $1 }
             }
-            switches[agent] = record
+            switches[agent] = sharingPorts(record)
         }
     }
 
@@ -99,7 +100,7 @@ package struct StoredInventory: Sendable {
     }
 
     /// The switches to store; nil for those to delete.
-    /// - Parameter limit: of the records that a successor could learn again from the shards. The others wait their turn.
+    /// - Parameter limit: of the records that a successor could learn again from the shards. The others wait.
     package mutating func takeChanges(limit: Int = .max) -> [(agent: IPAddress, record: Switch?)] {
         var taken = changed.ordered()
         if taken.count > limit {
@@ -143,8 +144,19 @@ package struct StoredInventory: Sendable {
         if let last = written[agent], abs(arrival - last) > StoredInventory.refreshInterval { changed.insert(agent) }
     }
 
+    /// Switches of one model and role have the same ports, which are then in memory only once.
+    private mutating func sharingPorts(_ record: Switch) -> Switch {
+        var record = record
+        if let layout = recentLayouts.first(where: { $0.used == record.usedPorts && $0.names == record.portNames }) {
+            (record.portNames, record.usedPorts) = layout
+        } else {
+            recentLayouts = [(record.portNames, record.usedPorts)] + recentLayouts.prefix(Self.layoutsMax - 1)
+        }
+        return record
+    }
+
     mutating func insert(_ record: Switch, at agent: IPAddress) {
-        switches[agent] = record
+        switches[agent] = sharingPorts(record)
         retired[agent] = nil
         relinked.insert(agent)
         changed.insert(agent)
@@ -162,6 +174,7 @@ package struct StoredInventory: Sendable {
                 var record = Switch(
                     pollingInterval: device.pollingInterval, firstSeen: start, lastSeen: device.lastArrival)
                 PortNames(device, topology).record(in: &record)
+                record.describe(device, at: now)
                 insert(record, at: device.agent)
             }
             guard unsettled[device.agent] == nil else { continue }

@@ -4,7 +4,7 @@ internal import Bytes
 
 package struct ObservationIndex: Sendable {
     private var byMAC: [MACAddress: [HostObservation]] = [:]
-    private var macsOfAddress: [IPAddress: [MACAddress]] = [:]
+    private var macsOfAddress = MACsOfAddresses()
     private var macsAtAgent: [IPAddress: Set<MACAddress>] = [:]
     private var countAtAgent: [IPAddress: Int] = [:]
     package private(set) var count = 0
@@ -22,7 +22,7 @@ package struct ObservationIndex: Sendable {
         macs(of: address).flatMap { self[$0].filter { $0.key.address == address } }
     }
 
-    func macs(of address: IPAddress) -> [MACAddress] { macsOfAddress[address] ?? [] }
+    func macs(of address: IPAddress) -> [MACAddress] { macsOfAddress[address] }
 
     /// In no particular order.
     package func matching(_ filter: ObservationFilter, in interval: Range<Int64>) -> [HostObservation] {
@@ -76,7 +76,7 @@ package struct ObservationIndex: Sendable {
             if macs(of: address).count == Self.macsPerAddressMax {
                 displaced += remove(of: macs(of: address)[0]) { $0.key.address == address }
             }
-            macsOfAddress[address, default: []].append(mac)
+            macsOfAddress[address].append(mac)
         }
         byMAC[mac, default: []].append(new)
         macsAtAgent[new.key.agent, default: []].insert(mac)
@@ -101,8 +101,7 @@ package struct ObservationIndex: Sendable {
             countAtAgent[key.agent]? -= 1
             if countAtAgent[key.agent] == 0 { countAtAgent[key.agent] = nil }
             if let address = key.address, !left.contains(where: { $0.key.address == address }) {
-                macsOfAddress[address]?.removeAll { $0 == mac }
-                if macs(of: address).isEmpty { macsOfAddress[address] = nil }
+                macsOfAddress[address].removeAll { $0 == mac }
             }
             if !left.contains(where: { $0.key.agent == key.agent }) {
                 macsAtAgent[key.agent]?.remove(mac)
@@ -122,6 +121,23 @@ package struct ObservationIndex: Sendable {
             atAgent[key.agent, default: []].insert(key.mac)
         }
         let hasCounts = keys.count == count && countAtAgent.values.reduce(0, +) == count
-        return hasCounts && atAgent == macsAtAgent && ofAddress == macsOfAddress.mapValues { Set($0) }
+        let hasAddresses = ofAddress.count == macsOfAddress.count && ofAddress.allSatisfy { $1 == Set(macs(of: $0)) }
+        return hasCounts && atAgent == macsAtAgent && hasAddresses
+    }
+}
+
+/// Most addresses have only one, which needs no array.
+private struct MACsOfAddresses: Sendable {
+    private var single: [IPAddress: MACAddress] = [:]
+    private var several: [IPAddress: [MACAddress]] = [:]
+
+    var count: Int { single.count + several.count }
+
+    subscript(address: IPAddress) -> [MACAddress] {
+        get { single[address].map { [$0] } ?? several[address] ?? [] }
+        set {
+            single[address] = newValue.count == 1 ? newValue[0] : nil
+            several[address] = newValue.count > 1 ? newValue : nil
+        }
     }
 }

@@ -139,8 +139,8 @@ export function utilizationOf(link) {
 
 /**
  * @param {AbortSignal} signal @param {string[]} [agents] the problems of others may be left out
- * @returns {Promise<{complete: boolean, count: number, coverage: {topology: string, ports: number, links: number},
- *   problems: Problem[]}>}
+ * @returns {Promise<{complete: boolean, count: number, coverage: {topology: string, ports: number, links: number,
+ *   linksMonitored: number}, problems: Problem[]}>}
  */
 export async function currentProblems(signal, agents = []) {
   const agent = agents.length <= listedAgentsMax ? agents : undefined;

@@ -22,6 +22,12 @@ import { topologyEditor } from '../components/topology-editor.js';
 /** @typedef {Link & {problem?: Problem, look: import('../components/fabric-drawing.js').Look}} Row */
 
 const pageSize = 50;
+/** What a link adds to the responses, and what they may total. */
+const bytes = { monitored: 450, configured: 200, max: 800_000 };
+
+/** @param {{topology: string, links: number, linksMonitored: number}} coverage */
+const isTooLarge = ({ topology, links, linksMonitored }) =>
+  linksMonitored * bytes.monitored + (topology === 'configured' ? links * bytes.configured : 0) > bytes.max;
 
 /**
  * Adds the configured links and ends that no agent monitors.
@@ -113,13 +119,13 @@ textFilter(byId('find'), pages.restart);
 /** All links that match, or one page of them if there are many. @param {boolean} isLarge @param {AbortSignal} signal */
 async function selectedLinks(isLarge, signal) {
   const search = parameter('find') || parameter('link');
-  if (!isLarge) return linkPage({ search }, signal);
+  if (!isLarge) return linkPage({ search, limit: undefined }, signal);
   const page = await linkPage({ search, ranked: true, offset: pages.offset, limit: pageSize }, signal);
   return range.isLive && page.total <= linksMax ? linkPage({ search }, signal) : page;
 }
 
 const reload = refresh(byId('topology'), async (signal) => {
-  const report = await currentProblems(signal), isLarge = report.coverage.links > linksMax;
+  const report = await currentProblems(signal), isLarge = isTooLarge(report.coverage);
   const [{ links, total }, configured] = await Promise.all([
     selectedLinks(isLarge, signal),
     isLarge ? null : get('topology/json', {}, signal),
@@ -164,6 +170,7 @@ const reload = refresh(byId('topology'), async (signal) => {
       ).join(', '),
       !range.isLive && '. The links at the end of the range, with their state and mean load in it',
     ],
+    isLarge && report.coverage.links > report.coverage.linksMonitored && ' (links without a monitored end are omitted)',
   );
   showEditor(configured, source, report.problems.some((problem) => problem.kind === 'miscabling'));
 });

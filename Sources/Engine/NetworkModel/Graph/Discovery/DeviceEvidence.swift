@@ -105,7 +105,7 @@ extension LLDPNeighbor {
 }
 
 extension DeviceState {
-    /// A hash of what the indexes of the graph are built from: names, ports and their status, LAGs and configured links.
+    /// A hash of what the graph is built from: names, ports and their status, LAGs and configured links.
     var outline: Int {
         var hasher = Hasher()
         hasher.combine([hostName, node])

@@ -24,6 +24,8 @@ struct DiscoveredLinks: Sendable {
         findings[device].proposals.map(\.origin) + origins.ports(of: device)
     }
 
+    var devicesInDoubt: [Int] { findings.indices.filter { findings[$0].proposals.contains { $0.isDoubtful } } }
+
     /// The ports whose packet counts decide about the links of some devices.
     func comparedPorts(with devices: Set<Int>) -> [Endpoint] {
         let targets = devices.flatMap { findings[$0].proposals.filter(\.restsOnAddresses).map(\.target) }

@@ -1,0 +1,80 @@
+// What one poll reads from the shards: all ports, or those of the agents that have changed or whose turn it is.
+
+package import Bytes
+internal import FabricHealth
+internal import Queries
+internal import QueryDistribution
+internal import ShardEngine
+
+extension FabricMonitor {
+    func gather(
+        at instant: Instant, _ evaluation: Evaluation
+    ) async throws -> (reading: FabricReading, shardCount: Int) {
+        let faults = try await queries.gather(FabricQuery(allPorts: false), at: instant)
+        let reader = DeviceReader(queries: queries, summary: faults, instant: instant)
+        takesTurns = reader.hasRevisions && max(faults.sourceCount, report.survey.portCount) > DeviceReader.pageSize
+        let isHuge = takesTurns && faults.sourceCount > FabricMonitor.hugeFabric
+        if evaluation.surveys, !isHuge || isSurveyOutdated(at: instant) {
+            return try await readAll(reader, includesCounts: !isHuge)
+        }
+        var reading = FabricReading(agents: withPausesCorrected(faults.devices))
+        // A page that fails is read by the next poll, and does not make this one's faults partial.
+        try? await Completeness.$current.withValue(Completeness()) {
+            try await readChanges(reader, into: &reading, comparesCounters: takesTurns && evaluation.isPeriodic)
+        }
+        return (reading, faults.shardCount)
+    }
+
+    private func readAll(
+        _ reader: DeviceReader, includesCounts: Bool
+    ) async throws -> (reading: FabricReading, shardCount: Int) {
+        let isSmall = report.survey.portCount <= FabricMonitor.smallFabric
+        let agents = isSmall ? [] : reader.summary.devices.map(\.agent)
+        let uncompared = includesCounts ? report.survey.uncomparedPorts(of: agents) : nil
+        var pages: [FabricQuery.Answer] = []
+        for page in reader.allPages {
+            let response = try await reader.read(page, uncompared: uncompared)
+            tracker.replacePorts(of: response.devices, at: reader.instant.nanoseconds)
+            pages.append(response)
+        }
+        let query = FabricQuery(allPorts: true)
+        var reading = FabricReading(agents: withPausesCorrected(query.sorted(query.merge(pages)).devices))
+        reading.devices = reading.agents
+        return (reading, pages.map(\.shardCount).reduce(reader.summary.shardCount, min))
+    }
+
+    private func readChanges(_ reader: DeviceReader, into reading: inout FabricReading, comparesCounters: Bool)
+        async throws
+    {
+        var compared: [IPAddress] = []
+        if comparesCounters {
+            watch(tracker.builder.agentsInDoubt(in: report.survey.graph))
+            let agents = reading.agents.map(\.agent)
+            compared = schedule.nextCompared(among: agents, problems: report.problems, roundSeconds: surveySeconds)
+        }
+        let changed = Set(tracker.changedAgents(among: reading.agents)).subtracting(compared).ordered()
+        for page in reader.pages(of: schedule.select(changed: changed, among: reading.agents)) {
+            reading.devices += withPausesCorrected(try await reader.read(page, uncompared: nil).devices)
+        }
+        guard !compared.isEmpty else { return }
+        let farPorts = tracker.builder.farPorts(of: compared, in: report.survey.graph)
+        reading.farEnds = try await queries.gather(PortSeriesQuery(ports: farPorts), at: reader.instant).devices
+        let uncompared = report.survey.uncomparedPorts(of: compared)
+        for page in reader.pages(of: compared) {
+            reading.devices += withPausesCorrected(try await reader.read(page, uncompared: uncompared).devices)
+        }
+    }
+
+    /// Has the counters of agents that somebody looks at compared more often.
+    package func watch(_ agents: [IPAddress]) {
+        for agent in agents where takesTurns && report.survey.inventory.indexOfAgent[agent] != nil {
+            schedule.watch(agent)
+        }
+    }
+
+    private func withPausesCorrected(_ devices: [DeviceState]) -> [DeviceState] {
+        var devices = devices
+        for index in devices.indices where pfcReversed.contains(devices[index].agent) { devices[index].reversePauses() }
+        return devices
+    }
+}

@@ -1,0 +1,67 @@
+"""A fabric that is too large to survey at once or to show on one page: 272 switches and 4,096 links."""
+
+import concurrent.futures
+import json
+import subprocess
+
+import pytest
+from weirtest import ROOT, check, equal, skip
+from weirtest.browser import CHROMIUM, MISSING, browsing
+from weirtest.switches import replayed
+
+DOWNLOADED = """[...new Map(performance.getEntriesByType('resource').map(r => [r.name, r.decodedBodySize])).values()]
+    .reduce((a, b) => a + b)"""
+
+
+@pytest.fixture(scope="module")
+def fabric(tmp_path_factory):
+    directory = tmp_path_factory.mktemp("clos")
+    subprocess.check_call(["clang", "-O1", "-o", directory / "clos", ROOT / "Tests/Load/clos.c", "-lm"])
+    subprocess.check_output([directory / "clos", "4", "100000", directory / "clos.pcap", "70", "42:cut 5"])
+    with replayed(directory / "clos.pcap") as server:
+        yield server
+
+
+def listed(server, path):
+    response = server.ask(path)
+    return list(json.loads(response.text)), int(response.headers["weir-count"])
+
+
+def test_lists(fabric):
+    for path in ("/fabric/links/json?brief=true", "/agents/json?sort=-name"):
+        names, count = listed(fabric, path)
+        equal("the count", count, len(names))
+        equal("a page", listed(fabric, f"{path}&offset=7&limit=3"), (names[7:10], count))
+        equal("beyond the end", listed(fabric, f"{path}&offset=9999"), ([], count))
+        equal("a search", listed(fabric, f"{path}&search={names[-1].upper()}")[0][-1], names[-1])
+        equal("an invalid offset", fabric.ask(f"{path}&offset=-1").status, 400)
+    [problem] = fabric.json("/fabric/problems/json?kind=link_down")["problems"]
+    end = problem["location"]
+    for query in ("status=down", "ranked=true&limit=1", f"port={end['agent']}%3E{end['ifindex']}"):
+        equal(query, listed(fabric, f"/fabric/links/json?{query}")[0], [problem["link"]])
+    link = fabric.json(f"/fabric/link/json?agent={end['agent']}&ifindex={end['ifindex']}")
+    equal("the link's page", [end["status"] for end in link["ends"]], ["down", "down"])
+
+
+def test_equal_requests_each_get_the_complete_response(fabric):
+    with concurrent.futures.ThreadPoolExecutor(6) as pool:
+        counts = list(pool.map(lambda _: len(fabric.json("/fabric/links/json?limit=1000")), range(6)))
+    equal("links", counts, [1000] * 6)
+
+
+def test_pages(fabric):
+    if not CHROMIUM:
+        return skip("paged lists", MISSING)
+    with browsing() as browser:
+        page = browser.page()
+        for name, second in [("agents", 201), ("ecmp", 101), ("topology", 51)]:
+            page.go(f"http://127.0.0.1:{fabric.http}/html/{name}.html")
+            page.wait("the first page", "document.querySelector('.pager')?.hidden === false", 30)
+            size = page.value(DOWNLOADED)
+            check(f"{name} downloads at most 1 MB", size < 1e6, size)
+            page.click(".pager button + button")
+            page.wait("the next page", f"document.querySelector('.pager span').textContent.startsWith('{second}')", 30)
+        page.type("#find", listed(fabric, "/fabric/links/json?status=down")[0][0].split(":")[0])
+        page.wait("a part is drawn", "document.querySelector('svg.fabric path.down') !== null", 30)
+        equal("the console is silent", page.console, [])
+        page.close()
