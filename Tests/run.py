@@ -98,6 +98,7 @@ SOCKETS = (
 # Sweeps and simulations that take half of the Swift tests' CPU time. They belong to the extended run.
 SWEEPS = (
     r"^HistoryTests\..*/(everyKey|downsampledTotalsAreUnbiased|aNewPinEverySecond|aFloodShortensTheReach)"
+    r"|/aSimulatedYear\("
     r"|/(batchingChangesNothing|cutAtEveryByte|bytesChangedAtRandom)\(|\.ClosedLoopTests/scenarios\("
 )
 # Started first, or they would be left to run alone at the end.

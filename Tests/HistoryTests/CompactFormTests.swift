@@ -85,6 +85,10 @@ private func sample(_ number: UInt32, _ random: inout SeededGenerator) -> Framed
 extension RecordedHistory {
     fileprivate init(seed: UInt64) {
         self.init()
+        ingestUntidySamples(seed: seed)
+    }
+
+    fileprivate func ingestUntidySamples(seed: UInt64) {
         var random = SeededGenerator(seed: seed)
         for number in 1...UInt32(120) {
             let agent = random.chance(2) ? IPAddress(v4: 1) : IPAddress(v6High: 1, low: 2)
@@ -132,6 +136,32 @@ extension RecordedHistory {
 }
 
 @Suite struct CompactForm {
+    @Test(arguments: seeds(2)) func everyKeyOfASummary(seed: UInt64) async throws {
+        let summarized = try SummarizedHistory()
+        summarized.history.ingestUntidySamples(seed: seed)
+        summarized.summarize(at: midnight + hour)
+        let interval = midnight - day..<midnight
+        let keys = FlowKeys.all.map(\.name) + ["ipsource.1", "macsource.1", SummaryInputs.serviceKey]
+        var queries = keys.map { HistoryFlowsQuery([$0], in: interval) }
+        queries += ["frames", "bps"].map { HistoryFlowsQuery(["agent"], value: $0, in: interval) }
+        queries += ["tcpsourceport=443", "udpdestinationport!=53,2", "tcpdestinationport=51000"].map {
+            HistoryFlowsQuery([], filter: $0, in: interval)
+        }
+        var count = 0
+        for var query in queries {
+            guard SummaryInputs(try CompiledFlow(query.definition, environment: FlowEnvironment(seed: 0))) != nil else {
+                continue
+            }
+            let expected = try await summarized.coordinator.flows(query)
+            query.preferredSource = .summaries
+            let found = try await summarized.coordinator.flows(query)
+            #expect(found.sources.resolution == day && !expected.sources.hasSummaries)
+            #expect(found.totals.mapValues { $0.rounded() } == expected.totals, "\(query.definition)")
+            count += 1
+        }
+        #expect(count > 25)
+    }
+
     @Test func everyKeyOfUntidySamples() async throws {
         let inner = ["ipsource.1", "ipbytes.1", "macsource.1"]
         try await RecordedHistory(seed: 1).expectSameResultsAfterCompaction(keys: FlowKeys.all.map(\.name) + inner)

@@ -194,7 +194,7 @@ private struct PinnedTraffic {
         func restored(format: Int, droppingLast count: Int = 0) throws -> HistoryMetadata {
             var writer = WireWriter()
             metadata.encode(into: &writer)
-            var reader = WireReader(Array(writer.bytes.dropLast(count)))
+            var reader = WireReader(Array(writer.bytes.dropLast(count + metadata.summaries.wireBytes.count)))
             let restored = try HistoryMetadata(from: &reader, format: format)
             try reader.finish()
             return restored

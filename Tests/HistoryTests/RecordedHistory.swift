@@ -15,12 +15,14 @@ let start: Int64 = 1_700_000_000_000_000_000
 struct RecordedHistory {
     private struct Host: HistoryHost {
         let store: HistoryStore
+        let format: WireFormat
 
         func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response {
             let context = ScanContext(
                 store: store, environment: FlowEnvironment(seed: 1), topology: .empty, routes: nil
             ) { false }
-            return try Request.Response(wireBytes: try Request(wireBytes: request.wireBytes).respond(context).wireBytes)
+            let response = try Request(wireBytes: request.encoded(format), format).respond(context)
+            return try Request.Response(wireBytes: response.encoded(format), format)
         }
     }
 
@@ -41,8 +43,10 @@ struct RecordedHistory {
         recorder.clock.note(processed: arrival)
     }
 
-    static func coordinator(_ histories: [RecordedHistory], now: Int64 = start + 1000 * second) -> HistoryCoordinator {
-        let hosts = histories.map { Host(store: $0.store) }
+    static func coordinator(
+        _ histories: [RecordedHistory], now: Int64 = start + 1000 * second, format: WireFormat = .positional
+    ) -> HistoryCoordinator {
+        let hosts = histories.map { Host(store: $0.store, format: format) }
         return HistoryCoordinator(hosts: { hosts }, now: { now })
     }
 

@@ -12,6 +12,7 @@ import SFlow
 import SeededRandom
 import ShardEngine
 import Testing
+import Wire
 
 @testable import History
 @testable import HistoryStorage
@@ -30,6 +31,7 @@ private final class Simulation {
     /// By arrival. The clock has ticks of one second, and each has one datagram. A clock that returns adds another; a
     /// crash may lose it.
     private var sent: [Int64: [Sent]] = [:]
+    private var tick = second
     private var unflushed: [Int64] = []
     private var log: [String] = []
     private var objects: MemoryBucket?
@@ -80,7 +82,7 @@ private final class Simulation {
 
     private func write(_ history: RecordedHistory) throws {
         for _ in 0..<Int.random(in: 1...60, using: &random) {
-            (now, number) = (now + second, number + 1)
+            (now, number) = (now + tick, number + 1)
             let samples = (0..<3).map { _ in
                 Framed.packet(
                     number, DataSource(classNumber: 0, index: 1), from: .random(in: 0 ... .max, using: &random),
@@ -153,6 +155,7 @@ private final class Simulation {
         let (history, writer) = try #require(process)
         let action = Int.random(in: 0..<20, using: &random)
         try write(history)
+        while hasSummaries, !random.chance(16), Summarizer(history.store).summarizeNext() {}
         log.append("\(action) at \((now - start) / second)")
         switch action {
         case 0: try restart()
@@ -165,17 +168,18 @@ private final class Simulation {
             flush(writer, isLast: true)
             try restart(with: try files().filter { !SegmentIndex.fileNames.contains($0.key) })
         case 7: try damage()
+        case 8...10 where hasSummaries: now += ([86_400, 700].randomElement(using: &random) ?? 0) * second
         case 8, 9, 10:
             if action == 8 { try restart() }
             now += ([86_400, -86_400, 700, -700].randomElement(using: &random) ?? 0) * second
             // The seconds before a step are hidden, and so is a downtime that follows.
             allowGaps(in: now - 5 * second..<now + 2000 * second)
         case 11:
-            history.store.expire(before: now - 200 * second, followedBy: 0)
+            history.store.expire(before: now - 200 * tick, followedBy: 0)
             // The service follows the clock continuously, so nothing stays hidden after a step back.
             history.store.expire(before: 0, followedBy: 0)
-            writer.flush(expiry: now - 200 * second)
-            allowGaps(in: 0..<now - 200 * second)
+            writer.flush(expiry: now - 200 * tick)
+            allowGaps(in: 0..<now - 200 * tick)
             allowGaps(in: now + 1..<historyTimeMax)
         case 12, 13: history.store.compact()
         default: flush(writer)
@@ -270,6 +274,39 @@ extension Simulation {
 }
 
 extension Simulation {
+    private var hasSummaries: Bool { tick > second }
+
+    /// Makes each step last for hours. The clock then only steps forward.
+    func addSummaries() { tick = 200 * second }
+
+    /// Each datagram has its own destination and three samples.
+    /// - Returns: the number of results with summaries.
+    func verifySummaries(of tier: SummaryTier) async throws -> Int {
+        let history = try #require(process).history
+        try write(history)
+        let coordinator = RecordedHistory.coordinator([history], now: now, format: .tagged)
+        var count = 0
+        for (date, datagrams) in Dictionary(grouping: sent, by: { $0.key / day }) {
+            var query = HistoryFlowsQuery(["ipdestination"], value: "frames", in: date * day..<(date + 1) * day)
+            query.preferredSource = .summaries
+            query.step = tier.period
+            let result = try await coordinator.flows(query)
+            let totals = result.totals
+            for (time, versions) in datagrams {
+                let total = totals["\(IPAddress(v4: versions[0].number))"]
+                if result.gaps.contains(where: { $0.interval.contains(time) }) {
+                    try #require(!versions[0].isDurable, "\((time - start) / second) is lost after \(log)")
+                } else if result.oneIn == 1, !result.sources.isProrated {
+                    try #require(total?.rounded() == 3_000, "\((time - start) / second) after \(log)")
+                }
+            }
+            if result.sources.hasSummaries { count += 1 }
+        }
+        return count
+    }
+}
+
+extension Simulation {
     struct Reach {
         /// How many remain of the older half, and how many the complete tier has.
         var oldDatagrams = 0
@@ -330,6 +367,19 @@ extension Simulation {
             for _ in 0..<6 { try simulation.stepWithBucket() }
             #expect(try await simulation.verify(needsPayload: round == 2) > 0)
         }
+    }
+
+    @Test(arguments: seeds(getenv("SCENARIOS").flatMap { UInt64(String(cString: $0)) } ?? 4), [false, true])
+    func summariesCountEachDatagramOnce(seed: UInt64, hasBucket: Bool) async throws {
+        let simulation = try Simulation(seed: seed)
+        simulation.addSummaries()
+        if hasBucket { try simulation.addBucket() }
+        var count = 0
+        for tier in [SummaryTier.hourly, .daily, .daily] {
+            for _ in 0..<7 { try hasBucket ? simulation.stepWithBucket() : simulation.step() }
+            count += try await simulation.verifySummaries(of: tier)
+        }
+        #expect(count > 0)
     }
 
     @Test func aDatagramBeforeAStepBackIsDetectedClaimsNoTime() async throws {

@@ -47,6 +47,7 @@ package final class HistoryService: Sendable {
     package let isPersistent: Bool
     private let clock: StateClock
     private let maintenance: Mutex<Maintenance>
+    private let summaries: SummaryThread?
     private let stopping = Semaphore(), stopped = Semaphore()
     private let compactions = DeferringQueue<Void>()
     private let logger: Logger
@@ -90,6 +91,7 @@ package final class HistoryService: Sendable {
             uploads = nil
         }
         maintenance = Mutex(Maintenance(tasks: HistoryMaintenance(store), writer: writer, retention: retention))
+        summaries = isPersistent ? SummaryThread(store) : nil
         maintenance.withLock { _ = expire(&$0) }
         startThread(named: "weir-compaction") { [self] in
             while compactions.take(interval: .zero) != nil { store.compactIfFull() }
@@ -97,7 +99,7 @@ package final class HistoryService: Sendable {
             stopping.signal()
         }
         startThread(named: "weir-history") { [self] in
-            while !stopping.wait(atMost: .milliseconds(250)) { maintain() }
+            while !stopping.wait(atMost: .milliseconds(250)) { maintain(isLast: false) }
             maintain(isLast: true)
             stopped.signal()
         }
@@ -105,6 +107,7 @@ package final class HistoryService: Sendable {
 
     /// Writes what is left and ends the threads. Blocks.
     package func stop() {
+        summaries?.stop()
         compactions.close()
         stopped.wait()
         if uploads?.upload(within: HistoryService.stopWaitMax) == false {
@@ -121,7 +124,12 @@ package final class HistoryService: Sendable {
     }
 
     /// Does what is due. A replay calls this as well, because it may be much faster than the thread. Blocks.
-    package func maintain(isLast: Bool = false) {
+    package func maintain() {
+        summaries?.catchUp()
+        maintain(isLast: false)
+    }
+
+    private func maintain(isLast: Bool) {
         maintenance.withLock { maintenance in
             maintenance.tasks.run(isLast: isLast)
             reportClockStep(&maintenance)

@@ -70,9 +70,7 @@ package final class ScanThreads: Sendable {
         let response: Response = try await withTaskCancellationHandler {
             try await withCheckedThrowingContinuation { continuation in
                 startThread(named: "weir-scan") { [self] in
-                    // On Linux this affects only the calling thread.
-                    let thread = __priority_which_t(PRIO_PROCESS.rawValue)
-                    setpriority(thread, 0, min(19, getpriority(thread, 0) + 5))
+                    lowerThreadPriority()
                     guard !needsMemory || takeSlot(unless: isCancelled) else {
                         return continuation.resume(throwing: HistoryError.busy)
                     }
@@ -107,6 +105,12 @@ package final class ScanThreads: Sendable {
     }
 
     package func resume() { state.withLock { $0.isSuspended = false } }
+}
+
+func lowerThreadPriority() {
+    // On Linux this affects only the calling thread.
+    let thread = __priority_which_t(PRIO_PROCESS.rawValue)
+    setpriority(thread, 0, min(19, getpriority(thread, 0) + 5))
 }
 
 private final class Flag: Sendable {

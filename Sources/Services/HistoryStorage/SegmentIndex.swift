@@ -54,7 +54,7 @@ struct VersionedFile {
     let format: Int
     let contents: [UInt8]
 
-    static let version: UInt8 = 3
+    static let version: UInt8 = 4
     static let bytesMax = 256 << 20
 
     static func bytes(_ contents: [UInt8]) -> [UInt8] {
@@ -128,13 +128,18 @@ extension SegmentIndex {
             throw DamagedSegment()
         }
         nextNumber = segments.joined().reduce(nextNumber) { max($0, $1.number + 1) }
-        // Format 1 has no compact layers.
-        let count = file.format > 1 ? Layer.count : Layer.ports.upperBound
+        let count =
+            switch file.format {
+            case 1: Layer.ports.upperBound
+            case 2, 3: Layer.summaries.lowerBound
+            default: Layer.count
+            }
         guard segments.count == count, missing.count == count, (0..<historyTimeMax).contains(until),
             max(nextNumber, serial) < 1 << 39
         else {
             throw DamagedSegment()
         }
+        if count <= Layer.summaries.lowerBound { metadata.beginSummaries(at: until) }
         segments += repeatElement([], count: Layer.count - count)
         missing += repeatElement(Intervals(0..<until), count: Layer.count - count)
     }

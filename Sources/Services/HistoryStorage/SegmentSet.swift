@@ -176,6 +176,7 @@ struct SegmentSet {
     /// Removes the segments that end before a stored time. This needs no room on the disk.
     mutating func expireSegments(before time: Int64) {
         for layer in 0..<Layer.count {
+            let time = index.metadata.expiry(of: layer, at: time)
             index.missing[layer].insert(0..<time)
             evicted += remove(of: layer) { $0.extent.interval.upperBound <= time }
         }
@@ -184,6 +185,7 @@ struct SegmentSet {
     /// Replaces the segments that begin before a stored time by copies without their expired batches.
     mutating func expireBatches(before time: Int64, sparing spared: Set<Int>) throws(StoreError) {
         for layer in 0..<Layer.count {
+            let time = index.metadata.expiry(of: layer, at: time)
             for segment in index.segments[layer]
             where segment.extent.interval.lowerBound < time && !spared.contains(segment.number) {
                 let copy = try copy(segment, of: layer, from: time)

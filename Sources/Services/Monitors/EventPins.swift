@@ -2,7 +2,7 @@
 
 internal import Bytes
 package import EventLogs
-internal import History
+package import History
 internal import Queries
 package import QueryDistribution
 internal import ShardEngine
@@ -15,6 +15,10 @@ package actor EventPins {
 
     /// Time before and after an event. Unit: nanoseconds.
     private static let margin: Int64 = 120_000_000_000
+
+    package static func times(around time: Int64) -> Intervals {
+        time < historyTimeMax ? Intervals(from: max(0, time - margin), to: time + margin) : Intervals()
+    }
 
     package init(events: EventLog, queries: QueryCoordinator) { (self.events, history) = (events, queries.history) }
 
@@ -31,10 +35,8 @@ package actor EventPins {
         lastID = all.map(\.id).max() ?? events.events.nextID - 1
         var pins: [IPAddress: Intervals] = [:]
         for event in all
-        where event.id > after && event.record.agent != Place.fabric.agent && event.record.time < historyTimeMax {
-            let time = event.record.time
-            pins[event.record.agent, default: Intervals()].formUnion(
-                Intervals(from: max(0, time - EventPins.margin), to: time + EventPins.margin))
+        where event.id > after && event.record.agent != Place.fabric.agent {
+            pins[event.record.agent, default: Intervals()].formUnion(EventPins.times(around: event.record.time))
         }
         if !pins.isEmpty { await history.pin(pins) }
     }

@@ -17,4 +17,9 @@ package enum WireTag: UInt32, CaseIterable, Sendable {
     case evidenceBGPAgents = 41
     case countingSchedule = 42
     case countingMargins = 43
+    case summaryNeeds = 80
+    case offeredSummaries = 81
+    case selectedSummaries = 82
+    case summaryThreshold = 83
+    case summaryTiers = 84
 }

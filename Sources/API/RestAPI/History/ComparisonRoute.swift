@@ -33,10 +33,7 @@ package struct ComparisonRoute {
     private static let dimensions: [Dimension] = {
         let source = "or:ipsource:ip6source:macsource"
         let destination = "or:ipdestination:ip6destination:macdestination"
-        let from = "[or:tcpsourceport:udpsourceport]"
-        let to = "[or:tcpdestinationport:udpdestinationport]"
-        // The source port is the service if the destination port is ephemeral.
-        let service = ["null:[or:ipprotocol:ip6nexthdr]:-", "null:[if:[range:\(to):0:32767]:true:\(to):\(from)]:-"]
+        let service = ["null:[or:ipprotocol:ip6nexthdr]:-", "null:[\(SummaryInputs.serviceKey)]:-"]
         return [
             Dimension(name: "conversations", keys: [source, destination], hasAddresses: true),
             Dimension(name: "sources", keys: [source], hasAddresses: true),
@@ -209,6 +206,12 @@ package struct ComparisonRoute {
         if result.uncertainty?.mayBeTooLow == true {
             found.append("Some traffic in the \(name) is at ports of unknown role, so its rates are lower bounds")
         }
+        if result.isInconclusive {
+            found.append("Nothing was found in the \(name), but its data is incomplete, so its rates are lower bounds")
+        }
+        if result.sources.isProrated {
+            found.append("The \(name) includes only a part of a summary's period, which may hide changes")
+        }
         if let loss = result.coverage.lossText {
             found.append("The \(loss) in the \(name), so its rates are lower bounds")
         }
@@ -228,6 +231,7 @@ package struct ComparisonRoute {
         return .members([
             "from": .time(query.interval.lowerBound), "to": .time(query.interval.upperBound),
             "recordedSeconds": .number(result.seconds),
+            "basedOn": result.sources.json, "upperBound": result.upperBound.map(JSONValue.number),
             "oneIn": .count(result.oneIn), "gaps": .array(gaps),
             "lostShare": result.lostShare.map(JSONValue.number) ?? JSONValue.null,
         ])

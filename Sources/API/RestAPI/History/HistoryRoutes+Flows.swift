@@ -32,6 +32,9 @@ extension HistoryRoutes {
                 "max (default), dedup, min, sum, avg, edge, core, agent, or ports for a row per data source.",
                 example: "sum"),
             Route.Parameter("dataSource", "Only this data source of the agents.", example: "1"),
+            Route.Parameter(
+                "basedOn", "samples, or summaries wherever they suffice (default: the more precise).",
+                example: "samples"),
             Route.Parameter("n", "Number of flows (default 10).", example: "10"),
         ] + interval + [step, exact]
 
@@ -48,7 +51,10 @@ extension HistoryRoutes {
                 `lostShare` estimates the traffic that the samples lack, and `agentGaps` lists agents that stopped. \
                 `truncated` is true if \
                 there were too many keys to rank them all. With `aggMode=dedup`, which counts each packet once, \
-                `range` has the bounds of each total and of their sum, apart from the sampling error.
+                `range` has the bounds of each total and of their sum, apart from the sampling error. \
+                `basedOn` lists `samples` and `summaries` as far as they were read, and `resolution` is the longest \
+                period of those summaries. If nothing is found in incomplete data, the `total` of `other` is null, \
+                and `upperBound` limits it.
                 """,
             pathParameters: [RestAPI.agents], queryParameters: flowParameters,
             answer: .json(schema: #"{"type":"object"}"#),
@@ -71,6 +77,9 @@ extension HistoryRoutes {
             let query = try await flowsQuery(request, context, hasPoints: request.text("step") != nil)
             let result = try await run(query, request, context)
             request.warn(gaps: result.gaps, oneIn: result.oneIn, isTruncated: result.isTruncated)
+            if result.sources.hasSummaries {
+                request.warnings.add("the result is based on summaries of up to \(result.sources.periodText)")
+            }
             return request.reporting(result.uncertainty, in: table(result, query).response)
         }
         return [json, csv]
@@ -82,6 +91,7 @@ extension HistoryRoutes {
         var result = try await readingHistory { try await context.queries.history.flows(query) }
         result.markUnknown(context.silence(of: query.agents), query)
         if let warning = result.coverage.warning { request.warnings.add(warning) }
+        for warning in result.sourceWarnings(for: query) { request.warnings.add(warning) }
         if result.matchesOnlyRepeats {
             request.warnings.add("samples match only after the port at which their packets count; use aggMode=max")
         }
@@ -119,6 +129,12 @@ extension HistoryRoutes {
         query.source = request.text("dataSource").map { DataSource($0).map(SourceName.numbered) ?? .named($0) }
         query.count = try request.count ?? query.count
         query.isExact = try request.isSet("exact")
+        query.allowsSummaries = true
+        query.preferredSource = try request.text("basedOn").map { text in
+            if let kind = FlowSources.Kind(rawValue: text.lowercased()) { return kind }
+            throw HTTPProblem.badRequest("basedOn=\(text): expected samples or summaries")
+        }
+        query.isStepFixed = request.text("step") != nil
         if hasPoints { query.step = try request.step(for: query.interval, seriesCount: query.count) }
         return try await context.withCountingRules(query)
     }
@@ -171,15 +187,19 @@ extension HistoryRoutes {
 extension JSONWriter {
     fileprivate mutating func members(of result: HistoryFlows, _ query: HistoryFlowsQuery) {
         members(interval: query.interval)
-        member("step", (query.step ?? 0) / 1_000_000)
+        member("step", (result.step ?? 0) / 1_000_000)
+        member("basedOn") { $0.value(result.sources.json) }
+        member("resolution", result.sources.resolution / 1_000_000)
         member("oneIn", result.oneIn)
         member("flows", objects: result.flows) { json, flow in
             json.member("key", flow.key)
             json.members(of: flow)
         }
         member("other") { json in
-            if let other = result.other { json.object { $0.members(of: other) } } else { json.null() }
+            guard let other = result.other else { return json.null() }
+            json.object { $0.members(of: other, isKnown: !result.isInconclusive) }
         }
+        if result.isInconclusive { member("upperBound", orNull: result.upperBound) }
         if let share = result.uncertainty?.unknownShare { member("unknownShare", share) }
         member(range: result.range)
         member("truncated", result.isTruncated)
@@ -189,8 +209,8 @@ extension JSONWriter {
         member(agentGaps: result.coverage.gaps)
     }
 
-    private mutating func members(of flow: HistoryFlow) {
-        member("total", flow.total)
+    private mutating func members(of flow: HistoryFlow, isKnown: Bool = true) {
+        member("total", orNull: isKnown ? flow.total : nil)
         member("rate", orNull: flow.rate)
         member("samples", flow.samples)
         member("error", orNull: flow.error)

@@ -36,9 +36,9 @@ package enum HistoryRoutes {
                 Times are epoch milliseconds; `from` and `to` are null while nothing has been recorded. `tiers` are \
                 the intervals in which \
                 the busiest agent's datagrams are retained one in `oneIn`, `payloadTiers` the same for datagrams with \
-                their payload, and \
+                their payload, `summaryTiers` those of hourly and daily summaries, and \
                 `portTiers` those of port counters, with a `step` of 0 for single polls; all newest first. `pins` are \
-                retained at full resolution because of events.
+                retained at full resolution because of events and incidents.
                 """,
             answer: .json(schema: #"{"type":"object"}"#), problems: [404: "the history is disabled"]
         ) { _ in
@@ -181,6 +181,7 @@ extension JSONWriter {
         member("tiers", spans: status.tiers) { $0.member("oneIn", $1) }
         member("payloadTiers", spans: status.payloadTiers) { $0.member("oneIn", $1) }
         member("portTiers", spans: status.portTiers) { $0.member("step", $1 / 1_000_000) }
+        member("summaryTiers", spans: status.summaryTiers) { $0.member("step", $1 / 1_000_000) }
         member("pins", spans: status.pins) { $0.member("agent", $1.description) }
         member(gaps: status.gaps)
     }

@@ -15,6 +15,8 @@ struct RateComparison {
         /// False if even a large flow may be missing.
         fileprivate let isRanked: Bool
         fileprivate let seconds: Double, oneIn: Double
+        /// The rate that a drawn row of a summary represents.
+        fileprivate let summaryQuantum: Double
         /// The largest share that loss may have taken at any agent, at any but the outliers, and of all flows together.
         fileprivate let worstLoss: Double, commonLoss: Double, totalLoss: Double
         /// The agents that lack far more than the others. Their loss explains changes only of their own flows.
@@ -40,6 +42,7 @@ struct RateComparison {
             totalLoss = isSubset ? coverage.worstShare : overall
             isRanked = !result.isTruncated
             oneIn = Double(result.oneIn)
+            summaryQuantum = result.summaryThreshold / seconds
             unlistedMax = result.isTruncated || estimates.count >= count ? estimates.last?.rate ?? 0 : nil
             flows = Dictionary(zip(result.flows.map { identity($0.key) }, estimates)) { $0.rate >= $1.rate ? $0 : $1 }
             for one in estimates + [result.other.map { Estimate($0, seconds: seconds) } ?? Estimate()] {
@@ -99,7 +102,8 @@ struct RateComparison {
         let b = second?.rate ?? during.unlistedMax ?? 0
         // A lack of samples is uncertain too, the more so in a shorter or more downsampled interval.
         func quantum(in side: Side, from estimate: Estimate?, in other: Side) -> Double {
-            (estimate?.quantum ?? 0) * other.seconds / side.seconds * max(1, side.oneIn / other.oneIn)
+            let scaled = (estimate?.quantum ?? 0) * other.seconds / side.seconds * max(1, side.oneIn / other.oneIn)
+            return max(scaled, side.summaryQuantum)
         }
         let p = first?.quantum ?? quantum(in: before, from: second, in: during)
         let q = second?.quantum ?? quantum(in: during, from: first, in: before)

@@ -28,7 +28,7 @@ extension APIContext {
 extension HistoryFlows {
     /// Removes the points of the steps at these times, unless they have samples.
     mutating func markUnknown(_ times: Intervals, _ query: HistoryFlowsQuery) {
-        guard !times.isEmpty, let step = query.step, let rest = other?.points else { return }
+        guard !times.isEmpty, let step, let rest = other?.points else { return }
         for index in rest.indices where rest[index] ?? 0 == 0 && flows.allSatisfy({ $0.points[index] ?? 0 == 0 }) {
             let start = query.interval.lowerBound + Int64(index) * step
             guard times.overlaps(start..<start + min(step, query.interval.upperBound - start)) else { continue }

@@ -25,10 +25,13 @@ struct ValueIndex: Sendable {
     private let seed: UInt64
     /// The number of the only entry, if there is only one and it is a number: the most frequent comparison.
     private(set) var onlyNumber: UInt64?
+    /// 0 if no text is a number.
+    let largestNumber: Double
 
     /// - Parameter seed: seed of the hashes, since values come from packets.
     init(_ texts: [(text: String, label: Int32)], seed: UInt64) {
         self.seed = seed
+        largestNumber = texts.compactMap { Double($0.text) }.reduce(0, max)
         var packed = FixedBytes(capacity: FlowLimits.packedKeyBytes + 64)
         var text = FixedBytes(capacity: FlowLimits.valueTextBytes)
         for (string, label) in texts {

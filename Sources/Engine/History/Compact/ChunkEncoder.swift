@@ -10,6 +10,8 @@ package enum FrameEncoding: UInt8, Sendable {
     /// The same as the head of a `ColumnWriter`'s frame.
     case entries
     case samples, polls, rollups
+    /// Rows instead of entries; see ``SummaryFrame``.
+    case summary
 }
 
 package struct FrameSummary: Sendable {
@@ -150,7 +152,7 @@ package final class ChunkEncoder {
             case .samples: samples.add(entry, payload)
             case .polls, .rollups:
                 entries.append(entry, itemCount: ports.add(entry, payload, isRollup: encoding == .rollups))
-            case .entries, .uncompressed: writer.write(bytes: bytes)
+            case .entries, .uncompressed, .summary: writer.write(bytes: bytes)
             }
         }
     }
@@ -161,7 +163,7 @@ package final class ChunkEncoder {
         case .polls, .rollups:
             entries.move(to: writer)
             ports.move(to: writer, isRollup: encoding == .rollups)
-        case .entries, .uncompressed: break
+        case .entries, .uncompressed, .summary: break
         }
         return writer.finish()
     }

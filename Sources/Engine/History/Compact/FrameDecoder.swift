@@ -45,6 +45,7 @@ final class FrameDecoder {
     {
         switch encoding {
         case .uncompressed: filter.forEach(in: frame, body)
+        case .summary: throw DamagedFrame()
         case .entries:
             try reader.begin(frame)
             reader.head.withBytes { filter.forEach(in: $0, body) }

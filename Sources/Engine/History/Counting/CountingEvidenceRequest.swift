@@ -23,8 +23,11 @@ struct CountingEvidenceRequest: HistoryRequest {
 
     func respond(_ context: ScanContext) -> Scanned<CountingEvidence> {
         var collector = EvidenceCollector(self, context.topology)
-        let report = DatagramScan(selection, context, for: .datagrams).run {
-            collector.add($0.entry, $1, of: $0.agent, weight: $0.weight)
+        var report = ScanReport()
+        readSummaries(context) { collector.add($0, sample: $1) }
+        for part in selection.betweenSummaries {
+            let scan = DatagramScan(part, context, for: .datagrams)
+            report.merge(scan.run { collector.add($0.entry, $1, of: $0.agent, weight: $0.weight) })
         }
         return Scanned(report: report, result: collector.evidence)
     }
@@ -68,6 +71,8 @@ private struct EvidenceCollector: DatagramVisitor {
     // Of the current sample.
     private var observation = FlowObservation()
     private var scale = 1
+    /// Set if it is from a summary.
+    private var row: EvidenceRow?
 
     init(_ request: CountingEvidenceRequest, _ topology: Topology) {
         self.request = request
@@ -78,16 +83,28 @@ private struct EvidenceCollector: DatagramVisitor {
         guard evidence.count <= request.observationsMax else { return }
         let bytes = payload.extracting(RecordedDatagram.datagram(in: payload))
         guard let header = try? DatagramHeader(bytes, udpSource: entry.agent) else { return }
-        self.agent = agent
-        self.weight = weight
-        slot = UInt32(truncatingIfNeeded: entry.arrival / Int64(request.slotLength) % TimeSlots.countMax)
+        begin(agent, at: entry.arrival, weight: weight)
         inferred.read(payload)
-        earlier.removeAll(keepingCapacity: true)
         decodeSamples(bytes, header, into: &self)
     }
 
+    mutating func add(_ row: EvidenceRow, sample: RawSpan) {
+        begin(row.agent, at: row.arrival, weight: row.weight)
+        self.row = row
+        decodeSample(sample, at: 0, into: &self)
+        self.row = nil
+    }
+
+    private mutating func begin(_ agent: ScannedAgent, at arrival: Int64, weight: Int) {
+        self.agent = agent
+        self.weight = weight
+        slot = UInt32(truncatingIfNeeded: arrival / Int64(request.slotLength) % TimeSlots.countMax)
+        earlier.removeAll(keepingCapacity: true)
+    }
+
     mutating func beginFlowSample(_ sample: FlowSample) -> Bool {
-        let sample = inferred.completed(sample)
+        var sample = inferred.completed(sample)
+        if let row { sample.isInferredEgress = row.isInferredEgress }
         let source = sample.portOrDataSource
         let portClass = request.selection.agents.portClass
         guard let agent, portClass == nil || agent.portClass(source) == portClass,
@@ -109,7 +126,8 @@ private struct EvidenceCollector: DatagramVisitor {
         let product = Int(sample.samplingRate).multipliedReportingOverflow(by: weight)
         scale = product.overflow ? .max : product.partialValue
         observation = FlowObservation()
-        observation.point = evidence.index(of: id, scale: scale, point())
+        let resolution = row.map { scale / $0.weight * $0.resolution } ?? scale
+        observation.point = evidence.index(of: id, scale: resolution, point())
         observation.slot = slot
         observation.output = sample.output.ifIndex ?? 0
         if !id.isIngress { observation.input = sample.input.ifIndex ?? 0 }

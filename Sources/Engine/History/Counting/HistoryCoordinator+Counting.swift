@@ -21,7 +21,7 @@ extension HistoryCoordinator {
         func survey(_ interval: Range<Int64>) -> SurveyRequest {
             SurveyRequest(
                 agents: agents, interval: interval.clamped(to: 0..<historyTimeMax), reading: .datagrams,
-                needsNames: true)
+                needsNames: true, summaries: SummaryNeeds(purpose: .evidence))
         }
         return try await admitted {
             var request = survey(interval)

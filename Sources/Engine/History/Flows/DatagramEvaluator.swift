@@ -14,7 +14,7 @@ struct SampleHit {
     /// The data source of a custom flow.
     let sourceName: String?
     let isIngress: Bool
-    let operand: FlowOperand
+    var operand: FlowOperand
     /// The sampling rate.
     let scale: UInt32
     /// The interfaces; 0 if unknown.

@@ -37,6 +37,8 @@ struct FlowCells: Sendable {
         tallies.add(operand, scale: scale, of: datagram, to: number)
     }
 
+    mutating func add(_ row: Tally, to number: Int) { tallies.add(row, to: number) }
+
     @inline(always)
     mutating func addRates(_ samples: Range<Int>, of datagram: CountedDatagram, _ sample: (Int) -> RateTerm) {
         tallies.addRates(samples, of: datagram, sample)

@@ -25,6 +25,10 @@ final class FlowCounter: HitConsumer {
     private var exceptions = CountingRules.Exceptions()
     private var origin = CellOrigin()
     private var step = 0
+    /// Set while the hits are rows of a summary.
+    var summary: SummaryTerm?
+    /// By series: the rows that await ``spreadRows(over:)``.
+    private lazy var rowSums = Tallies(.rate, count: (series?.count ?? 0) + 1)
 
     init(_ scan: FlowScan, _ selection: Selection, cells: FlowCells, series: SeriesLayout?) {
         self.scan = scan
@@ -115,11 +119,29 @@ final class FlowCounter: HitConsumer {
     func add(_ operand: FlowOperand, scale: UInt32, to cell: Int?) {
         datagram.samples += 1
         guard let cell else { return }
-        if stepCount == 0 {
+        if let summary {
+            addRow(operand.number * Double(scale), summary, to: cell)
+        } else if stepCount == 0 {
             cells.add(operand, scale: scale, of: datagram, to: cell)
         } else {
             points.add(operand, scale: scale, of: datagram, to: cell * stepCount + step)
         }
+    }
+
+    @inline(never)
+    private func addRow(_ value: Double, _ term: SummaryTerm, to cell: Int) {
+        guard !value.isNaN else { return }
+        let row = Tally(value, term, arrival: datagram.arrival)
+        if stepCount == 0 { cells.add(row, to: cell) } else { rowSums.add(row, to: cell) }
+    }
+
+    /// Divides the rows since the last call among the steps that have these times.
+    func spreadRows(over times: Intervals) {
+        guard let shares = series?.steps.shares(of: times) else { return }
+        for (series, sum) in rowSums.items.enumerated() where sum.samples > 0 {
+            for (step, share) in shares { points.add(sum.part(share), to: series * stepCount + step) }
+        }
+        rowSums = Tallies(.rate, count: rowSums.items.count)
     }
 
     /// Finds the cells of several keys at once, which is faster. Does nothing if a cell depends on more than its key.

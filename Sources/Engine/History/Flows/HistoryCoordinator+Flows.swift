@@ -11,10 +11,17 @@ extension HistoryCoordinator {
         let run = try FlowQueryRun(query)
         return try await admitted {
             let survey = SurveyRequest(
-                agents: query.agents, interval: query.interval, reading: .datagrams, needsNames: run.needsNames)
+                agents: query.agents, interval: query.interval, reading: .datagrams, needsNames: run.needsNames,
+                summaries: query.summaryNeeds(run.compiled))
             let plan = try await plan(survey, isExact: query.isExact, past: query.past)
+            let sources = FlowSources(plan, interval: query.interval)
+            let run = sources.hasSummaries ? try FlowQueryRun(query.adapted(to: sources)) : run
             var result = try await run.result(plan)
+            result.sources = sources
             result.apply(try await plan.agentCoverage(run.steps))
+            if query.allowsSummaries, result.isInconclusive, result.other != nil {
+                result.boundMissedFlows(sampleSize: result.oneIn > 1 ? try await sampleSize(of: query) : nil)
+            }
             return result
         }
     }
@@ -43,6 +50,7 @@ extension HistoryCoordinator {
 private struct FlowQueryRun {
     private let query: HistoryFlowsQuery
     let steps: Steps
+    let compiled: CompiledFlow
     private let function: ValueFunction
     private let mode: HistoryFlowsQuery.Mode
     private(set) var scan: FlowScan
@@ -51,8 +59,6 @@ private struct FlowQueryRun {
 
     /// They give a total within about 1 %.
     private static let sufficientSamples = 40_000
-    /// Passing over a sample costs a small part of evaluating it.
-    private static let selectiveCostMax = 32 * ScanPlan.costMax
 
     init(_ query: HistoryFlowsQuery) throws {
         guard (0...query.countMax).contains(query.count) else {
@@ -63,7 +69,7 @@ private struct FlowQueryRun {
         scan = FlowScan(
             definition: query.definition, grouping: .source, isEdge: query.mode == .edge, isCore: query.mode == .core,
             source: query.source)
-        let compiled = try scan.compiled(in: FlowEnvironment(seed: 0))
+        compiled = try scan.compiled(in: FlowEnvironment(seed: 0))
         (function, needsNames) = (compiled.valueFunction, compiled.asksNames || scan.isEdge || scan.isCore)
         needsPayload = FlowInputs(compiled).readsPayload
         // A point of `count:` may take 8 kB, and one of a percentile 20 kB.
@@ -113,6 +119,8 @@ private struct FlowQueryRun {
             oneIn: max(1, report.coarsest), isTruncated: ranking.cells.isTruncated, gaps: coverage.gaps,
             seconds: coverage.seconds)
         result.lacksPayload = needsPayload && !plan.excluded.isEmpty
+        result.step = query.step
+        result.summaryThreshold = compiled.valueMax(ofBytes: report.summaryThreshold)
         if mode == .dedup { describe(margins, in: &result) }
         let flowMargins = result.range == nil ? nil : ranking.cells.margins(of: ranking.top.map(\.cell))
         for (series, row) in ranking.top.enumerated() {
@@ -148,7 +156,7 @@ private struct FlowQueryRun {
         guard isSelective, !needsPayload, !cells.isTruncated else { return nil }
         let samples = max(1, min(cells.samples, Self.sufficientSamples))
         let levels = Layer.ranks.count { samples * Layer.oneIn(level: $0, rarity: 0) < Self.sufficientSamples }
-        return plan.refined(by: levels, costMax: Self.selectiveCostMax)
+        return plan.refined(by: levels, costMax: ScanPlan.selectiveCostMax)
     }
 
     private func flow(_ series: Int, of points: Tallies, divisor: Double, _ coverage: Coverage) -> HistoryFlow {

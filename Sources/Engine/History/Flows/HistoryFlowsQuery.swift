@@ -35,6 +35,12 @@ package struct HistoryFlowsQuery: Sendable {
     package var step: Int64?
     /// Whether all retained datagrams are read, however long that takes.
     package var isExact = false
+    /// For callers that report ``HistoryFlows/sources`` and ``HistoryFlows/upperBound``.
+    package var allowsSummaries = false
+    /// nil for the more precise one.
+    package var preferredSource: FlowSources.Kind?
+    /// If false, the step grows to the period of the summaries.
+    package var isStepFixed = true
 
     /// The limit of `count`.
     package var countMax = HistoryFlowsQuery.countMax
@@ -94,6 +100,13 @@ package struct HistoryFlows: Sendable {
     package var seconds = 0.0
     /// Whether some of the gaps were recorded, but without the payload that the definition reads.
     package var lacksPayload = false
+    package var sources = FlowSources()
+    /// That of the points. Unit: nanoseconds.
+    package var step: Int64?
+    /// A flow with a smaller total in a summary's period may be missing there; 0 if none was left out.
+    package var summaryThreshold = 0.0
+    /// If the result ``isInconclusive``: what the total is below, with 95 % confidence; nil if that is unknown.
+    package var upperBound: Double?
     /// What the selected agents did not deliver while the history was recording.
     package var coverage = CoverageSummary()
 

@@ -13,6 +13,16 @@ struct CountedFlow {
 
 extension [CountedFlow] {
     func count(_ selection: Selection, _ context: ScanContext) -> ScanReport {
+        var report = ScanReport()
+        // A companion that needs samples requests another selection, so it does not use this result.
+        for flow in self where !selection.summaries.all.isEmpty && SummaryInputs(flow.compiled) != nil {
+            report.merge(SummaryScan(selection, context, flow.counter, flow.compiled).run(schedule: flow.scan.schedule))
+        }
+        for part in selection.betweenSummaries { report.merge(countSamples(part, context)) }
+        return report
+    }
+
+    private func countSamples(_ selection: Selection, _ context: ScanContext) -> ScanReport {
         let inputs = map { FlowInputs($0.compiled) }
         let scan = DatagramScan(selection, context, for: inputs.contains(where: \.readsPayload) ? .payload : .frames)
         let all = map { SampleEvaluators($0, selection, context) }

@@ -85,6 +85,23 @@ struct Tally: Sendable, BitwiseCopyable {
     }
 }
 
+extension Tally {
+    /// Of a summary's row.
+    init(_ value: Double, _ term: SummaryTerm, arrival: Int64) {
+        let bounded = min(value, FixedSum.termMax)
+        self.init(samples: term.samples, lastArrival: arrival, number: term.relativeVariance * bounded * bounded)
+        sum.add(bounded)
+    }
+
+    /// The variances of all parts add up to that of the entire rate.
+    func part(_ share: Double) -> Tally {
+        let count = max(1, Int((Double(samples) * share).rounded()))
+        var part = Tally(samples: count, lastArrival: lastArrival, number: number * share)
+        part.sum.add(sum.value * share)
+        return part
+    }
+}
+
 struct Tallies: Sendable {
     let function: ValueFunction
     private(set) var items: [Tally] = []
@@ -126,6 +143,8 @@ struct Tallies: Sendable {
             if term.cell >= 0, !term.value.isNaN { items[term.cell].addRate(term.value, scale: term.scale, datagram) }
         }
     }
+
+    mutating func add(_ rate: Tally, to index: Int) { items[index].merge(rate, .rate) }
 
     private mutating func addOther(_ operand: FlowOperand, _ scale: UInt32, _ datagram: CountedDatagram, _ index: Int) {
         var one = Tally(samples: 1, lastArrival: datagram.arrival, weight: datagram.samples)

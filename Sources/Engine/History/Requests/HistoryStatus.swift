@@ -18,6 +18,8 @@ package struct HistoryStatus: Sendable {
     package private(set) var payloadTiers: [Int: Intervals] = [:]
     /// The times at each step of port counters, in nanoseconds; 0 for single polls.
     package private(set) var portTiers: [Int: Intervals] = [:]
+    /// The times at each period of summaries, in nanoseconds.
+    package private(set) var summaryTiers: [Int: Intervals] = [:]
     package private(set) var pins: [IPAddress: Intervals] = [:]
     package private(set) var gaps: [HistoryGap] = []
     /// The oldest time that the retention period hides but has not deleted. It returns if the clock was wrong.
@@ -31,9 +33,11 @@ package struct HistoryStatus: Sendable {
         }
         diskErrors = [snapshot.disk?.error, store.state.withLock { $0.directoryError }].compactMap(\.self)
         tiers = snapshot.tiers(for: .frames)
+        summaryTiers = snapshot.retainedSummaries.byFinestPeriod
         let undeleted = snapshot.timeline.clockTimes(Intervals(snapshot.metadata.expiredUntil..<historyTimeMax))
         let hidden = undeleted.intersection(snapshot.expired)
-        hiddenSince = tiers.values.compactMap { $0.intersection(hidden).bounds?.lowerBound }.min()
+        let stored = tiers.values + SummaryTier.allCases.map(snapshot.summarized)
+        hiddenSince = stored.compactMap { $0.intersection(hidden).bounds?.lowerBound }.min()
         for part in snapshot.portParts(in: 0..<historyTimeMax, tier: 0) {
             portTiers[Int(Layer.portSteps[part.level]), default: Intervals()].insert(part.interval)
         }
@@ -75,6 +79,7 @@ package struct HistoryStatus: Sendable {
             return result
         }
         (tiers, portTiers) = (merged(hosts.map(\.tiers)), merged(hosts.map(\.portTiers)))
+        summaryTiers = merged(hosts.map(\.summaryTiers))
         self.payloadTiers = merged(payloadTiers).filter { $0.key != PayloadTiersRequest.absent }
     }
 }
@@ -116,6 +121,7 @@ extension HistoryStatus: WireCodable {
         writer.write(portTiers)
         writer.write(pins)
         writer.write(hiddenSince, tag: .historyHiddenSince)
+        writer.write(summaryTiers.isEmpty ? nil : summaryTiers, tag: .summaryTiers)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -128,5 +134,6 @@ extension HistoryStatus: WireCodable {
         portTiers = try reader.value()
         pins = try reader.value()
         hiddenSince = try reader.value(Int64.self, tag: .historyHiddenSince)
+        summaryTiers = try reader.value([Int: Intervals].self, tag: .summaryTiers) ?? [:]
     }
 }

@@ -48,6 +48,8 @@ struct ScanPlan: Sendable {
 
     /// The work of one scan, as a number of bytes in memory. A query has two scans and should take less than a second.
     static let costMax = 96 << 20
+    /// Passing over a sample costs a small part of evaluating it.
+    static let selectiveCostMax = 32 * costMax
     private static let exclusionsMax = 4
 
     /// - Parameters:
@@ -93,7 +95,8 @@ struct ScanPlan: Sendable {
         let level = costMax.map { limit in levels.first { cost($0) <= Double(limit) } ?? levels.upperBound - 1 } ?? 0
         finerCosts = (0..<level).map(cost)
         for (index, one) in surveys.enumerated() where shares[index].read > 0 {
-            parts.append((one.host, Selection(agents: agents, times: times[index], level: level)))
+            let summaries = one.survey.summaries
+            parts.append((one.host, Selection(agents: agents, times: times[index], level: level, summaries: summaries)))
         }
     }
 

@@ -11,6 +11,8 @@ struct SurveyRequest: HistoryRequest {
     let interval: Range<Int64>
     let reading: Reading
     var needsNames = false
+    /// nil if the query reads no summaries.
+    var summaries: SummaryNeeds?
 
     static let number: UInt8 = 0
     static let needsMemory = false
@@ -24,13 +26,18 @@ struct SurveyRequest: HistoryRequest {
         let seen = context.store.seen
         let snapshot = HistorySnapshot(context.store)
         let listed = context.addresses(agents)
-        let (shardCount, holdings) = holdings(in: snapshot, since: seen?.lowerBound)
+        let offered =
+            summaries.map { SummaryChoice(snapshot, $0, in: interval, agents: listed).times } ?? SummaryTimes()
+        let summarized = reading == .status ? snapshot.retainedSummaries.all : offered.all
+        let (shardCount, holdings) = holdings(in: snapshot, since: seen?.lowerBound, summarized: summarized)
         var survey = Survey(shardCount: shardCount, agents: listed?.ordered() ?? [], holdings: holdings)
+        survey.summaries = offered
         var costs = ScanCosts(snapshot, agents: listed)
         switch reading {
         case .status: survey.status = HistoryStatus(snapshot, of: context.store)
         case .datagrams:
-            let levels = snapshot.levels(in: interval, for: listed == nil ? .frames : .datagrams)
+            let sampled = Intervals(interval).subtracting(summarized)
+            let levels = sampled.ranges.flatMap { snapshot.levels(in: $0, for: listed == nil ? .frames : .datagrams) }
             for level in Layer.ranks where survey.costs.last ?? .max > ScanPlan.costMax / 1024 {
                 let parts = snapshot.parts(of: levels, level: level)
                 let pinned = snapshot.pinned(of: levels, level: level).parts
@@ -46,14 +53,14 @@ struct SurveyRequest: HistoryRequest {
     }
 
     /// - Parameter start: the first stored time of this process.
-    private func holdings(in snapshot: HistorySnapshot, since start: Int64?) -> (
+    private func holdings(in snapshot: HistorySnapshot, since start: Int64?, summarized: Intervals) -> (
         shardCount: Int, holdings: [RecordedInterval]
     ) {
         let coarsest = (reading == .ports ? [Layer.ports] : DatagramForm.allCases.map(\.layers)).map {
             $0.upperBound - 1
         }
         var deleted = coarsest.reduce(Intervals(0..<historyTimeMax)) { $0.intersection(snapshot.missing(of: $1)) }
-        deleted.formUnion(snapshot.expired)
+        deleted = deleted.subtracting(summarized).union(snapshot.expired)
         func times(_ stored: Range<Int64>) -> Intervals { snapshot.timeline.clockTimes(Intervals(stored)) }
         let (shardCount, all) = snapshot.metadata.holdings.survey(seen: (start ?? historyTimeMax - 1)..<historyTimeMax)
         {
@@ -83,6 +90,8 @@ struct Survey: Sendable {
     /// By level; levels that are left out cost no more than the last one.
     var costs: [Int] = []
     var status: HistoryStatus?
+    /// The times for which the host reads summaries. The costs are those of the other times.
+    var summaries = SummaryTimes()
 }
 
 extension SurveyRequest {
@@ -91,12 +100,14 @@ extension SurveyRequest {
         writer.write(interval: interval)
         writer.write(reading)
         writer.write(needsNames)
+        writer.write(summaries, tag: .summaryNeeds)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
         self.init(
             agents: try reader.value(), interval: try reader.interval(), reading: try reader.value(),
             needsNames: try reader.value())
+        summaries = try reader.value(SummaryNeeds.self, tag: .summaryNeeds)
     }
 }
 
@@ -107,6 +118,7 @@ extension Survey: WireCodable {
         writer.write(holdings)
         writer.write(costs)
         writer.write(status)
+        writer.write(summaries.all.isEmpty ? nil : summaries, tag: .offeredSummaries)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
@@ -114,5 +126,6 @@ extension Survey: WireCodable {
             shardCount: try reader.integer(in: 1...RecordedIntervals.shardsMax), agents: try reader.value(),
             holdings: try reader.value(),
             costs: try reader.value(), status: try reader.value())
+        summaries = try reader.value(SummaryTimes.self, tag: .offeredSummaries) ?? SummaryTimes()
     }
 }

@@ -10,13 +10,15 @@ struct Selection: Sendable {
     var times: [Intervals]
     /// The finest level of datagrams, or tier of port counters, that is read.
     var level = 0
+    /// The times at which summaries are read instead of samples.
+    var summaries = SummaryTimes()
 
     var bounds: Range<Int64>? {
         times.reduce(into: Intervals()) { all, one in one.bounds.map { all.insert($0) } }.bounds
     }
 
     func clamped(to interval: Range<Int64>) -> Selection {
-        Selection(agents: agents, times: times.map { $0.clamped(to: interval) }, level: level)
+        Selection(agents: agents, times: times.map { $0.clamped(to: interval) }, level: level, summaries: summaries)
     }
 
     static func shard(of agent: IPAddress, count: Int) -> Int { Int(agent.stableHash % UInt64(count)) }
@@ -27,12 +29,14 @@ extension Selection: WireCodable {
         writer.write(agents)
         writer.write(times)
         writer.write(level)
+        writer.write(summaries.all.isEmpty ? nil : summaries, tag: .selectedSummaries)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
         self.init(
             agents: try reader.value(), times: try reader.value(),
             level: try reader.integer(in: 0...Layer.ranks.upperBound - 1))
+        summaries = try reader.value(SummaryTimes.self, tag: .selectedSummaries) ?? SummaryTimes()
         guard !times.isEmpty, bounds?.upperBound ?? 0 <= historyTimeMax else { throw reader.fault(.badValue) }
     }
 }
@@ -45,6 +49,8 @@ struct ScanReport: Sendable, WireCodable {
     var unreadable = Intervals()
     /// Whether there were more keys or ports than a scan can count.
     var isTruncated = false
+    /// The largest ``SummaryTable/threshold``. Unit: bytes.
+    var summaryThreshold = 0
 
     init() {}
 
@@ -52,17 +58,20 @@ struct ScanReport: Sendable, WireCodable {
         coarsest = max(coarsest, other.coarsest)
         unreadable.formUnion(other.unreadable)
         isTruncated = isTruncated || other.isTruncated
+        summaryThreshold = max(summaryThreshold, other.summaryThreshold)
     }
 
     func encode(into writer: inout WireWriter) {
         writer.write(coarsest)
         writer.write(unreadable)
         writer.write(isTruncated)
+        writer.write(summaryThreshold > 0 ? summaryThreshold : nil, tag: .summaryThreshold)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
         coarsest = try reader.value()
         unreadable = try reader.value()
         isTruncated = try reader.value()
+        summaryThreshold = try reader.value(Int.self, tag: .summaryThreshold) ?? 0
     }
 }

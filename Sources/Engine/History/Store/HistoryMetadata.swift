@@ -12,6 +12,7 @@ package struct HistoryMetadata: Sendable {
     package internal(set) var expiredUntil: Int64 = 0
     /// For each layer of port counters, the time up to which it has been computed from the one before.
     var rolledUntil = Layer.portSteps.map { $0 == 0 ? historyTimeMax : 0 }
+    var summaries = SummaryProgress()
 
     package init() {}
 
@@ -29,7 +30,8 @@ package struct HistoryMetadata: Sendable {
 
     /// The time up to which a layer is complete, if datagrams have been recorded up to `until`.
     package func end(of layer: Int, until: Int64) -> Int64 {
-        Layer.ports.contains(layer) ? min(until, rolledUntil[layer - Layer.ports.lowerBound]) : until
+        if let tier = SummaryTier(layer: layer) { return min(until, summaries.end(of: tier)) }
+        return Layer.ports.contains(layer) ? min(until, rolledUntil[layer - Layer.ports.lowerBound]) : until
     }
 }
 
@@ -43,6 +45,7 @@ extension HistoryMetadata {
         writer.write(expiredUntil)
         writer.write(originalPinLevels)
         writer.write(compactPinLevels)
+        writer.write(summaries)
     }
 
     /// - Parameter format: the version of the history directory.
@@ -56,6 +59,7 @@ extension HistoryMetadata {
             expiredUntil = try reader.value()
         }
         if format > 2 { (originalPinLevels, compactPinLevels) = (try reader.value(), try reader.value()) }
+        if format > 3 { summaries = try reader.value() }
         guard rolledUntil.count == Layer.ports.count,
             (rolledUntil + [expiredUntil]).allSatisfy((0...historyTimeMax).contains)
         else {

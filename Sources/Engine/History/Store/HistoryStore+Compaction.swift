@@ -63,6 +63,17 @@ extension HistoryStore {
         }
     }
 
+    /// Adds a chunk that was not made of entries, together with the change of the metadata that describes it.
+    func add(_ encoded: EncodedChunk?, to layer: Int, update: (inout HistoryMetadata) -> Void) {
+        state.withLock { state in
+            update(&state.metadata)
+            guard let encoded else { return }
+            let chunk = Chunk(encoded, generation: state.layers[layer].generation, in: memory)
+            makeRoom(for: chunk.byteCount, in: &state)
+            state.layers[layer].append(chunk)
+        }
+    }
+
     private func makeRoom(for byteCount: Int, in state: inout State) {
         state.bytes += byteCount
         // The agents' names and coverage count as well, but must not displace everything else.
@@ -89,7 +100,16 @@ extension HistoryStore.State {
     }
 
     fileprivate var layerToShrink: Int? {
-        Layer.toShrink(bytes: layers.map(\.sealedBytes), oldest: { layers[$0].oldest }, sparing: { awaitsRollup($0) })
+        // Summaries are in memory only to be written.
+        if let layer = Layer.summaries.first(where: isOldestOnDisk) { return layer }
+        return Layer.toShrink(
+            bytes: layers.map(\.sealedBytes), oldest: { layers[$0].oldest }, sparing: { awaitsRollup($0) })
+    }
+
+    /// Scans find a chunk on disk only when the index has been published, which is later than its write.
+    private func isOldestOnDisk(_ layer: Int) -> Bool {
+        guard let end = layers[layer].oldest?.end else { return false }
+        return end <= disk?.extents(of: layer).last?.interval.upperBound ?? 0
     }
 
     private func awaitsRollup(_ layer: Int) -> Bool {

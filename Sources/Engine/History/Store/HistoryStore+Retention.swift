@@ -17,7 +17,8 @@ extension HistoryStore {
             state.hiddenUntil = cutoff
             state.metadata.expiredUntil = until
             for layer in 0..<Layer.count {
-                while let oldest = state.layers[layer].oldest, oldest.end <= until { state.evict(from: layer) }
+                let expiry = state.metadata.expiry(of: layer, at: until)
+                while let oldest = state.layers[layer].oldest, oldest.end <= expiry { state.evict(from: layer) }
             }
             guard age > 0 else { return cutoff }
             return min(cutoff, max(0, until - timeline.span(at: until).offset))

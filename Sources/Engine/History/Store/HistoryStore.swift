@@ -56,7 +56,7 @@ package final class HistoryStore: Sendable {
     package init(bytesMax: Int, writers: Int, requestCompaction: (@Sendable () -> Void)? = nil) {
         (self.bytesMax, self.requestCompaction) = (bytesMax, requestCompaction)
         progress = (0..<writers).map { _ in Progress() }
-        let blockBytes = min(bytesMax / (writers + 1) / (8 * Layer.count), 64 << 10)
+        let blockBytes = min(bytesMax / (writers + 1) / (8 * Layer.summaries.lowerBound), 64 << 10)
         memory = BlockMemory(blockBytes: blockBytes, bytesMax: bytesMax)
         state.withLock { $0.bytesMax = bytesMax - workingBytes }
     }

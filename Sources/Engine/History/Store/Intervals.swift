@@ -35,6 +35,8 @@ package struct Intervals: Hashable, Sendable {
 
     package mutating func formUnion(_ other: Intervals) { for range in other.ranges { insert(range) } }
 
+    package func union(_ other: Intervals) -> Intervals { other.ranges.reduce(into: self) { $0.insert($1) } }
+
     package func clamped(to limits: Range<Int64>) -> Intervals {
         var result = Intervals()
         for range in ranges where range.overlaps(limits) { result.ranges.append(range.clamped(to: limits)) }

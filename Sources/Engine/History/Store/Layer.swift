@@ -27,7 +27,9 @@ package enum Layer {
     static let ranks = 0..<10
     /// Port counters: each poll, and the rollups of ``portSteps``.
     package static let ports = 11..<14
-    package static let count = 25
+    /// By ``SummaryTier``.
+    package static let summaries = 25..<27
+    package static let count = 27
 
     package static func isOriginal(_ layer: Int) -> Bool { layer <= DatagramForm.original.pinned }
     package static func isPinned(_ layer: Int) -> Bool {
@@ -35,7 +37,12 @@ package enum Layer {
     }
 
     package static func encoding(of layer: Int) -> FrameEncoding {
-        isOriginal(layer) ? .entries : layer == ports.lowerBound ? .polls : ports.contains(layer) ? .rollups : .samples
+        switch layer {
+        case ports.lowerBound: .polls
+        case ports: .rollups
+        case summaries: .summary
+        default: isOriginal(layer) ? .entries : .samples
+        }
     }
 
     static let portSteps = [0, 300 * second, 3600 * second]
@@ -63,6 +70,8 @@ package enum Layer {
         (14, Array(zip(DatagramForm.original.layers, sequence(first: 1) { $0 / 2 }))),
         (40, Array(zip(ports, [1, 1, 2]))),
         (10, [(DatagramForm.original.pinned, 2), (DatagramForm.compact.pinned, 1)]),
+        // In a directory, summaries come on top of those 100. That guarantees the third that `Summarizer` plans with.
+        (62, Array(zip(summaries, [10, 1]))),
     ]
 
     /// The oldest block, chunk or segment of a layer, which can only be evicted as a whole.
@@ -97,7 +106,7 @@ package enum Layer {
         return choice.layer
     }
 
-    /// The lower ranks of the same form; none for pins and port counters.
+    /// The lower ranks of the same form; none for other layers.
     private static func finerLayers(than layer: Int) -> Range<Int> {
         let form = DatagramForm.allCases.first { $0.layers.contains(layer) }
         return (form?.layers.lowerBound ?? layer)..<layer

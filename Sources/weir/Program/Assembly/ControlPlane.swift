@@ -145,7 +145,7 @@ struct ControlPlane: Sendable {
             adoption?.job, hosts.job, counting.job,
             fabricMonitor.samplingJob, fabricMonitor.coverageJob, gpuJobs.job, fabricThresholds.job, protector.job,
             alerts.job,
-            EventPins(events: node.events, queries: queries).job,
+            EventPins(events: node.events, queries: queries).job, IncidentPins(alerts, history: queries.history).job,
         ].compactMap(\.self)
     }
 }

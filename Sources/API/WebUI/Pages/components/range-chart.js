@@ -64,7 +64,8 @@ export class RangeChart {
 }
 
 /** What limits the accuracy of a result; empty if nothing does. @param {Timeline} timeline */
-export function caveats({ from, to, gaps, oneIn = 1, truncated, lostShare = 0, agentGaps = [] }) {
+export function caveats(timeline) {
+  const { from, to, gaps, oneIn = 1, truncated, lostShare = 0, agentGaps = [], basedOn, resolution = 0 } = timeline;
   const past = gaps.map((gap) => ({ ...gap, length: Math.min(gap.to, Date.now()) - gap.from })).filter((gap) =>
     gap.length >= 1_000
   );
@@ -83,6 +84,8 @@ export function caveats({ from, to, gaps, oneIn = 1, truncated, lostShare = 0, a
     `Rates are lower bounds: the samples lack about ${Math.round(100 * lostShare)} % of the traffic.`,
     stopped.length > 0 && `The data of ${stopped[0]}${stopped.length > 1 ? ' and other agents' : ''} has gaps.`,
     oneIn > 1 && `Estimated from 1 in ${count(oneIn)} datagrams.`,
+    basedOn?.includes('summaries') && `Based on summaries, which are means of up to ${duration(resolution)}.`,
+    timeline.upperBound !== undefined && 'Nothing was found, but small flows may be missing from this data.',
     truncated && 'There were too many flows or ports to rank them all. Their sum may be too low.',
   ].filter(Boolean).join(' ');
 }

@@ -17,6 +17,9 @@ import { range, setServerTime } from './time-range.js';
  * @property {number} [lostShare] the estimated share of the traffic that the samples lack
  * @property {{agent: string}[]} [agentGaps]
  * @property {number} [oneIn]
+ * @property {string[]} [basedOn]
+ * @property {number} [resolution]
+ * @property {number | null} [upperBound] present if nothing was found in incomplete data
  * @property {boolean} [truncated]
  */
 /**

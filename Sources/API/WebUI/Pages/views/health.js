@@ -118,6 +118,7 @@ refresh(byId('history'), async (signal) => {
   const rows = (data, spans = [], resolution) => spans.map((span) => ({ ...span, data, resolution: resolution(span) }));
   tiers.show([
     ...rows('Datagrams', status?.tiers, ({ oneIn }) => oneIn === 1 ? 'complete' : `1 in ${count(oneIn)}`),
+    ...rows('Summaries', status?.summaryTiers, ({ step }) => `${step / 3_600_000} h`),
     ...rows('Port counters', status?.portTiers, ({ step }) => step ? `${step / 60_000} min` : 'every poll'),
     ...rows('Gap', status?.gaps, ({ missingShards, shards }) => `${missingShards} of ${shards} shards missing`),
   ]);

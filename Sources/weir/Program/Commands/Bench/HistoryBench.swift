@@ -14,6 +14,7 @@ struct HistoryBench {
     private let definitions: BenchDefinitions
 
     private static let memoryBytes = 256 << 20
+    private static let directoryBytes = 10 << 30
 
     /// Totals over all samples, as a column store would compute them.
     private static let exactQueries = [
@@ -114,6 +115,16 @@ struct HistoryBench {
             "reach=ports"
                 + usage.portReach.map { " step_\($0.step / 1_000_000_000)_s=\($0.reach / 1_000_000_000)" }.joined()
                 + "\n",
+        ] + lines(of: DirectoryReach(store, bytesMax: HistoryBench.directoryBytes))
+    }
+
+    private func lines(of directory: DirectoryReach) -> [String] {
+        func line(_ name: String, _ prefix: String, _ tiers: [(Int, Int)]) -> String {
+            "directory=\(name)\(tiers.map { " \(prefix)_\($0)_s=\($1)" }.joined())\n"
+        }
+        return [
+            line("samples", "one_in", directory.samples), line("summaries", "step", directory.summaries),
+            line("ports", "step", directory.ports),
         ]
     }
 }

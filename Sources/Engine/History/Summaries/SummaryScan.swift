@@ -1,0 +1,190 @@
+// Counts the rows of summaries for a flow query. Their samples take the same path as recorded ones, but each represents
+// its row's amount, spread evenly over the times at which its agent was recorded.
+
+internal import Bytes
+internal import FlowLanguage
+internal import NetworkModel
+internal import Packets
+internal import Workloads
+
+/// How `FlowCounter` adds the current row.
+struct SummaryTerm {
+    /// The variance of a value divided by its square.
+    let relativeVariance: Double
+    /// The number of independent samples that would be as precise; at least 1.
+    let samples: Int
+}
+
+final class SummaryScan: HitConsumer {
+    private let selection: Selection
+    private let context: ScanContext
+    private let counter: FlowCounter
+    private let definition: CompiledFlow
+    private let bytesFactor: Double?
+    private let readsOnlySource: Bool
+    private let usesWorkloads: Bool
+    private let listed: Set<IPAddress>?
+    private let recorded: ListeningTimes
+    private let stack = LayerStack()
+    private var agents: ScannedAgents
+    /// The rows that await evaluation, by their labels. They have the same `coverage`.
+    private var waiting: [SummaryRow] = []
+    /// The times of the clock that the current rows represent, and those of them that the query counts.
+    private var coverage = (all: Intervals(), counted: Intervals())
+    private var share = 1.0
+
+    init(_ selection: Selection, _ context: ScanContext, _ counter: FlowCounter, _ definition: CompiledFlow) {
+        self.selection = selection
+        self.context = context
+        self.counter = counter
+        self.definition = definition
+        bytesFactor = FlowInputs(definition).bytesFactor
+        readsOnlySource = bytesFactor != nil && SummaryInputs(definition)?.readsOnlySource == true
+        usesWorkloads = definition.usesWorkloads
+        listed = context.addresses(selection.agents)
+        recorded = ListeningTimes(context.store)
+        agents = ScannedAgents(context, selection)
+    }
+
+    func run(schedule: CountingSchedule?) -> ScanReport {
+        var report = ScanReport()
+        var evaluator = DatagramEvaluator(definition, context, consumer: self)
+        let snapshot = HistorySnapshot(context.store)
+        defer { counter.summary = nil }
+        for tier in SummaryTier.allCases {
+            let times = selection.times(of: tier)
+            let unreadable = snapshot.readSummaries(tier, at: times, isCancelled: context.isCancelled) {
+                frame, stored, offset in
+                let period = frame.period.shifted(by: -offset)
+                let hasOneRule =
+                    schedule?.period(at: period.lowerBound).interval.contains(period.upperBound - 1) ?? true
+                let summarized = snapshot.metadata.summaries.summarized[tier].clamped(to: frame.period)
+                report.coarsest = max(report.coarsest, frame.oneIn)
+                report.summaryThreshold = max(report.summaryThreshold, Int(min(frame.threshold, FixedSum.termMax)))
+                try count(
+                    frame, summarized: summarized, wanted: stored, offset: offset, hasOneRule: hasOneRule, &evaluator)
+            }
+            report.unreadable.formUnion(unreadable)
+        }
+        return report
+    }
+
+    /// - Parameter hasOneRule: whether the same counting rules apply throughout the period.
+    private func count(
+        _ frame: SummaryFrame, summarized: Intervals, wanted: Range<Int64>, offset: Int64, hasOneRule: Bool,
+        _ evaluator: inout DatagramEvaluator<SummaryScan>
+    ) throws {
+        let period = frame.period.shifted(by: -offset)
+        let dependsOnTime = usesWorkloads || !hasOneRule
+        var address: IPAddress?
+        var agent: ScannedAgent?
+        var begun: ScannedAgent?
+        defer { flush(&evaluator) }
+        try frame.forEachRow { row, sample, rowAgent in
+            if rowAgent != address {
+                address = rowAgent
+                agent = select(rowAgent, summarized: summarized, wanted: wanted, offset: offset, &evaluator)
+            }
+            let arrival = row.arrival - offset
+            guard let named = agent?.at(arrival) else { return }
+            if dependsOnTime || named !== begun {
+                begun = named
+                evaluator.begin(
+                    ScannedDatagram(entry: Entry(arrival: arrival, agent: rowAgent), agent: named, weight: 1))
+            }
+            var row = row
+            if readsOnlySource, hasOneRule { row.quantum = row.sourceQuantum }
+            // The entire row counts for the owner at the time of one sample.
+            if usesWorkloads, changesOwner(sample, at: arrival, in: period) { row.quantum += row.bytes }
+            waiting.append(row)
+            evaluator.add(
+                sample: sample, isInferredEgress: row.flags.contains(.isInferredEgress), label: waiting.count - 1)
+        }
+    }
+
+    /// Prepares for an agent's rows; nil if they do not count.
+    private func select(
+        _ address: IPAddress, summarized: Intervals, wanted: Range<Int64>, offset: Int64,
+        _ evaluator: inout DatagramEvaluator<SummaryScan>
+    ) -> ScannedAgent? {
+        guard listed?.contains(address) ?? true, let agent = agents[address] else { return nil }
+        var all = Intervals()
+        for held in recorded[address] {
+            for range in summarized.ranges { all.insert(range.clamped(to: held).shifted(by: -offset)) }
+        }
+        let counted = all.clamped(to: wanted.shifted(by: -offset)).intersection(agent.times)
+        guard !counted.isEmpty else { return nil }
+        guard (all, counted) != coverage else { return agent }
+        flush(&evaluator)
+        coverage = (all, counted)
+        share = Double(counted.duration) / Double(all.duration)
+        return agent
+    }
+
+    private func flush(_ evaluator: inout DatagramEvaluator<SummaryScan>) {
+        guard !waiting.isEmpty else { return }
+        evaluator.flush()
+        counter.spreadRows(over: coverage.counted)
+        waiting.removeAll(keepingCapacity: true)
+    }
+
+    private func changesOwner(_ sample: RawSpan, at arrival: Int64, in period: Range<Int64>) -> Bool {
+        func changes(_ address: IPAddress) -> Bool {
+            func owner(at time: Int64) -> String? { context.workloads.owner(of: address, at: time)?.name }
+            let counted = owner(at: arrival)
+            return owner(at: period.lowerBound) != counted || owner(at: period.upperBound - 1) != counted
+        }
+        var isChanged = false
+        SummaryHeader.forEachIPHeader(in: sample, stack) { from, to, _ in
+            isChanged = isChanged || changes(from) || !readsOnlySource && changes(to)
+        }
+        return isChanged
+    }
+
+    // MARK: HitConsumer
+
+    var readsPackets: Bool { counter.readsPackets }
+
+    func begin(_ datagram: ScannedDatagram) { counter.begin(datagram) }
+
+    func consume(_ hit: SampleHit, key: RawSpan, label: Int) {
+        let row = waiting[label]
+        var hit = hit
+        if let bytesFactor, !row.flags.contains(.isVerbatim) {
+            hit.operand.number = share * row.bytes * bytesFactor
+        } else {
+            hit.operand.number *= share * row.frames
+        }
+        let samples = share * min(row.frames, row.bytes / row.quantum)
+        // All of the row's traffic, or none, may have been in the counted part of its period.
+        counter.summary = SummaryTerm(
+            relativeVariance: row.quantum / row.bytes + (1 - share) / share,
+            samples: Int(min(max(1, samples + 0.5), Double(UInt32.max))))
+        counter.consume(hit, key: key, label: 0)
+    }
+}
+
+extension Steps {
+    /// How these times, which must be within the interval, are divided among the steps.
+    func shares(of times: Intervals) -> [(step: Int, share: Double)] {
+        let duration = Double(times.duration)
+        return times.ranges.flatMap { range in
+            (index(of: range.lowerBound)...index(of: range.upperBound - 1)).map {
+                ($0, Double(self[$0].clamped(to: range).count) / duration)
+            }
+        }
+    }
+}
+
+extension Selection {
+    /// The times at which a tier is read for any shard.
+    func times(of tier: SummaryTier) -> Intervals { summaries[tier].intersection(allTimes) }
+
+    var allTimes: Intervals { times.reduce(into: Intervals()) { $0.formUnion($1) } }
+
+    /// The times at which samples are read, as one selection for each interval between the summaries.
+    var betweenSummaries: [Selection] {
+        guard let bounds, !summaries.all.isEmpty else { return [self] }
+        return Intervals(bounds).subtracting(summaries.all).ranges.map(clamped).filter { $0.bounds != nil }
+    }
+}

@@ -1,0 +1,30 @@
+// Makes summaries at a low priority. One can take many seconds, for which writing to disk must not wait.
+
+internal import Datagrams
+internal import History
+internal import Synchronization
+
+final class SummaryThread: Sendable {
+    private let summarizer: Mutex<Summarizer>
+    private let stopping = Semaphore()
+    private let isStopped = Atomic(false)
+
+    init(_ store: HistoryStore) {
+        summarizer = Mutex(Summarizer(store))
+        startThread(named: "weir-summaries") { [self] in
+            lowerThreadPriority()
+            while !stopping.wait(atMost: .seconds(1)) { catchUp() }
+        }
+    }
+
+    /// Makes all summaries that are due. Blocks.
+    func catchUp() {
+        summarizer.withLock { while $0.summarizeNext(isCancelled: { isStopped.load(ordering: .relaxed) }) {} }
+    }
+
+    /// An unfinished summary is made after the next start.
+    func stop() {
+        isStopped.store(true, ordering: .relaxed)
+        stopping.signal()
+    }
+}

@@ -1,0 +1,168 @@
+// Summaries against the true traffic: values, stated errors, reach, steps, bounds, counting rules and retention.
+
+import Bytes
+import FlowLanguage
+import NetworkModel
+import Queries
+import SeededRandom
+import Testing
+import Wire
+
+@testable import History
+@testable import HistoryStorage
+
+private let pairKeys = ["ipsource", "ipdestination"]
+
+private func days(_ first: Int64, count: Int64 = 1) -> Range<Int64> {
+    midnight + first * day..<midnight + (first + count) * day
+}
+
+/// The directory has room for about six rows per host and busy hour, as the default one has for 5,000 hosts.
+private func simulate(days count: Int64, busyHours: Int64, hasSpine: Bool = false) throws
+    -> (SummarizedHistory, ChurningNetwork)
+{
+    let hoursPerDirectory = Int(3 * max(count, 40) * busyHours)
+    let history = try SummarizedHistory(diskMax: 2_600 * hoursPerDirectory)
+    history.summarizer.hoursPerDirectory = hoursPerDirectory
+    history.summarizer.rowsMin = 16
+    var network = ChurningNetwork()
+    network.hasSpine = hasSpine
+    for date in 0..<count {
+        let begin = days(date).lowerBound
+        network.send(packets: 300 * Int(busyHours), during: begin..<begin + busyHours * hour, to: history)
+        history.summarize(at: begin + day)
+    }
+    history.summarize(at: history.now + hour)
+    return (history, network)
+}
+
+extension HistoryFlow {
+    /// Allows for the rounding of stored amounts.
+    fileprivate func covers(_ truth: Double) -> Bool { abs(total - truth) <= total * ((error ?? 0) + 1e-4) }
+}
+
+@Suite struct Summaries {
+    @Test func aSimulatedYear() async throws {
+        let (history, network) = try simulate(days: 366, busyHours: 1)
+        let status = try await history.coordinator.status()
+        #expect(status.diskBytes <= status.diskBytesMax)
+        #expect(status.tiers.contains { $0.key >= 16 && $0.value.contains(midnight) }, "old samples are downsampled")
+        #expect(status.summaryTiers[Int(hour)]?.contains(midnight) == true)
+        var covered: [Bool] = []
+        for date in Int64(0)..<366 {
+            for (side, key) in pairKeys.enumerated() {
+                let found = try await history.coordinator.flows(HistoryFlowsQuery([key], in: days(date))).totals
+                let hosts = network.hosts(side: side, on: date).sorted { $0.value > $1.value }
+                let errors = hosts.map { abs(found[$0.key, default: 0] / $0.value - 1) }
+                try #require(errors.prefix(5).allSatisfy { $0 < 0.01 }, "top \(key) of day \(date)")
+                try #require(errors.sorted()[errors.count / 2] < 0.1, "median \(key) of day \(date)")
+            }
+            let pairs = try await history.coordinator.flows(HistoryFlowsQuery(pairKeys, in: days(date)))
+            #expect(pairs.gaps.isEmpty)
+            covered += pairs.flows.map { $0.covers(network.truth[date]?[$0.key] ?? 0) }
+        }
+        #expect(covered.count { $0 } > covered.count * 95 / 100)
+
+        let truth = network.truth.values.reduce(into: [String: Double]()) { $0.merge($1, uniquingKeysWith: +) }
+        let year = try await history.coordinator.flows(HistoryFlowsQuery(pairKeys, in: days(0, count: 366)))
+        #expect(year.summaryThreshold > 0, "rows were drawn")
+        #expect(year.flows.count { $0.covers(truth[$0.key] ?? 0) } > year.flows.count * 95 / 100)
+    }
+
+    @Test func theyOutliveTheSamples() async throws {
+        let (history, network) = try simulate(days: 2, busyHours: 3)
+        var query = HistoryFlowsQuery(["ipsource"], in: days(0))
+        #expect(try await !history.coordinator.flows(query).sources.hasSummaries, "complete samples are better")
+        history.dropSamples()
+        for (preferred, period) in [(nil, hour), (FlowSources.Kind.summaries, day)] {
+            query.preferredSource = preferred
+            let result = try await history.coordinator.flows(query)
+            #expect(result.sources.resolution == period && result.gaps.isEmpty && !result.sources.hasSamples)
+            for (host, bytes) in network.hosts(side: 0, on: 0) {
+                #expect(abs(result.totals[host, default: 0] / bytes - 1) < 1e-3)
+            }
+        }
+        let other = try await history.coordinator.flows(HistoryFlowsQuery(["tcpflags"], in: days(0)))
+        #expect(other.gaps.map(\.interval) == [days(0)])
+        #expect(try await history.coordinator.status().interval?.lowerBound == start)
+    }
+
+    @Test func anotherWorkerServesThemFromTheBucket() async throws {
+        let (departed, _) = try simulate(days: 1, busyHours: 2)
+        let objects = MemoryBucket()
+        #expect(objects.attach(departed.history.store, departed.writer).synchronize(departed.history.store))
+        let reader = try BucketProcess(objects)
+        var query = HistoryFlowsQuery(pairKeys, in: days(0))
+        query.preferredSource = .summaries
+        for step in [hour, day] {
+            query.step = step
+            let served = try await RecordedHistory.coordinator([reader.history], now: departed.now, format: .tagged)
+                .flows(query)
+            #expect(served.sources.resolution == step && served.gaps.isEmpty)
+            #expect(try await departed.coordinator.flows(query).totals == served.totals)
+        }
+    }
+
+    @Test func stepsAndBounds() async throws {
+        let (history, _) = try simulate(days: 1, busyHours: 2)
+        var query = HistoryFlowsQuery([], in: days(0))
+        query.count = 1
+        query.step = hour
+        let hourly = try await history.coordinator.flows(query).flows[0].points.compactMap(\.self)
+        history.dropSamples()
+        query.step = hour / 4
+        for (index, point) in try await history.coordinator.flows(query).flows[0].points.enumerated() {
+            #expect(abs((point ?? 0) - hourly[index / 4]) <= hourly[index / 4] / 1_000)
+        }
+        query.isStepFixed = false
+        #expect(try await history.coordinator.flows(query).step == hour)
+
+        let half = try await history.coordinator.flows(HistoryFlowsQuery([], in: midnight..<midnight + hour / 2))
+        #expect(half.sources.isProrated && half.flows[0].error ?? 0 > 0.05)
+
+        query.definition.filter = "ipsource=192.0.2.1"
+        let absent = try await history.coordinator.flows(query)
+        #expect(absent.upperBound ?? 0 > 0 && absent.other?.rate == nil)
+    }
+
+    @Test func countingRulesNeedNoSamples() async throws {
+        let (history, network) = try simulate(days: 2, busyHours: 2, hasSpine: true)
+        history.dropSamples()
+        let window = days(0, count: 2)
+        let collected = try await history.coordinator.countingEvidence(of: .all, source: nil, in: window)
+        var query = HistoryFlowsQuery([], in: days(1))
+        query.mode = .dedup
+        query.schedule.windows = CountingPhases(of: window, collected.evidence, collected.slots, KnownPorts()).periods
+        let total = try await history.coordinator.flows(query).flows.first?.total ?? 0
+        #expect(abs(total / network.truth[1, default: [:]].values.reduce(0, +) - 1) < 0.03)
+    }
+
+    @Test func nothingOutlastsTheRetention() async throws {
+        let (history, _) = try simulate(days: 2, busyHours: 2)
+        let cutoff = midnight + hour / 2
+        history.history.store.expire(before: cutoff, followedBy: 0)
+        history.writer.flush(expiry: cutoff)
+        let snapshot = HistorySnapshot(history.history.store)
+        let starts = Layer.summaries.map {
+            snapshot.extents(of: $0, in: 0..<history.now).map(\.interval.lowerBound).min()
+        }
+        #expect(starts == [midnight + hour, midnight + day])
+    }
+
+    @Test func aDrawIsUnbiasedAndPreservesTotals() {
+        var random = SeededGenerator(seed: 1)
+        let sizes = (0..<36).map { _ in Double.random(in: 1...120, using: &random) }
+        var means = sizes.map { _ in 0.0 }
+        for seed in 0..<UInt64(1_000) {
+            var draw = BalancedDraw(sizes: sizes, threshold: 100, vertexCount: 12, seed: seed)
+            for row in sizes.indices { draw.add(row: row, source: row / 6, destination: 6 + row % 6) }
+            var changes = Array(repeating: 0.0, count: 12)
+            for (row, size) in draw.finish().enumerated() {
+                means[row] += size / 1_000
+                for vertex in [row / 6, 6 + row % 6] { changes[vertex] += size - sizes[row] }
+            }
+            #expect(changes.allSatisfy { abs($0) < 1e-6 })
+        }
+        #expect(zip(means, sizes).allSatisfy { abs($0 - $1) < 6 })
+    }
+}
