@@ -155,7 +155,8 @@ private final class Simulation {
         let (history, writer) = try #require(process)
         let action = Int.random(in: 0..<20, using: &random)
         try write(history)
-        while hasSummaries, !random.chance(16), Summarizer(history.store).summarizeNext() {}
+        var summarizer = Summarizer(history.store)
+        while hasSummaries, !random.chance(16), summarizer.summarizeNext() {}
         log.append("\(action) at \((now - start) / second)")
         switch action {
         case 0: try restart()

@@ -1,9 +1,11 @@
 // Summaries against the true traffic: values, stated errors, reach, steps, bounds, counting rules and retention.
 
 import Bytes
+import DatagramBuilding
 import FlowLanguage
 import NetworkModel
 import Queries
+import SFlow
 import SeededRandom
 import Testing
 import Wire
@@ -108,7 +110,7 @@ extension HistoryFlow {
         var query = HistoryFlowsQuery([], in: days(0))
         query.count = 1
         query.step = hour
-        let hourly = try await history.coordinator.flows(query).flows[0].points.compactMap(\.self)
+        let hourly = try await history.coordinator.flows(query).flows[0].points.map { $0 ?? 0 }
         history.dropSamples()
         query.step = hour / 4
         for (index, point) in try await history.coordinator.flows(query).flows[0].points.enumerated() {
@@ -123,6 +125,29 @@ extension HistoryFlow {
         query.definition.filter = "ipsource=192.0.2.1"
         let absent = try await history.coordinator.flows(query)
         #expect(absent.upperBound ?? 0 > 0 && absent.other?.rate == nil)
+    }
+
+    @Test(arguments: [10, 30] as [Int64]) func aBurstAtAShardsMoveCountsOnce(minute: Int64) async throws {
+        func time(_ minute: Int64) -> Int64 { midnight + minute * 60 * second }
+        let workers = try [0..<40, 20..<90 as Range<Int64>].map { held in
+            let worker = try SummarizedHistory()
+            worker.history.store.endHolding([0])
+            worker.history.store.beginHolding([0], .at(time(held.lowerBound)))
+            for number in 1...UInt32(50) where held.contains(minute) {
+                worker.advance(to: time(minute) + Int64(number) * second)
+                let samples = [number, 99].map { Framed.packet(number, DataSource(classNumber: 0, index: 1), from: $0, to: 1) }
+                worker.history.ingest(Datagram(sequence: number, uptime: number, samples).bytes, at: worker.now)
+            }
+            worker.advance(to: time(held.upperBound))
+            worker.history.store.endHolding([0])
+            worker.summarize(at: time(90))
+            worker.dropSamples()
+            return worker
+        }
+        defer { extendLifetime(workers) }
+        let coordinator = RecordedHistory.coordinator(workers.map(\.history), now: time(90), format: .tagged)
+        let result = try await coordinator.flows(HistoryFlowsQuery([], value: "frames", in: time(0)..<time(60)))
+        #expect(result.totals == ["": 100_000] && result.sources.isProrated)
     }
 
     @Test func countingRulesNeedNoSamples() async throws {

@@ -9,6 +9,7 @@ from weirtest import *
 from weirtest.captures import replay
 from weirtest.clusters import clustered
 
+from history.test_directory import batches
 from history.test_flows import START, replayed, totals
 
 HOUR, DAY = 3600, 86_400
@@ -17,6 +18,7 @@ MIDNIGHT = -CAPTURE_START % DAY
 # A longer silence in a capture is a gap.
 BURST = 400
 RATE = 1000
+SUMMARY = b"WHS6"
 HOSTS_PER_LEAF = 40
 SPINES = 4
 SAMPLE = struct.Struct(">16I HIHIH HHIBBHII HH8xH8x")
@@ -103,7 +105,9 @@ def test_accuracy(directory):
             truth = collections.Counter()
             for pair, total in network.truth.items():
                 truth[",".join(host_text(pair[side]) for side in sides)] += total
-            query = f"keys={keys}&aggMode=dedup&n=10000&basedOn=summaries&step=1h&{during(0, min(seconds, DAY))}"
+            query = f"keys={keys}&aggMode=dedup&n=10000&{during(0, min(seconds, DAY))}"
+            # The small network's samples are complete, and would be preferred.
+            query += "" if days else "&basedOn=summaries"
             errors = deviations(totals(server, query), truth)
             top = max(errors[: hosts // 50])
             figure(f"{keys}: largest error of the top {hosts // 50}", round(top, 4))
@@ -157,6 +161,9 @@ def test_routes(directory):
         equal("a comparison reads them", comparison["baseline"]["basedOn"], ["summaries"])
         grown = [row["values"] for row in comparison["dimensions"]["conversations"]["grew"]]
         equal("and finds only the spike", grown, [[host_text(7), host_text(50)]])
+        next(batch for batch in batches(directory / "data" / "history") if batch.kind == SUMMARY).corrupt()
+        body, _ = request("basedOn=summaries")
+        equal("samples replace a damaged one", (body["basedOn"], body["gaps"]), (["samples", "summaries"], []))
 
 
 def test_replicas_count_once(directory):

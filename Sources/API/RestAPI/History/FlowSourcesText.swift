@@ -25,7 +25,7 @@ extension HistoryFlows {
                 """)
         }
         if sources.isProrated {
-            warnings.append("the interval includes only a part of a summary's period, which counts in proportion")
+            warnings.append("a part of a summary's period is estimated, at an end of the interval or a shard's move")
         }
         if isInconclusive {
             let bound = upperBound.map { "is below \(Int(min($0, 9e18))) with 95 % confidence" } ?? "is unknown"

@@ -197,9 +197,9 @@ extension JSONWriter {
         }
         member("other") { json in
             guard let other = result.other else { return json.null() }
-            json.object { $0.members(of: other, isKnown: !result.isInconclusive) }
+            json.object { $0.members(of: other, isKnown: !result.isTotalUnknown) }
         }
-        if result.isInconclusive { member("upperBound", orNull: result.upperBound) }
+        if result.isTotalUnknown { member("upperBound", orNull: result.upperBound) }
         if let share = result.uncertainty?.unknownShare { member("unknownShare", share) }
         member(range: result.range)
         member("truncated", result.isTruncated)

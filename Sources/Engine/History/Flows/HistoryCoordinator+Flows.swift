@@ -10,20 +10,34 @@ extension HistoryCoordinator {
     package func flows(_ query: HistoryFlowsQuery) async throws -> HistoryFlows {
         let run = try FlowQueryRun(query)
         return try await admitted {
-            let survey = SurveyRequest(
-                agents: query.agents, interval: query.interval, reading: .datagrams, needsNames: run.needsNames,
-                summaries: query.summaryNeeds(run.compiled))
-            let plan = try await plan(survey, isExact: query.isExact, past: query.past)
-            let sources = FlowSources(plan, interval: query.interval)
-            let run = sources.hasSummaries ? try FlowQueryRun(query.adapted(to: sources)) : run
-            var result = try await run.result(plan)
-            result.sources = sources
-            result.apply(try await plan.agentCoverage(run.steps))
+            var needs = query.summaryNeeds(run.compiled)
+            needs?.hostCount = max(1, hosts().count)
+            var result = try await flows(query, run, needs)
             if query.allowsSummaries, result.isInconclusive, result.other != nil {
                 result.boundMissedFlows(sampleSize: result.oneIn > 1 ? try await sampleSize(of: query) : nil)
             }
             return result
         }
+    }
+
+    private func flows(_ query: HistoryFlowsQuery, _ run: FlowQueryRun, _ needs: SummaryNeeds?, attempt: Int = 0)
+        async throws -> HistoryFlows
+    {
+        let survey = SurveyRequest(
+            agents: query.agents, interval: query.interval, reading: .datagrams, needsNames: run.needsNames,
+            summaries: needs)
+        let plan = try await plan(survey, isExact: query.isExact, past: query.past)
+        let sources = FlowSources(plan)
+        let adapted = sources.hasSummaries ? try FlowQueryRun(query.adapted(to: sources)) : run
+        var result = try await adapted.result(plan)
+        let damaged = plan.summaries(at: result.unreadable)
+        // The other tier or the samples may be intact.
+        if var needs, !damaged.all.isEmpty, attempt < SummaryTier.allCases.count {
+            for tier in SummaryTier.allCases { needs.damaged[tier].formUnion(damaged[tier]) }
+            return try await flows(query, run, needs, attempt: attempt + 1)
+        }
+        result.apply(try await plan.agentCoverage(adapted.steps))
+        return result
     }
 
     /// Prepares queries of the same agents and interval, so that the first one's scan also counts the others. Run them
@@ -120,7 +134,10 @@ private struct FlowQueryRun {
             seconds: coverage.seconds)
         result.lacksPayload = needsPayload && !plan.excluded.isEmpty
         result.step = query.step
-        result.summaryThreshold = compiled.valueMax(ofBytes: report.summaryThreshold)
+        result.summaryThreshold = compiled.valueMax(ofBytes: report.summaries.threshold)
+        result.sources = FlowSources(plan)
+        result.sources.isProrated = report.summaries.isProrated
+        result.unreadable = plan.excluded
         if mode == .dedup { describe(margins, in: &result) }
         let flowMargins = result.range == nil ? nil : ranking.cells.margins(of: ranking.top.map(\.cell))
         for (series, row) in ranking.top.enumerated() {

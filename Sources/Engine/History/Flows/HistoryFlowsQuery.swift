@@ -101,6 +101,8 @@ package struct HistoryFlows: Sendable {
     /// Whether some of the gaps were recorded, but without the payload that the definition reads.
     package var lacksPayload = false
     package var sources = FlowSources()
+    /// The gaps that are due to damage.
+    var unreadable = Intervals()
     /// That of the points. Unit: nanoseconds.
     package var step: Int64?
     /// A flow with a smaller total in a summary's period may be missing there; 0 if none was left out.

@@ -49,8 +49,7 @@ struct ScanReport: Sendable, WireCodable {
     var unreadable = Intervals()
     /// Whether there were more keys or ports than a scan can count.
     var isTruncated = false
-    /// The largest ``SummaryTable/threshold``. Unit: bytes.
-    var summaryThreshold = 0
+    var summaries = SummaryReport()
 
     init() {}
 
@@ -58,20 +57,20 @@ struct ScanReport: Sendable, WireCodable {
         coarsest = max(coarsest, other.coarsest)
         unreadable.formUnion(other.unreadable)
         isTruncated = isTruncated || other.isTruncated
-        summaryThreshold = max(summaryThreshold, other.summaryThreshold)
+        summaries.merge(other.summaries)
     }
 
     func encode(into writer: inout WireWriter) {
         writer.write(coarsest)
         writer.write(unreadable)
         writer.write(isTruncated)
-        writer.write(summaryThreshold > 0 ? summaryThreshold : nil, tag: .summaryThreshold)
+        writer.write(summaries == SummaryReport() ? nil : summaries, tag: .summaryThreshold)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
         coarsest = try reader.value()
         unreadable = try reader.value()
         isTruncated = try reader.value()
-        summaryThreshold = try reader.value(Int.self, tag: .summaryThreshold) ?? 0
+        summaries = try reader.value(SummaryReport.self, tag: .summaryThreshold) ?? SummaryReport()
     }
 }

@@ -1,6 +1,7 @@
 // The coordinator's side of summaries: what a query needs of them, what it has read, and what it may have missed.
 
 internal import FlowLanguage
+internal import NetworkModel
 internal import Queries
 
 /// What the result of a flow query is based on.
@@ -10,22 +11,32 @@ package struct FlowSources: Sendable {
     package private(set) var hasSamples = false
     /// The longest period of a summary that was read; 0 if none was. Unit: nanoseconds.
     package private(set) var resolution: Int64 = 0
-    /// Whether an end of the interval cuts through a summary, of which a proportional share counts.
-    package private(set) var isProrated = false
+    /// Whether only a part of a summary's period counts, because of an end of the interval or a shard's move.
+    package internal(set) var isProrated = false
 
     package var hasSummaries: Bool { resolution > 0 }
 
     init() {}
 
-    init(_ plan: ScanPlan, interval: Range<Int64>) {
+    init(_ plan: ScanPlan) {
         for (_, selection) in plan.parts {
             if !selection.allTimes.subtracting(selection.summaries.all).isEmpty { hasSamples = true }
             for tier in SummaryTier.allCases {
                 let times = selection.times(of: tier)
                 if !times.isEmpty { resolution = max(resolution, tier.period) }
-                if !times.subtracting(tier.periods(within: Intervals(interval))).isEmpty { isProrated = true }
             }
         }
+    }
+}
+
+extension ScanPlan {
+    /// Those that it reads at these times.
+    func summaries(at times: Intervals) -> SummaryTimes {
+        var found = SummaryTimes()
+        for part in parts {
+            for tier in SummaryTier.allCases { found[tier].formUnion(part.selection.times(of: tier).intersection(times)) }
+        }
+        return found
     }
 }
 
@@ -75,8 +86,13 @@ extension HistoryFlows {
     private static let missedSamplesMax = 3.0
 
     /// Whether nothing matched, but matching samples may have been left out.
-    package var isInconclusive: Bool {
-        flows.isEmpty && other?.samples ?? 0 == 0 && !matchesOnlyRepeats && (oneIn > 1 || summaryThreshold > 0)
+    package var isInconclusive: Bool { isEmpty && (oneIn > 1 || summaryThreshold > 0) }
+    /// The same, or they may not have been recorded.
+    package var isTotalUnknown: Bool { isInconclusive || isEmpty && lacksAgents }
+
+    private var isEmpty: Bool { flows.isEmpty && other?.samples ?? 0 == 0 && !matchesOnlyRepeats }
+    private var lacksAgents: Bool {
+        seconds == 0 || !coverage.gaps.isEmpty || gaps.contains { $0.shardCount < $0.neededCount }
     }
 
     /// - Parameter sampleSize: what a sample represents before downsampling; nil if that is unknown.

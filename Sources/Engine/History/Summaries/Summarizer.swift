@@ -1,5 +1,5 @@
-// Makes the summary of each hour from the recorded samples, and that of each day from those of its hours. It has no
-// state of its own, so a restart loses nothing, and the executors do no work for it. All times are stored times.
+// Makes the summary of each hour from the recorded samples, and that of each day from those of its hours. Its progress
+// is stored with them, so a restart loses nothing. All times are stored times.
 
 internal import Bytes
 internal import Synchronization
@@ -11,6 +11,8 @@ package struct Summarizer: Sendable {
     var rowsMin = 2_048
     /// Hourly summaries get a third of the directory, for a year.
     var hoursPerDirectory = 3 * 366 * 24
+    /// The period that could not be read completely, and when it gets its second attempt.
+    private var retry: (period: Range<Int64>, time: Int64)?
 
     /// Bounds the memory of making a summary, at about 40 MB, and the time of a query.
     private static let rowsMax = 32_768
@@ -18,16 +20,17 @@ package struct Summarizer: Sendable {
     private static let memoryPerRow = 4 << 10
     /// Rows are rarely compressed to less.
     private static let rowBytesMin = 10
-    /// Further samples would add work but hardly any precision, so a busier hour is read at a coarser level.
+    /// Bounds the work: a busier hour is read at a coarser level.
     private static let samplesPerRowMax = 512
     /// No datagram is recorded later than this.
     private static let delay = RecordingClock.latenessMax + 10 * second
+    private static let retryDelay = 300 * second
 
     package init(_ store: HistoryStore) { self.store = store }
 
     /// Makes the next summary that is due. Does nothing without a directory.
     /// - Returns: whether more may be due.
-    package func summarizeNext(isCancelled: () -> Bool = { false }) -> Bool {
+    package mutating func summarizeNext(isCancelled: () -> Bool = { false }) -> Bool {
         let (metadata, diskBytesMax) = store.state.withLock { ($0.metadata, $0.disk?.bytesMax) }
         guard let diskBytesMax, let seen = store.seen else { return false }
         for tier in SummaryTier.allCases.reversed() {
@@ -38,13 +41,14 @@ package struct Summarizer: Sendable {
             guard let start = recorded.clamped(to: done..<Int64.max).bounds?.lowerBound else { continue }
             let period = start..<tier.end(ofStored: start, in: metadata.timeline)
             guard period.upperBound <= settled else { continue }
+            if let retry, retry.period == period, seen.upperBound < retry.time { return false }
             summarize(period, as: tier, bytesMax: diskBytesMax / hoursPerDirectory, isCancelled)
             return !isCancelled()
         }
         return false
     }
 
-    private func summarize(_ period: Range<Int64>, as tier: SummaryTier, bytesMax: Int, _ isCancelled: () -> Bool) {
+    private mutating func summarize(_ period: Range<Int64>, as tier: SummaryTier, bytesMax: Int, _ isCancelled: () -> Bool) {
         let rowsMax = max(rowsMin, min(Self.rowsMax, bytesMax / Self.rowBytesMin, store.bytesMax / Self.memoryPerRow))
         var times = Intervals(period)
         var chunk: EncodedChunk?
@@ -59,6 +63,12 @@ package struct Summarizer: Sendable {
             if readable == times {
                 chunk = finish(&table, of: period, rowsMax: rowsMax, bytesMax: bytesMax)
                 break
+            }
+            // An error of the disk may be transient, and the summary is final. A backlog does not wait.
+            let now = store.newest
+            if retry?.period != period, now - period.upperBound < SummaryTier.hourly.period {
+                retry = (period, now + Self.retryDelay)
+                return
             }
             times = readable
         }

@@ -22,16 +22,23 @@ struct SummaryNeeds: Sendable {
     let purpose: Purpose
     /// The coarsest tier that suits its step; nil if that is shorter than an hour.
     var tierMax: SummaryTier? = .daily
+    /// They share the query's budget for samples.
+    var hostCount = 1
+    var damaged = SummaryTimes()
 }
 
 extension SummaryNeeds: WireCodable {
     func encode(into writer: inout WireWriter) {
         writer.write(purpose)
         writer.write(tierMax)
+        writer.write(hostCount)
+        writer.write(damaged)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
         self.init(purpose: try reader.value(), tierMax: try reader.value(SummaryTier?.self))
+        hostCount = try reader.integer(in: 1...Int.max)
+        damaged = try reader.value()
     }
 }
 
@@ -58,7 +65,7 @@ struct SummaryChoice {
         self.interval = interval.clamped(to: 0..<historyTimeMax)
         self.agents = agents
         let retained = snapshot.retainedSummaries
-        for tier in SummaryTier.allCases { available[tier] = retained[tier].clamped(to: interval) }
+        for tier in SummaryTier.allCases { available[tier] = retained[tier].clamped(to: interval).subtracting(needs.damaged[tier]) }
     }
 
     var times: SummaryTimes {
@@ -69,20 +76,26 @@ struct SummaryChoice {
         let wanted = Intervals(interval).subtracting(needs.purpose == .speed ? Intervals() : sampled)
         // Where samples and a summary shared an hour, a spike among those samples would count in both.
         let candidates = SummaryTier.hourly.periods(overlapping: wanted).clamped(to: interval)
+        var chosen = entirePeriods(within: candidates)
+        addPartialPeriods(at: candidates.subtracting(chosen.all), to: &chosen)
+        return chosen
+    }
 
+    private func entirePeriods(within candidates: Intervals) -> SummaryTimes {
         var chosen = SummaryTimes()
         let hours = SummaryTier.hourly.periods(within: candidates).intersection(available[.hourly])
         let onlyDaily = SummaryTier.daily.periods(overlapping: available[.daily].subtracting(available[.hourly]))
         let days = SummaryTier.daily.periods(within: candidates).intersection(available[.daily])
         chosen[.daily] = isAffordable(hours) ? days.intersection(onlyDaily) : days
         chosen[.hourly] = hours.subtracting(chosen[.daily])
+        return chosen
+    }
 
-        // The ends of the interval cut through periods.
-        let ends = candidates.subtracting(chosen.all)
+    /// The ends of the interval cut through periods.
+    private func addPartialPeriods(at ends: Intervals, to chosen: inout SummaryTimes) {
         let prorated = ends.subtracting(sampleQuality(at: ends).usable).subtracting(isShort ? pinnedHours : Intervals())
         chosen[.hourly].formUnion(prorated.intersection(available[.hourly]))
         chosen[.daily].formUnion(prorated.intersection(available[.daily]).subtracting(available[.hourly]))
-        return chosen
     }
 
     private var timesWithoutSamples: SummaryTimes {
@@ -125,7 +138,8 @@ struct SummaryChoice {
     /// How the samples that a scan of these times would read compare with the summaries.
     private func sampleQuality(at times: Intervals) -> (usable: Intervals, preferred: Intervals) {
         let levels = times.ranges.flatMap { snapshot.levels(in: $0, for: .frames) }
-        let finest = snapshot.finestLevel(of: levels, agents: agents, costMax: sampleCostMax)
+        let readers = max(1, min(needs.hostCount, agents?.count ?? .max))
+        let finest = snapshot.finestLevel(of: levels, agents: agents, costMax: sampleCostMax / readers)
         var quality = (usable: Intervals(), preferred: Intervals())
         for one in levels {
             let samplesPerRow = samplesPerRow(of: one, level: max(one.level, finest))

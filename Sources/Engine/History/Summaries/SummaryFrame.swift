@@ -21,10 +21,16 @@ private struct StoredRow: BitwiseCopyable {
     var ephemeralPort: UInt16
     var flags: UInt8
     var isIPv6: UInt8
+    /// In slices of the period; equal if the row has no such times.
+    var activeFrom: UInt32 = 0
+    var activeTo: UInt32 = 0
 
     static let byteCount = MemoryLayout<StoredRow>.size
+    static let sliceCount: Int64 = 240
     /// Only forged samples reach it.
     static let numberMax: Float = 0x1p100
+
+    static func sliceLength(of period: Range<Int64>) -> Int64 { Int64(period.count - 1) / sliceCount + 1 }
 
     static func width(sampleBytes: Int) -> Int { (byteCount + sampleBytes + 7) & -8 }
 
@@ -60,7 +66,7 @@ extension SummaryTable {
         for (sampleBytes, numbers) in tables.ordered(by: { $0.key < $1.key }) {
             table.removeAll()
             for number in numbers.ordered(by: precedes) {
-                table.append(stored(number, since: period.lowerBound))
+                table.append(stored(number, in: period))
                 index.withBytes(number) { table.append(bytes: $0) }
                 table.pad(to: 8)
             }
@@ -80,11 +86,12 @@ extension SummaryTable {
         return first != second ? first < second : index.key(a).lexicographicallyPrecedes(index.key(b))
     }
 
-    private func stored(_ number: Int, since start: Int64) -> StoredRow {
+    private func stored(_ number: Int, in period: Range<Int64>) -> StoredRow {
+        let start = period.lowerBound
         let row = rows[number]
         let agent = index.origin(number).agent
         let isComplete = threshold == 0
-        return StoredRow(
+        var stored = StoredRow(
             agentHigh: agent.high, agentLow: agent.low,
             bytes: StoredRow.rounded(row.bytes, bits: isComplete ? Float.significandBitCount : 15),
             bytesPerFrame: StoredRow.rounded(row.bytes / row.frames, bits: isComplete ? Float.significandBitCount : 10),
@@ -93,6 +100,12 @@ extension SummaryTable {
             seconds: UInt32(clamping: (row.arrival - start) / second), ephemeralPort: row.ephemeralPort,
             flags: row.flags.rawValue,
             isIPv6: agent.isIPv6 ? 1 : 0)
+        // A drawn row represents others too, so its own times would only take room.
+        guard row.bytes > threshold, let active = row.active, active.to - active.from > 1 else { return stored }
+        let slice = StoredRow.sliceLength(of: period)
+        stored.activeFrom = UInt32(clamping: (active.from - start) / slice)
+        stored.activeTo = UInt32(clamping: (active.to - start + slice - 1) / slice)
+        return stored
     }
 }
 
@@ -128,6 +141,10 @@ final class SummaryFrame {
     @inline(always)
     func forEachRow(_ body: (SummaryRow, _ sample: RawSpan, _ agent: IPAddress) -> Void) throws {
         let period = period
+        let sliceLength = StoredRow.sliceLength(of: period)
+        func time(ofSlice slice: UInt32) -> Int64 {
+            period.lowerBound + min(Int64(slice), StoredRow.sliceCount) * sliceLength
+        }
         for _ in 0..<(try reader.number()) {
             let sampleBytes = Int(clamping: try reader.number())
             guard (8...Self.sampleBytesMax).contains(sampleBytes) else { throw DamagedFrame() }
@@ -138,11 +155,14 @@ final class SummaryFrame {
                 guard stored.isValid else { throw DamagedFrame() }
                 let bytes = Double(stored.bytes)
                 let elapsed = min(Int64(stored.seconds) * second + second / 2, Int64(period.count) - 1)
-                let row = SummaryRow(
+                var row = SummaryRow(
                     flags: SummaryRow.Flags(rawValue: stored.flags),
                     arrival: period.lowerBound + elapsed, ephemeralPort: stored.ephemeralPort, bytes: bytes,
                     frames: bytes / Double(stored.bytesPerFrame),
                     quantum: bytes * Double(stored.relativeVariance), sourceQuantum: Double(stored.sourceQuantum))
+                if stored.activeFrom < stored.activeTo {
+                    row.active = (time(ofSlice: stored.activeFrom), time(ofSlice: stored.activeTo))
+                }
                 let start = number * width + StoredRow.byteCount
                 table.withBytes { body(row, $0.extracting(start..<start + sampleBytes), stored.agent) }
             }

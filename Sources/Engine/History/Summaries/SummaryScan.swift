@@ -5,7 +5,31 @@ internal import Bytes
 internal import FlowLanguage
 internal import NetworkModel
 internal import Packets
+internal import Wire
 internal import Workloads
+
+/// The part of a ``ScanReport`` about summaries.
+struct SummaryReport: Equatable, Sendable {
+    /// The largest ``SummaryTable/threshold``. Unit: bytes.
+    var threshold = 0
+    var isProrated = false
+
+    mutating func merge(_ other: SummaryReport) {
+        threshold = max(threshold, other.threshold)
+        isProrated = isProrated || other.isProrated
+    }
+}
+
+extension SummaryReport: WireCodable {
+    func encode(into writer: inout WireWriter) {
+        writer.write(threshold)
+        writer.write(isProrated)
+    }
+
+    init(from reader: inout WireReader) throws(WireError) {
+        self.init(threshold: try reader.value(), isProrated: try reader.value())
+    }
+}
 
 /// How `FlowCounter` adds the current row.
 struct SummaryTerm {
@@ -32,6 +56,10 @@ final class SummaryScan: HitConsumer {
     /// The times of the clock that the current rows represent, and those of them that the query counts.
     private var coverage = (all: Intervals(), counted: Intervals())
     private var share = 1.0
+    private var isProrated = false
+
+    /// Workers overlap for moments when a shard moves, which needs no warning.
+    private static let entireShareMin = 0.999
 
     init(_ selection: Selection, _ context: ScanContext, _ counter: FlowCounter, _ definition: CompiledFlow) {
         self.selection = selection
@@ -60,12 +88,13 @@ final class SummaryScan: HitConsumer {
                     schedule?.period(at: period.lowerBound).interval.contains(period.upperBound - 1) ?? true
                 let summarized = snapshot.metadata.summaries.summarized[tier].clamped(to: frame.period)
                 report.coarsest = max(report.coarsest, frame.oneIn)
-                report.summaryThreshold = max(report.summaryThreshold, Int(min(frame.threshold, FixedSum.termMax)))
+                report.summaries.merge(SummaryReport(threshold: Int(min(frame.threshold, FixedSum.termMax))))
                 try count(
                     frame, summarized: summarized, wanted: stored, offset: offset, hasOneRule: hasOneRule, &evaluator)
             }
             report.unreadable.formUnion(unreadable)
         }
+        report.summaries.isProrated = isProrated
         return report
     }
 
@@ -96,6 +125,7 @@ final class SummaryScan: HitConsumer {
             if readsOnlySource, hasOneRule { row.quantum = row.sourceQuantum }
             // The entire row counts for the owner at the time of one sample.
             if usesWorkloads, changesOwner(sample, at: arrival, in: period) { row.quantum += row.bytes }
+            guard share == 1 || cut(&row, offset: offset) else { return }
             waiting.append(row)
             evaluator.add(
                 sample: sample, isInferredEgress: row.flags.contains(.isInferredEgress), label: waiting.count - 1)
@@ -118,7 +148,27 @@ final class SummaryScan: HitConsumer {
         flush(&evaluator)
         coverage = (all, counted)
         share = Double(counted.duration) / Double(all.duration)
+        if share < Self.entireShareMin { isProrated = true }
         return agent
+    }
+
+    /// Reduces a row to the counted part of its period.
+    /// - Returns: whether anything remains.
+    private func cut(_ row: inout SummaryRow, offset: Int64) -> Bool {
+        guard let active = row.active else {
+            // The time was drawn by size, so this is unbiased.
+            row.quantum += (1 - share) * row.bytes
+            return coverage.counted.contains(row.arrival - offset)
+        }
+        let times = active.from - offset..<active.to - offset
+        let counted = coverage.counted.clamped(to: times).duration
+        guard counted > 0 else { return false }
+        let part = Double(counted) / Double(coverage.all.clamped(to: times).duration)
+        // All of the row's traffic, or none, may have been in that part.
+        row.quantum += (1 - part) * row.bytes
+        row.bytes *= part
+        row.frames *= part
+        return true
     }
 
     private func flush(_ evaluator: inout DatagramEvaluator<SummaryScan>) {
@@ -151,14 +201,13 @@ final class SummaryScan: HitConsumer {
         let row = waiting[label]
         var hit = hit
         if let bytesFactor, !row.flags.contains(.isVerbatim) {
-            hit.operand.number = share * row.bytes * bytesFactor
+            hit.operand.number = row.bytes * bytesFactor
         } else {
-            hit.operand.number *= share * row.frames
+            hit.operand.number *= row.frames
         }
-        let samples = share * min(row.frames, row.bytes / row.quantum)
-        // All of the row's traffic, or none, may have been in the counted part of its period.
+        let samples = min(row.frames, row.bytes / row.quantum)
         counter.summary = SummaryTerm(
-            relativeVariance: row.quantum / row.bytes + (1 - share) / share,
+            relativeVariance: row.quantum / row.bytes,
             samples: Int(min(max(1, samples + 0.5), Double(UInt32.max))))
         counter.consume(hit, key: key, label: 0)
     }

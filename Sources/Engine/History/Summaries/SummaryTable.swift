@@ -9,8 +9,8 @@ struct SummaryRow: BitwiseCopyable {
         let rawValue: UInt8
 
         static var isInferredEgress: Flags { Flags(rawValue: 1) }
-        /// The sample has no sufficient packet header, and is stored as it is. `frames` is the number of such samples, and `bytes`
-        /// only its weight in a draw.
+        /// The sample has no sufficient packet header, and is stored as it is. `frames` is the number of such samples,
+        /// and `bytes` only its weight in a draw.
         static var isVerbatim: Flags { Flags(rawValue: 2) }
     }
 
@@ -25,9 +25,15 @@ struct SummaryRow: BitwiseCopyable {
     var quantum: Double
     /// The same without the draws that preserved the total of its source.
     var sourceQuantum: Double
+    /// From its first sample to its last; nil if only `arrival` is known.
+    var active: (from: Int64, to: Int64)?
+
+    private var activeOrArrival: (from: Int64, to: Int64) { active ?? (arrival, arrival + 1) }
 
     /// - Parameter chance: a uniform random number.
     fileprivate mutating func merge(_ other: SummaryRow, chance: Double) {
+        let from = min(activeOrArrival.from, other.activeOrArrival.from)
+        active = (from, max(activeOrArrival.to, other.activeOrArrival.to))
         bytes += other.bytes
         frames += other.frames
         let share = other.bytes / bytes

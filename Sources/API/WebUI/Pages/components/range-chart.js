@@ -85,7 +85,7 @@ export function caveats(timeline) {
     stopped.length > 0 && `The data of ${stopped[0]}${stopped.length > 1 ? ' and other agents' : ''} has gaps.`,
     oneIn > 1 && `Estimated from 1 in ${count(oneIn)} datagrams.`,
     basedOn?.includes('summaries') && `Based on summaries, which are means of up to ${duration(resolution)}.`,
-    timeline.upperBound !== undefined && 'Nothing was found, but small flows may be missing from this data.',
+    timeline.upperBound && 'Nothing was found, but small flows may be missing from this data.',
     truncated && 'There were too many flows or ports to rank them all. Their sum may be too low.',
   ].filter(Boolean).join(' ');
 }
