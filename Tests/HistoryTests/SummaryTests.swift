@@ -24,7 +24,7 @@ private func simulate(days count: Int64, busyHours: Int64, hasSpine: Bool = fals
     -> (SummarizedHistory, ChurningNetwork)
 {
     let hoursPerDirectory = Int(3 * max(count, 40) * busyHours)
-    let history = try SummarizedHistory(diskMax: 2_600 * hoursPerDirectory)
+    let history = try SummarizedHistory(diskMax: 1_700 * hoursPerDirectory)
     history.summarizer.hoursPerDirectory = hoursPerDirectory
     history.summarizer.rowsMin = 16
     var network = ChurningNetwork()
@@ -135,7 +135,9 @@ extension HistoryFlow {
             worker.history.store.beginHolding([0], .at(time(held.lowerBound)))
             for number in 1...UInt32(50) where held.contains(minute) {
                 worker.advance(to: time(minute) + Int64(number) * second)
-                let samples = [number, 99].map { Framed.packet(number, DataSource(classNumber: 0, index: 1), from: $0, to: 1) }
+                let samples = [number, 99].map {
+                    Framed.packet(number, DataSource(classNumber: 0, index: 1), from: $0, to: 1)
+                }
                 worker.history.ingest(Datagram(sequence: number, uptime: number, samples).bytes, at: worker.now)
             }
             worker.advance(to: time(held.upperBound))

@@ -34,7 +34,9 @@ extension ScanPlan {
     func summaries(at times: Intervals) -> SummaryTimes {
         var found = SummaryTimes()
         for part in parts {
-            for tier in SummaryTier.allCases { found[tier].formUnion(part.selection.times(of: tier).intersection(times)) }
+            for tier in SummaryTier.allCases {
+                found[tier].formUnion(part.selection.times(of: tier).intersection(times))
+            }
         }
         return found
     }

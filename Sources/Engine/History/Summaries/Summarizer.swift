@@ -48,7 +48,9 @@ package struct Summarizer: Sendable {
         return false
     }
 
-    private mutating func summarize(_ period: Range<Int64>, as tier: SummaryTier, bytesMax: Int, _ isCancelled: () -> Bool) {
+    private mutating func summarize(
+        _ period: Range<Int64>, as tier: SummaryTier, bytesMax: Int, _ isCancelled: () -> Bool
+    ) {
         let rowsMax = max(rowsMin, min(Self.rowsMax, bytesMax / Self.rowBytesMin, store.bytesMax / Self.memoryPerRow))
         var times = Intervals(period)
         var chunk: EncodedChunk?

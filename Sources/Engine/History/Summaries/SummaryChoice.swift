@@ -65,7 +65,9 @@ struct SummaryChoice {
         self.interval = interval.clamped(to: 0..<historyTimeMax)
         self.agents = agents
         let retained = snapshot.retainedSummaries
-        for tier in SummaryTier.allCases { available[tier] = retained[tier].clamped(to: interval).subtracting(needs.damaged[tier]) }
+        for tier in SummaryTier.allCases {
+            available[tier] = retained[tier].clamped(to: interval).subtracting(needs.damaged[tier])
+        }
     }
 
     var times: SummaryTimes {

@@ -16,6 +16,7 @@ import {
 } from './flow-language.js';
 import { historyPath, queryHistory } from './history.js';
 import { liveFlows } from './live-flows.js';
+import { range as timeRange } from './time-range.js';
 
 /** @typedef {import('./history.js').Points} Points */
 /**
@@ -97,11 +98,15 @@ export function modeOf(query) {
     : 'max';
 }
 
+/** From this length on, the server chooses the step, so that it can read summaries. Unit: milliseconds. */
+const summarizedLengthMin = 12 * 3_600_000;
+
 /** @param {FlowQuery} query @returns {[string, import('./api.js').Parameters]} */
 const request = (query) => [`flows/${segment(query.agents ?? 'ALL')}`, {
   ...definitionOf(query),
   aggMode: modeOf(query),
   n: query.count ?? 30,
+  ...(timeRange.length >= summarizedLengthMin && { step: '' }),
 }];
 
 /** @param {FlowQuery} query */
