@@ -112,6 +112,8 @@ import Testing
         let report = network.report(restartingAt: 130)
         let names = [10, 60, 100, 150].map { report.survey(during: 0..<epoch + $0 * second).links.map(\.name) }
         #expect(names == ["b", "b", "c", "d"].map { ["a:swp1-\($0):swp1"] })
+        let longBefore = report.survey(during: 0..<epoch - hour).links.map(\.name)
+        #expect(!longBefore.contains("a:swp1-b:swp1"))
     }
 
     @Test func linksRemainWhileDevicesComeAndGo() {

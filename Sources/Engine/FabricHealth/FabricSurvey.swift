@@ -80,7 +80,10 @@ package struct FabricSurvey: Sendable {
 
     /// By their first ends.
     var linksOfSwitch: Lookup<IPAddress, [Endpoint]> {
-        Lookup { agent in inventory.indexOfAgent[agent].map { links.all(at: $0).map(\.first) } }
+        Lookup { agent in
+            let found = inventory.indexOfAgent[agent].map(links.all) ?? []
+            return found.isEmpty ? nil : found.map(\.first)
+        }
     }
 
     /// By the receiving end.
@@ -219,13 +222,13 @@ package struct FabricSurvey: Sendable {
 
     /// Earlier results remain as far as their ports and links are still the same.
     private mutating func findLoss(_ changes: GraphChanges) {
-        for port in changes.relinked {
+        let silent = changes.reviewed.filter { inventory.devices[$0].isSilent(at: graph.time) }
+        for port in changes.relinked.union(silent.flatMap(links.all).map(\.first)) {
             checks[port.device].windows.directions.removeAll { $0.ifIndex == port.ifIndex }
             checks[port.device].losses.removeAll { $0.ifIndex == port.ifIndex }
         }
-        let silent = changes.reviewed.filter { inventory.devices[$0].isSilent(at: graph.time) }
         let miscabled = Set(differences.values.flatMap(\.contradicted))
-        for device in changes.compared.union(silent) {
+        for device in changes.compared {
             checks[device].windows = LinkWindows(time: graph.time)
             checks[device].losses = []
             for link in links.starting(at: device) where !miscabled.contains(link.name) { findLoss(on: link) }

@@ -18,10 +18,13 @@ extension FabricMonitor {
             return try await readAll(reader, includesCounts: !isHuge)
         }
         var reading = FabricReading(agents: withPausesCorrected(faults.devices))
-        // A page that fails is read by the next poll, and does not make this one's faults partial.
-        try? await Completeness.$current.withValue(Completeness()) {
+        let completeness = Completeness()
+        let read: Void? = try? await Completeness.$current.withValue(completeness) {
             try await readChanges(reader, into: &reading, comparesCounters: takesTurns && evaluation.isPeriodic)
         }
+        // A page that fails is read by the next poll, and does not make this one's faults partial.
+        reading.hasAllChanges = read != nil && completeness.share?.isComplete != false
+        if takesTurns { schedule.note(read: reading.devices) }
         return (reading, faults.shardCount)
     }
 
@@ -40,6 +43,7 @@ extension FabricMonitor {
         let query = FabricQuery(allPorts: true)
         var reading = FabricReading(agents: withPausesCorrected(query.sorted(query.merge(pages)).devices))
         reading.devices = reading.agents
+        if takesTurns { schedule.note(read: reading.devices) }
         return (reading, pages.map(\.shardCount).reduce(reader.summary.shardCount, min))
     }
 
@@ -58,7 +62,10 @@ extension FabricMonitor {
         }
         guard !compared.isEmpty else { return }
         let farPorts = tracker.builder.farPorts(of: compared, in: report.survey.graph)
-        reading.farEnds = try await queries.gather(PortSeriesQuery(ports: farPorts), at: reader.instant).devices
+        let farEnds = try await queries.gather(PortSeriesQuery(ports: farPorts), at: reader.instant)
+        // Without the far ends, a known loss would vanish.
+        guard farEnds.shardCount >= reader.summary.shardCount else { return }
+        reading.farEnds = farEnds.devices
         let uncompared = report.survey.uncomparedPorts(of: compared)
         for page in reader.pages(of: compared) {
             reading.devices += withPausesCorrected(try await reader.read(page, uncompared: uncompared).devices)

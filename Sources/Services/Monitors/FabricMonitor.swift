@@ -167,7 +167,8 @@ package actor FabricMonitor: PersistentService {
 
     func isSurveyOutdated(at instant: Instant) -> Bool {
         let survey = report.survey
-        let updated = takesTurns ? survey.graph.time : survey.time
+        // Only the job gives agents their turns.
+        let updated = takesTurns && clock != nil ? survey.graph.time : survey.time
         return abs(instant.nanoseconds - updated) > Int64(surveySeconds + 10) * FabricMonitor.second
             || survey.topology.version != queries.definitions().topology.version
             || !takesTurns && !survey.isComplete && share?.isComplete == true

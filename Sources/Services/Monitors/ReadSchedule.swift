@@ -19,18 +19,26 @@ struct ReadSchedule {
     /// While much changes, as after a start, each agent is read with every fourth poll.
     private static let pollsPerRoundOfChanges = 4
     private static let changedAgentsMin = 500
+    /// A new leader knows nothing of silent loss.
+    private static let firstRoundSeconds = 60
     /// The usual polling interval, and a time in which most problems show their recovery.
     private static let watch = (period: 20 / FabricMonitor.intervalSeconds, length: 600 / FabricMonitor.intervalSeconds)
 
     /// New agents, and as many others as the budget allows. Those with a port that has gone down or up come first.
-    mutating func select(changed: [IPAddress], among all: [DeviceState]) -> [IPAddress] {
+    func select(changed: [IPAddress], among all: [DeviceState]) -> [IPAddress] {
         let budget = max(Self.changedAgentsMin, all.count / Self.pollsPerRoundOfChanges + 1)
-        let urgent = Set(all.filter { $0.ports.contains(where: \.counters.hasChanged) }.map(\.agent))
-        let waiting = changed.map { (agent: $0, read: urgent.contains($0) ? 0 : turns[$0]?.read ?? 0) }
-        let selected = waiting.ordered { $0.read < $1.read }.prefix(budget + waiting.count { $0.read == 0 }).map(
-            \.agent)
-        for agent in selected { turns[agent, default: Turns()].read = poll }
-        return selected
+        let flapped = Set(all.filter { $0.ports.contains(where: \.counters.hasChanged) }.map(\.agent))
+        let waiting = changed.map { (agent: $0, read: turns[$0]?.read ?? 0) }.ordered { $0.read < $1.read }
+        let count = budget + waiting.count { $0.read == 0 }
+        let urgent = waiting.dropFirst(count).filter { flapped.contains($0.agent) }
+        return (urgent.prefix(budget) + waiting.prefix(count)).map(\.agent)
+    }
+
+    mutating func note(read devices: [DeviceState]) {
+        for device in devices {
+            turns[device.agent, default: Turns()].read = poll
+            if device.series.count == device.ports.count { turns[device.agent]?.compared = poll }
+        }
     }
 
     /// Those whose turn it is, and up to as many that have or had a problem. Call it once per periodic poll.
@@ -41,13 +49,13 @@ struct ReadSchedule {
             $0.turns.compared < $1.turns.compared
         }
         if turns.count > 2 * all.count { turns = Dictionary(waiting.map { ($0, $1) }) { $1 } }
-        let count = all.count * FabricMonitor.intervalSeconds / roundSeconds + 1
+        let isFirstRound = poll * FabricMonitor.intervalSeconds <= Self.firstRoundSeconds
+        let seconds = isFirstRound ? min(roundSeconds, Self.firstRoundSeconds) : roundSeconds
+        let count = all.count * FabricMonitor.intervalSeconds / seconds + 1
         let watched = waiting.dropFirst(count).filter { _, turns in
             turns.watched > poll && poll - turns.compared >= Self.watch.period
         }
-        let selected = (waiting.prefix(count) + watched.prefix(count)).map(\.agent)
-        for agent in selected { turns[agent, default: Turns()].compared = poll }
-        return selected
+        return (waiting.prefix(count) + watched.prefix(count)).map(\.agent)
     }
 
     mutating func watch(_ agent: IPAddress) { turns[agent, default: Turns()].watched = poll + Self.watch.length }

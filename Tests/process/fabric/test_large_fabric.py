@@ -17,7 +17,9 @@ DOWNLOADED = """[...new Map(performance.getEntriesByType('resource').map(r => [r
 def fabric(tmp_path_factory):
     directory = tmp_path_factory.mktemp("clos")
     subprocess.check_call(["clang", "-O1", "-o", directory / "clos", ROOT / "Tests/Load/clos.c", "-lm"])
-    subprocess.check_output([directory / "clos", "4", "100000", directory / "clos.pcap", "70", "42:cut 5"])
+    subprocess.check_output(
+        [directory / "clos", "4", "200000", directory / "clos.pcap", "200", "1:loss 9", "150:cut 5"]
+    )
     with replayed(directory / "clos.pcap") as server:
         yield server
 
@@ -41,6 +43,11 @@ def test_lists(fabric):
         equal(query, listed(fabric, f"/fabric/links/json?{query}")[0], [problem["link"]])
     link = fabric.json(f"/fabric/link/json?agent={end['agent']}&ifindex={end['ifindex']}")
     equal("the link's page", [end["status"] for end in link["ends"]], ["down", "down"])
+
+
+def test_silent_loss_between_switches_with_different_turns(fabric):
+    problems = fabric.json("/fabric/problems/json?kind=silent_loss")["problems"]
+    equal("links with loss", {problem["link"].split("-")[0] for problem in problems}, {"leaf9:swp49"})
 
 
 def test_equal_requests_each_get_the_complete_response(fabric):

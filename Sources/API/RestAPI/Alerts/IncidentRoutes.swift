@@ -58,7 +58,7 @@ enum IncidentRoutes {
                 Route.Parameter(
                     "severity", "Minimum severity: info (default), warning or critical.", example: "warning"),
                 Route.Parameter(
-                    "maxIncidents", "Maximum number of incidents; the most severe are listed (default: all).",
+                    "maxIncidents", "Maximum number of incidents; the most severe are listed, by time (default: all).",
                     example: "100"),
                 Route.Parameter("brief", "true omits `symptoms` and `severities`.", example: "true"),
             ] + Route.Parameter.paging(searching: "the summary", limit: nil),

@@ -15,6 +15,10 @@ package struct FabricReading: Sendable {
     package var reported: [PolledDevice] = []
     /// Whether all shards responded. A missing one may hide what makes a link or an identity ambiguous.
     package var isComplete = true
+    /// Whether they also returned all ports that were requested.
+    package var hasAllChanges = true
+
+    fileprivate var isConclusive: Bool { isComplete && hasAllChanges }
 
     package init(agents: [DeviceState]) { self.agents = agents }
 }
@@ -105,15 +109,10 @@ package struct GraphBuilder: Sendable {
             changes.reviewed = Set(devices.indices)
         }
         let polled = Dictionary(reading.reported.map { ($0.agent, $0) }) { $1 }
-        var due = reshaped.devices.map(\.agent) + stored.relinked + agentsChangedUnread(devices, polled, at: now)
+        let due =
+            reshaped.devices.map(\.agent) + stored.relinked + agentsChangedUnread(devices, polled, at: now)
+            + takeOverdueAgents(among: devices, reading, at: now)
         stored.relinked = []
-        if reading.isComplete { due += unstored }
-        // Absent switches are never read, but their evidence and their links expire too.
-        let isSurvey = reading.devices.count == reading.agents.count && !reading.agents.isEmpty
-        if isSurvey || abs(now - lastExpiry) > Self.expiryPeriod {
-            due += Set(devices.map(\.agent)).subtracting(reading.agents.map(\.agent))
-            lastExpiry = now
-        }
         changes.reviewed.formUnion(due.compactMap { graph.inventory.indexOfAgent[$0] })
         changes.read = Set(reading.devices.compactMap { graph.inventory.indexOfAgent[$0.agent] })
         changes.compared = changes.read.filter { !devices[$0].series.isEmpty }
@@ -123,7 +122,7 @@ package struct GraphBuilder: Sendable {
         graph.describe(changes.reviewed, from: stored)
         graph.addSeries(of: reading.farEnds.map(stored.withCurrentPorts))
         updateLinks(of: &graph, stored: stored, polled: polled, &changes)
-        if reading.isComplete {
+        if reading.isConclusive {
             stored.remember(linksAt: changes.decided, of: graph)
             unstored = []
         } else {
@@ -154,6 +153,19 @@ package struct GraphBuilder: Sendable {
             return new.outline != old.outline || !device.series.isEmpty || stored.unsettled[device.agent] != nil
         }
         return (reshaped, hasOtherServers)
+    }
+
+    /// Those whose links are not stored yet. Absent switches are never read, but their evidence and links expire too.
+    private mutating func takeOverdueAgents(among devices: [DeviceState], _ reading: FabricReading, at now: Int64)
+        -> [IPAddress]
+    {
+        var due = reading.isConclusive ? Array(unstored) : []
+        let isSurvey = reading.devices.count == reading.agents.count && !reading.agents.isEmpty
+        if isSurvey || abs(now - lastExpiry) > Self.expiryPeriod {
+            due += Set(devices.map(\.agent)).subtracting(reading.agents.map(\.agent))
+            lastExpiry = now
+        }
+        return due
     }
 
     /// Silence and the results of SNMP change no revision.
@@ -193,7 +205,7 @@ package struct GraphBuilder: Sendable {
             }
         }
         var renumbered = reshaped
-        if reading.isComplete {
+        if reading.isConclusive {
             let before = stored.relinked
             stored.followAddresses(of: devices, at: now)
             // A switch that was recognized under its new address may have other ifIndexes too.

@@ -92,7 +92,7 @@ extension NetworkGraph {
         guard past < time else { return }
         var ended: [(agent: IPAddress, former: StoredInventory.FormerLink)] = []
         for (agent, record) in stored.switches {
-            ended += record.formerLinks.filter { $0.until > past }.map { (agent, $0) }
+            ended += record.formerLinks.filter { $0.existed(at: past) }.map { (agent, $0) }
             for (ifIndex, link) in record.links where link.since ?? .min > past {
                 guard let end = inventory.endpoint(agent, ifIndex), let poll = inventory.counters(end) else { continue }
                 let wasPluggedInLater =
@@ -114,16 +114,26 @@ extension NetworkGraph {
             let retiredEnd = NetworkLocation(agent: link.peer, node: "\(link.peer)", port: link.peerPortName)
             let name = FabricLink.name([inventory.location(near), far.map(inventory.location) ?? retiredEnd])
             let evidence = [LinkEvidence(kind: .inventory, seen: link.lastSeen)]
-            restore(FabricLink(name: name, ends: [near, far].compactMap(\.self).ordered(), evidence: evidence))
+            restore(
+                FabricLink(name: name, ends: [near, far].compactMap(\.self).ordered(), evidence: evidence), at: past)
         }
     }
 
-    private mutating func restore(_ link: FabricLink) {
+    private mutating func restore(_ link: FabricLink, at past: Int64) {
         let ports = link.ends + link.ends.flatMap(inventory.physicalPorts)
         for port in ports { known.removeLinks(at: port) }
         known.insert(link, inventory)
-        guard configured[at: link.first]?.ends != link.ends else { return }
+        // Otherwise the discovery may have been wrong, and the topology right all along.
+        let wasUnplugged = ports.compactMap(inventory.counters).contains { $0.hasChanged && $0.statusSince > past }
+        guard wasUnplugged, configured[at: link.first]?.ends != link.ends else { return }
         for port in ports { configured.removeLinks(at: port) }
         configured.insert(link, inventory)
     }
+}
+
+extension StoredInventory.FormerLink {
+    /// A link with little traffic is sampled this long after it was plugged in.
+    private static let discoveryTime = 600 * Nanoseconds.second
+
+    fileprivate func existed(at time: Int64) -> Bool { time < until && link.since ?? 0 <= time + Self.discoveryTime }
 }

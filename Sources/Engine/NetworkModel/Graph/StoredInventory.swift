@@ -57,6 +57,8 @@ package struct StoredInventory: Sendable {
     package internal(set) var retired: [IPAddress: (time: Int64, reason: String)] = [:]
     /// The switches whose stored records are outdated, and when each was last written.
     private var changed: Set<IPAddress> = [], written: [IPAddress: Int64] = [:]
+    /// Those of them with a change that a successor could not learn from the shards.
+    private var urgent: Set<IPAddress> = []
     /// The last switch that was written while others had to wait.
     private var lastWritten: IPAddress?
     /// The switches whose links or retired ports the graph has yet to follow.
@@ -107,10 +109,11 @@ package struct StoredInventory: Sendable {
             let start = lastWritten.flatMap { last in taken.firstIndex { $0 > last } } ?? 0
             let turn = start..<min(start + limit, taken.count)
             lastWritten = taken[turn].last
-            let due = taken.indices.filter { turn.contains($0) || switches[taken[$0]]?.isIrreplaceable ?? true }
+            let due = taken.indices.filter { turn.contains($0) || urgent.contains(taken[$0]) }
             taken = due.map { taken[$0] }
         }
         changed.subtract(taken)
+        urgent = []
         for agent in taken { written[agent] = switches[agent]?.lastSeen }
         return taken.map { ($0, switches[$0]) }
     }
@@ -129,12 +132,13 @@ package struct StoredInventory: Sendable {
     private var linkCount: Int { switches.values.reduce(0) { $0 + $1.links.count } }
 
     /// For changes that must be stored.
-    package mutating func change(_ agent: IPAddress, _ body: (inout Switch) -> Void) {
+    package mutating func change(_ agent: IPAddress, isUrgent: Bool = true, _ body: (inout Switch) -> Void) {
         guard var record = switches[agent] else { return }
         body(&record)
         guard record != switches[agent] else { return }
         switches[agent] = record
         changed.insert(agent)
+        if isUrgent { urgent.insert(agent) }
     }
 
     package mutating func note(arrival: Int64, from agent: IPAddress) {
@@ -158,6 +162,7 @@ package struct StoredInventory: Sendable {
     mutating func insert(_ record: Switch, at agent: IPAddress) {
         switches[agent] = sharingPorts(record)
         retired[agent] = nil
+        if !record.formerAddresses.isEmpty { urgent.insert(agent) }
         relinked.insert(agent)
         changed.insert(agent)
     }
@@ -179,7 +184,8 @@ package struct StoredInventory: Sendable {
             }
             guard unsettled[device.agent] == nil else { continue }
             guard !device.isSilent(at: now) || switches[device.agent]?.hostName == nil else { continue }
-            change(device.agent) { $0.describe(device, at: now) }
+            let hasRetiredPorts = switches[device.agent]?.retiredPorts.isEmpty == false
+            change(device.agent, isUrgent: hasRetiredPorts) { $0.describe(device, at: now) }
             // It differs with every poll, so it is stored only along with other changes.
             switches[device.agent]?.fingerprint.update(from: device)
         }
@@ -312,6 +318,7 @@ package struct StoredInventory: Sendable {
         switches[agent] = nil
         unsettled[agent] = nil
         retired[agent] = (now, reason)
+        urgent.insert(agent)
         relinked.insert(agent)
         changed.insert(agent)
     }
@@ -346,11 +353,6 @@ package struct StoredInventory: Sendable {
 }
 
 extension StoredInventory.Switch {
-    /// Whether it has facts that shards cannot show.
-    fileprivate var isIrreplaceable: Bool {
-        isSilent || renumbering != nil || !formerAddresses.isEmpty || !retiredPorts.isEmpty
-    }
-
     fileprivate mutating func describe(_ device: DeviceState, at now: Int64) {
         hostName = device.hostName ?? hostName
         if device.node != nil || device.hostName != nil { node = device.node }

@@ -74,7 +74,7 @@ extension StoredInventory {
                     moved[device.agent] = PortMoves(changes.moves)
                 }
             }
-            change(device.agent) { names.record(in: &$0) }
+            change(device.agent, isUrgent: false) { names.record(in: &$0) }
         }
         guard !moved.isEmpty else { return }
         moveLinks { port in
