@@ -51,6 +51,8 @@ package actor HostMonitor {
     private static let bytesPerSecond = (perPort: 48, min: 4 << 20, max: 24 << 20)
     /// Up to this number of observations and of samples per second, each request sees the latest samples.
     private static let smallNetwork = 5_000
+    /// Beyond this number of observations, only the job refreshes.
+    private static let hugeNetwork = 50_000
 
     package init(queries: QueryCoordinator, fabric: FabricMonitor, workloads: CurrentWorkloads) {
         self.queries = queries
@@ -82,6 +84,8 @@ package actor HostMonitor {
 
     /// Brings the directory and `hostaddress:` up to date for a request, as far as that is cheap.
     package func catchUp() async {
+        let lag = queries.now.nanoseconds - (state.covered?.upperBound ?? 0)
+        if state.table.observations.count > Self.hugeNetwork, lag < 2 * Self.period.nanoseconds { return }
         if state.isLarge, let lastRequested, lastRequested.duration(to: .now) < Self.period { return }
         lastRequested = .now
         // Detached, so that its gaps are not reported as those of the request. The job reports errors.
