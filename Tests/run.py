@@ -42,6 +42,7 @@ TYPED = [
     "Tests/skips.py",
     "cluster/measure.py",
     "cluster/day.py",
+    "cluster/scale.py",
     "k8s/testbed-tee.py",
     "Tests/benchmark.py",
     "deploy/sbom.py",

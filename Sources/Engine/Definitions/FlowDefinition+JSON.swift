@@ -36,6 +36,7 @@ extension FlowDefinition: DefinitionValue {
         do throws(FlowSyntaxError) {
             let flow = try CompiledFlow(self, environment: FlowEnvironment(seed: 0))
             warnings += flow.warnings.map { DefinitionWarning(DefinitionError($0.error), isRefusal: true, missing: $0.unknownKey) }
+            if let statisticOfRate { warnings.append(DefinitionWarning(statisticOfRate, isRefusal: false)) }
         } catch {
             throw DefinitionError(error)
         }

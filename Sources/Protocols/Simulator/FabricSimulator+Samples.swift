@@ -44,7 +44,7 @@ extension FabricSimulator {
             sample.append32(outputFormat << 30 | output)
         }
         sample.append32(hop.nextHop == nil ? 2 : 3)
-        appendHeader(crossing, packet: crossing.firstPacket + position - 1)
+        sample.appendHeader(of: crossing.flow, at: hop, packet: crossing.firstPacket + position - 1)
         appendForwarding(crossing)
         sample.close(start)
         enqueueSample(node)
@@ -65,7 +65,7 @@ extension FabricSimulator {
         sample.append32(reason == .noBufferSpace ? ports[hop.output].ifIndex : 0)
         sample.append32(crossing.dropReason.rawValue)
         sample.append32(reason == .blackholeRoute ? 2 : 3)
-        appendHeader(crossing, packet: crossing.firstPacket + crossing.forwarded)
+        sample.appendHeader(of: crossing.flow, at: hop, packet: crossing.firstPacket + crossing.forwarded)
         if reason == .accessList {
             let record = sample.open(FlowTag.extendedACL)
             sample.append32(10)
@@ -84,20 +84,6 @@ extension FabricSimulator {
         enqueueSample(hop.node)
     }
 
-    private mutating func appendHeader(_ crossing: Crossing, packet: Int) {
-        let record = sample.open(FlowTag.sampledHeader)
-        sample.append32(1)  // Ethernet
-        sample.append32(UInt32(crossing.flow.frameOctets))
-        sample.append32(4)  // the FCS was taken off
-        let length = sample.count
-        sample.append32(0)
-        crossing.flow.appendSampledFrame(at: crossing.hop, packet: packet, to: &sample)
-        let headerBytes = sample.count - length - 4
-        sample.overwrite32(UInt32(headerBytes), at: length)
-        sample.pad(headerBytes)
-        sample.close(record)
-    }
-
     private mutating func appendForwarding(_ crossing: Crossing) {
         let (flow, hop) = (crossing.flow, crossing.hop)
         let priority: UInt32 = flow.vlan == nil ? 0 : UInt32(SimulatedFlow.tagPriority)
@@ -112,5 +98,21 @@ extension FabricSimulator {
         sample.append32(maskLength)
         sample.append32(maskLength)
         sample.close(router)
+    }
+}
+
+extension [UInt8] {
+    mutating func appendHeader(of flow: SimulatedFlow, at hop: Hop, packet: Int) {
+        let record = open(FlowTag.sampledHeader)
+        append32(1)  // Ethernet
+        append32(UInt32(flow.frameOctets))
+        append32(4)  // the FCS was taken off
+        let length = count
+        append32(0)
+        flow.appendSampledFrame(at: hop, packet: packet, to: &self)
+        let headerBytes = count - length - 4
+        overwrite32(UInt32(headerBytes), at: length)
+        pad(headerBytes)
+        close(record)
     }
 }

@@ -51,8 +51,7 @@ package actor FabricMonitor: PersistentService {
     package var persistence: Persistence
     /// Whether the next write includes the collector's record, however recent the last one is.
     private var isCollectorRecordDue = false
-    /// The last agent whose samples were compared with its counters.
-    private var lastCompared: IPAddress?
+    private var samplingRotation = SamplingRotation()
 
     static let intervalSeconds = 2
     /// Up to this number of ports, requests get a new survey.
@@ -63,8 +62,6 @@ package actor FabricMonitor: PersistentService {
     static let hugeFabric = 100_000
     /// While links are being discovered, most records would otherwise be rewritten after each poll.
     private static let recordsPerWrite = 300
-    /// Number of ports whose samples are compared with their counters in one run.
-    private static let comparedPorts = 3_000
     /// Unit: nanoseconds.
     private static let second: Int64 = 1_000_000_000
     /// A longer delay is a pause of the process, and a larger difference between the clocks is a step.
@@ -234,7 +231,7 @@ package actor FabricMonitor: PersistentService {
 
     // MARK: Samples and counters
 
-    /// Takes the agents in turn, so that its cost does not grow with the fabric.
+    /// Takes the agents in turn, so that a run stays short.
     package nonisolated var samplingJob: Job {
         var job = Job("sampling-check", every: .zero, [.leaderOnly, .followsData]) {
             try await self.compareSamples(at: $0.dataTime())
@@ -245,14 +242,15 @@ package actor FabricMonitor: PersistentService {
     }
 
     private func compareSamples(at now: Int64) async throws {
-        let agents = report.survey.agents(after: lastCompared, withPorts: FabricMonitor.comparedPorts)
-        lastCompared = agents.last
+        var rotation = samplingRotation
+        let batches = rotation.next(among: report.survey.inventory.devices.map { ($0.agent, $0.ports.count) })
         var verdicts: [SamplingVerdict] = []
         // Earlier verdicts expire also while there are no new ones.
         defer { tracker.note(verdicts, at: now) }
-        guard !agents.isEmpty else { return }
         do {
-            verdicts = try await queries.history.samplingVerdicts(of: Set(agents), at: now)
+            for agents in batches { verdicts += try await queries.history.samplingVerdicts(of: agents, at: now) }
+            // After a failure, the same agents have the next turn.
+            samplingRotation = rotation
         } catch HistoryError.disabled, HistoryError.unsupported {
             // Without the history, or while a worker runs an earlier release, nothing is known.
         } catch {

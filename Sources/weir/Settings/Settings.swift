@@ -34,7 +34,7 @@ package struct Settings: Sendable {
     }
 
     private func value<Value>(for key: SettingKey<Value>) -> Value {
-        (gpuDefault(of: key.setting) ?? values[key.setting.name])?.text.flatMap(key.kind.parse) ?? key.defaultValue
+        (fabricDefault(of: key.setting) ?? values[key.setting.name])?.text.flatMap(key.kind.parse) ?? key.defaultValue
     }
 
     package subscript(dynamicMember path: KeyPath<SettingKeys, SettingFamily>) -> [String: String] {
@@ -61,11 +61,15 @@ package struct Settings: Sendable {
     mutating func set(property name: String, to text: String) { others[name] = text }
 
     func value(of setting: Setting) -> GivenValue {
-        gpuDefault(of: setting) ?? values[setting.name] ?? GivenValue(text: setting.defaultText, origin: .default)
+        fabricDefault(of: setting) ?? values[setting.name] ?? GivenValue(text: setting.defaultText, origin: .default)
     }
 
-    private func gpuDefault(of setting: Setting) -> GivenValue? {
-        guard command == .simulate, let text = GPUSimulationKeys.defaults[setting.name], self.gpu else { return nil }
+    private func fabricDefault(of setting: Setting) -> GivenValue? {
+        let ofGPUs = GPUSimulationKeys.defaults[setting.name]
+        let ofPods = SettingKeys.podDefaults[setting.name]
+        guard command == .simulate, ofGPUs != nil || ofPods != nil else { return nil }
+        guard self.gpu || self.pods > 1 else { return nil }
+        guard let text = self.gpu ? ofGPUs : ofPods else { return nil }
         return (values[setting.name]?.origin ?? .default) == .default ? GivenValue(text: text, origin: .default) : nil
     }
 

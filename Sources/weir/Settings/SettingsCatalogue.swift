@@ -368,6 +368,14 @@ package final class SettingKeys: Sendable {
     package let write = SettingKey<String?>(
         "write", .optional(.file), default: nil, for: [.simulate],
         help: "Write the datagrams to a pcap file, as fast as possible")
+    /// The defaults that more than one pod changes: switches with 64 ports.
+    static let podDefaults = ["leaves": "48", "spines": "16", "hosts": "48", "rate": "400000"]
+    package let pods = SettingKey<Int>(
+        "pods", .integer(1...10_000), default: 1, for: [.simulate],
+        help: """
+            Number of pods. More than one adds a core tier, and the defaults become 48 leaves and 16 spines per pod, \
+            48 hosts per leaf and a sampling rate of 400000
+            """)
     package let leaves = SettingKey<Int>(
         "leaves", .integer(1...1024), default: 4, for: [.simulate], help: "Number of leaf switches")
     package let spines = SettingKey<Int>(

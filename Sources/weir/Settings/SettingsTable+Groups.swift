@@ -59,7 +59,8 @@ extension SettingsTable {
             SettingGroup("Output", keys.target, keys.write, keys.duration),
             SettingGroup("Sampling", keys.rate, keys.polling),
             SettingGroup(
-                "Simulated fabric", keys.leaves, keys.spines, keys.hosts, keys.elephants, keys.mice, keys.drops,
+                "Simulated fabric", keys.pods, keys.leaves, keys.spines, keys.hosts, keys.elephants, keys.mice,
+                keys.drops,
                 keys.seed,
                 keys.attack, keys.fault, keys.lag, keys.optics, keys.roce),
             GPUSimulationKeys.shared.group,

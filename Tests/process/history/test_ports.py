@@ -110,6 +110,8 @@ def test_rollups(directory):
             f"/history/metric/ALL/1.ifinoctets,5.ifinoctets/json?from={START + 100_000}&to={START + 7_100_000}&step=1000s"
         )
         spike, steady = result["series"]
+        fine = server.get(f"/history/metric/ALL/1.ifinoctets/json?from={START}&step=1m")
+        check("a step that cannot be honored", "step=1m is finer than the data" in fine.headers["Warning"])
         equal("rollups were read", result["resolution"], 300_000)
         equal("they retain the peak", spike["maxPoints"], [100e6] + [1e6] * 6)
         check("and the mean", abs(spike["points"][0] / 2.98e6 - 1) < 1e-3, spike)

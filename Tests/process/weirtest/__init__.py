@@ -154,7 +154,7 @@ def _attempts(seconds: float) -> Iterator[None]:
 class Program:
     """A running `weir`, whose output is read line by line."""
 
-    def __init__(self, *arguments, **popen):
+    def __init__(self, *arguments: object, **popen: Any) -> None:
         self.started = time.monotonic()
         self.process = subprocess.Popen(
             [weir(), *map(str, arguments)], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE,

@@ -60,8 +60,7 @@ extension HistoryRoutes {
             answer: .json(schema: #"{"type":"object"}"#),
             problems: problems
         ) { request in
-            let query = try await flowsQuery(request, context, hasPoints: true)
-            let result = try await run(query, request, context)
+            let (query, result) = try await flows(request, context, hasPoints: true)
             return request.reporting(
                 result.uncertainty,
                 in: .json(indent: context.indent) { json in json.object { $0.members(of: result, query) } })
@@ -74,8 +73,7 @@ extension HistoryRoutes {
             queryParameters: flowParameters, answer: .text(example: "key,total,rate,samples,error,agent,dataSource"),
             problems: problems
         ) { request in
-            let query = try await flowsQuery(request, context, hasPoints: request.text("step") != nil)
-            let result = try await run(query, request, context)
+            let (query, result) = try await flows(request, context, hasPoints: request.text("step") != nil)
             request.warn(gaps: result.gaps, oneIn: result.oneIn, isTruncated: result.isTruncated)
             if result.sources.hasSummaries {
                 request.warnings.add("the result is based on summaries of up to \(result.sources.periodText)")
@@ -83,6 +81,20 @@ extension HistoryRoutes {
             return request.reporting(result.uncertainty, in: table(result, query).response)
         }
         return [json, csv]
+    }
+
+    private static func flows(_ request: RouteRequest, _ context: APIContext, hasPoints: Bool) async throws -> (
+        HistoryFlowsQuery, HistoryFlows
+    ) {
+        let statistic = RateStatistic(request)
+        var query = try await flowsQuery(request, context, hasPoints: hasPoints, value: statistic?.rate)
+        if statistic != nil, !query.isStepFixed {
+            query.step = RateStatistic.step(for: query)
+            query.isStepFixed = true
+        }
+        var result = try await run(query, request, context)
+        statistic?.apply(to: &result, request)
+        return (query, result)
     }
 
     private static func run(_ query: HistoryFlowsQuery, _ request: RouteRequest, _ context: APIContext) async throws
@@ -107,13 +119,15 @@ extension HistoryRoutes {
     }
 
     static func flowsQuery(
-        _ request: RouteRequest, _ context: APIContext, hasPoints: Bool, mode: HistoryFlowsQuery.Mode = .max
+        _ request: RouteRequest, _ context: APIContext, hasPoints: Bool, mode: HistoryFlowsQuery.Mode = .max,
+        value: String? = nil
     )
         async throws -> HistoryFlowsQuery
     {
         let interval = try request.interval(now: context.queries.now)
         var query = HistoryFlowsQuery(
-            try await definition(request, context), agents: try await agents(of: request, context, in: interval),
+            try await definition(request, context, value: value),
+            agents: try await agents(of: request, context, in: interval),
             interval: interval)
         query.mode = mode
         if let text = request.text("aggMode") {
@@ -140,7 +154,10 @@ extension HistoryRoutes {
     }
 
     /// Checked like a definition that is stored.
-    static func definition(_ request: RouteRequest, _ context: APIContext) async throws -> FlowDefinition {
+    /// - Parameter value: replaces that of the request.
+    static func definition(_ request: RouteRequest, _ context: APIContext, value: String? = nil) async throws
+        -> FlowDefinition
+    {
         let isDropped = try request.isSet("dropped")
         var members = JSONObject()
         var warnings: [DefinitionWarning] = []
@@ -149,6 +166,7 @@ extension HistoryRoutes {
         for name in ["keys", "value", "filter", "fs"] {
             if let text = request.text(name) { members.set(name, .string(text)) }
         }
+        if let value { members.set("value", .string(value)) }
         let definition: FlowDefinition
         do { definition = try FlowDefinition(json: .object(members), &warnings) } catch {
             throw HTTPProblem.badRequest(error.description)

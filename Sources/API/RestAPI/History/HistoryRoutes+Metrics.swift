@@ -22,11 +22,7 @@ extension HistoryRoutes {
                 Route.Parameter(
                     "sort", "Ports with the largest `mean` (default), largest `max` or smallest `min` first.",
                     example: "max"),
-                Route.Parameter(
-                    "iftype", "Only ports of this type, so that a sum has a LAG or its members; may be repeated.",
-                    example: "ethernetCsmacd"),
-                Route.Parameter("ifname", "Only ports with this name; `*` matches any text.", example: "swp*"),
-            ] + interval + [step, exact]
+            ] + PortParameters.all + interval + [step, exact]
         let json = Route(
             .get, "/history/metric/{agents}/{metrics}/json", needs: .read, group: group,
             summary: "Get the port counters of a past interval",
@@ -37,21 +33,21 @@ extension HistoryRoutes {
                 down. `resolution` is the \
                 coarsest step that was read, in milliseconds; 0 for single polls.
                 """,
-            pathParameters: [RestAPI.agents, names], queryParameters: parameters,
+            pathParameters: [RestAPI.agents, names], queryParameters: parameters, takesFilters: true,
             answer: .json(schema: #"{"type":"object"}"#),
             problems: problems
         ) { request in
-            let (query, result) = try await metrics(request, context)
+            let (query, result) = try await metrics(request, context, parameters)
             return .json(indent: context.indent) { json in json.object { $0.members(of: result, query) } }
         }
         let csv = Route(
             .get, "/history/metric/{agents}/{metrics}/csv", needs: .read, group: group,
             summary: "Get the port counters of a past interval as CSV",
             details: "One row per series and step.", pathParameters: [RestAPI.agents, names],
-            queryParameters: parameters,
+            queryParameters: parameters, takesFilters: true,
             answer: .text(example: "time,metricName,agent,dataSource,ifname,value,max"), problems: problems
         ) { request in
-            let (query, result) = try await metrics(request, context)
+            let (query, result) = try await metrics(request, context, parameters)
             request.warn(gaps: result.gaps, isTruncated: result.isTruncated)
             return table(result, query).response
         }
@@ -59,7 +55,7 @@ extension HistoryRoutes {
     }
 
     private static func metrics(
-        _ request: RouteRequest, _ context: APIContext
+        _ request: RouteRequest, _ context: APIContext, _ parameters: [Route.Parameter]
     ) async throws -> (HistoryMetricsQuery, HistoryMetrics) {
         try await readingHistory {
             let terms = try request.parameter("metrics").split(separator: ",").map { text in
@@ -77,14 +73,22 @@ extension HistoryRoutes {
             }
             query.step = try request.step(
                 for: interval, seriesCount: min(max(0, query.count), HistoryMetricsQuery.countMax) * terms.count)
-            let filters = request.query.filter { HistoryMetricsQuery.Attribute(rawValue: $0.name) != nil }
-            query.filter = try RowFilter(filters.map { (name: $0.name, pattern: $0.value) })
+            query.filter = try await PortParameters(request: request, context: context, known: parameters).filter(
+                of: query.agents)
             var result = try await context.queries.history.metrics(query)
             if terms.contains(where: { $0.aggregation != nil }), let cause = result.agentGaps.text() {
                 request.warnings.add("aggregations may lack some ports: \(cause)")
             }
+            if let step = request.text("step"), result.resolution > query.step {
+                let remedy = query.isExact ? "" : "exact=true reads the finest data that is retained, and "
+                request.warnings.add(
+                    """
+                    step=\(step) is finer than the data: some points are means of \
+                    \(result.resolution / 60_000_000_000) minutes; \(remedy)/history/usage has five-minute rates
+                    """)
+            }
             // The series in Prometheus cannot be filtered in the same way.
-            guard filters.isEmpty else { return (query, result) }
+            guard query.filter == .none else { return (query, result) }
             await context.prometheusHistory?.complete(
                 &result, query, context.queries.history, warnings: request.warnings)
             return (query, result)

@@ -11,7 +11,7 @@ internal import Transport
 
 package enum HistoryRoutes {
     package static func routes(_ context: APIContext) -> [Route] {
-        [status(context), capture(context), trial(context)] + flows(context) + metrics(context)
+        [status(context), capture(context), trial(context)] + flows(context) + metrics(context) + usage(context)
     }
 
     static let group = "History"

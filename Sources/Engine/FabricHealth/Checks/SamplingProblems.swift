@@ -1,7 +1,7 @@
 // Reports the ports whose samples disagree with their counters. The network may be fine, but its flows are measured
 // wrongly.
 
-package import Bytes
+internal import Bytes
 internal import ShardEngine
 
 struct SamplingProblems: Sendable {
@@ -57,21 +57,6 @@ struct SamplingProblems: Sendable {
 extension FabricReport {
     /// The numbers of ports whose samples were compared with their counters.
     package var comparedPorts: (agreeing: Int, mismatched: Int) { sampling.counts }
-}
-
-extension FabricSurvey {
-    /// The next agents in a circular order that together have about so many ports.
-    package func agents(after last: IPAddress?, withPorts count: Int) -> [IPAddress] {
-        let devices = inventory.devices
-        let first = last.flatMap { last in devices.firstIndex { $0.agent > last } } ?? 0
-        var agents: [IPAddress] = []
-        var ports = 0
-        for index in Array(first..<devices.count) + (0..<first) where ports < count && !devices[index].ports.isEmpty {
-            agents.append(devices[index].agent)
-            ports += devices[index].ports.count
-        }
-        return agents
-    }
 }
 
 extension SamplingMismatch {

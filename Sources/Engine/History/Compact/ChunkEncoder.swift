@@ -12,6 +12,7 @@ package enum FrameEncoding: UInt8, Sendable {
     case samples, polls, rollups
     /// Rows instead of entries; see ``SummaryFrame``.
     case summary
+    case usage
 }
 
 package struct FrameSummary: Sendable {
@@ -66,7 +67,7 @@ package final class ChunkEncoder {
     private let writer = ColumnWriter()
     private var items = Buffer(), scratch = Buffer()
     private var samples = SampleEncoder()
-    private var entries = EntryTable(), ports = PortTable()
+    private var entries = EntryTable(), ports = PortTable(), hours = PortHourTable()
 
     /// Larger frames of samples repeat more headers, but need more memory to write and to read. Unit: bytes of entries.
     static let frameBytesMax = 12 << 20
@@ -152,6 +153,7 @@ package final class ChunkEncoder {
             case .samples: samples.add(entry, payload)
             case .polls, .rollups:
                 entries.append(entry, itemCount: ports.add(entry, payload, isRollup: encoding == .rollups))
+            case .usage: entries.append(entry, itemCount: hours.add(payload))
             case .entries, .uncompressed, .summary: writer.write(bytes: bytes)
             }
         }
@@ -163,6 +165,9 @@ package final class ChunkEncoder {
         case .polls, .rollups:
             entries.move(to: writer)
             ports.move(to: writer, isRollup: encoding == .rollups)
+        case .usage:
+            entries.move(to: writer)
+            hours.move(to: writer)
         case .entries, .uncompressed, .summary: break
         }
         return writer.finish()

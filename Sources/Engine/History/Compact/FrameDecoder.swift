@@ -36,7 +36,7 @@ struct EntryFilter {
 /// Used by one thread.
 final class FrameDecoder {
     private lazy var reader = ColumnReader()
-    private var table = EntryTable(), ports = PortTable(), payload = Buffer()
+    private var table = EntryTable(), ports = PortTable(), hours = PortHourTable(), payload = Buffer()
     let samples = SampleFrame()
 
     /// Calls `body` with each selected entry and its payload.
@@ -54,6 +54,9 @@ final class FrameDecoder {
                 try samples.restore(datagram, to: &payload)
                 payload.withBytes { body(datagram.entry, $0) }
             }
+        case .usage:
+            try reader.begin(frame)
+            try hours.read(table.read(from: reader, selecting: filter).entries, from: reader, body)
         case .polls, .rollups:
             try reader.begin(frame)
             let entries = try table.read(from: reader, selecting: filter).entries

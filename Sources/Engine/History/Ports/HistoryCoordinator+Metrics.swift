@@ -24,7 +24,7 @@ extension HistoryCoordinator {
             try await run.result(
                 try await plan(
                     SurveyRequest(
-                        agents: query.agents, interval: arrivals, reading: .ports, needsNames: query.filter != .none),
+                        agents: query.agents, interval: arrivals, reading: .ports, needsNames: query.filter.needsNames),
                     isExact: query.isExact))
         }
     }
@@ -36,16 +36,23 @@ private struct MetricQueryRun {
 
     /// The end of an outage is known only roughly, so polls that arrive this shortly before it may follow the outage.
     private static let outageEndError = 5 * second
-    /// Limit for the additional scans of an interval with gaps.
-    private static let runsMax = 32
+
+    private var scanner: PortScanner {
+        let terms = query.terms.map { PortTerm(metric: $0.metric, ifIndex: $0.ifIndex) }
+        return PortScanner(steps: steps, terms: terms, filter: query.filter)
+    }
 
     func result(_ plan: ScanPlan) async throws -> HistoryMetrics {
-        var (all, report) = try await scan(plan, ports: nil)
+        var report = ScanReport()
+        let ranking = try PortRanking(query, scanner, plan)
+        let all = try await scanner.digestsByHost(PortSources(plan.parts), ranking.nominations, &report)
         if let readable = plan.excluding(report.unreadable) { return try await result(readable) }
-        let top = query.terms.indices.map { query.terms[$0].aggregation == nil ? topPorts(of: $0, all.totals) : [] }
+        let top = try await ranking.top(all, &report)
         try steps.check(seriesCount: top.joined().count)
-        let single = top.joined().isEmpty ? PortScan(points: []) : try await scan(plan, ports: top, &report)
-        let aggregates = try await aggregates(plan, all, &report)
+        let single = try await scanner.series(of: top, plan, &report)
+        var aggregation = PortAggregation(query.terms, scanner, plan)
+        let aggregates = try await aggregation.points(all)
+        report.merge(aggregation.report)
         if let readable = plan.excluding(report.unreadable) { return try await result(readable) }
         let coverage = plan.coverage(steps, unreadable: report.unreadable)
         let unpolledOfAll = query.terms.contains { $0.aggregation != nil } ? try await unpolled(plan, ports: nil) : []
@@ -54,7 +61,7 @@ private struct MetricQueryRun {
         var result = HistoryMetrics()
         var number = 0
         result.resolution = Int64(report.coarsest)
-        result.isTruncated = report.isTruncated || all.totals.isFull
+        result.isTruncated = report.isTruncated
         result.gaps = coverage.gaps
         result.agentGaps = try await plan.agentCoverage(steps).gaps.filter { $0.cause != .unsampled }
         result.firstUnrecorded = plan.unrecorded(in: steps.interval, unreadable: report.unreadable).first
@@ -106,7 +113,7 @@ private struct MetricQueryRun {
             arrivals.formUnion(certain)
         }
         guard !outages.isEmpty else { return [] }
-        let polled = try await scan(plan.restricted(to: arrivals), ports: ports).0.points
+        let polled = try await means(plan.restricted(to: arrivals), ports: ports)
         var points: Set<Int> = []
         for first in stride(from: 0, to: polled.count, by: steps.count) {
             for outage in outages where outage.overlapping.allSatisfy({ polled[first + $0].isEmpty }) {
@@ -116,125 +123,10 @@ private struct MetricQueryRun {
         return points
     }
 
-    private func scan(_ plan: ScanPlan, ports: [[PortID]]?) async throws -> (PortScan, ScanReport) {
-        let terms = query.terms.map { PortTerm(metric: $0.metric, ifIndex: $0.ifIndex) }
-        let portCount = ports?.joined().count
-        var all = PortScan(
-            points: Array(repeating: Mean(), count: (portCount ?? terms.count) * steps.count),
-            totals: PortTotals(termCount: terms.count),
-            names: Array(repeating: nil, count: portCount ?? 0))
-        func request(_ selection: Selection) -> PortsRequest {
-            PortsRequest(selection: selection, steps: steps, terms: terms, ports: ports)
-        }
-        func merge(_ part: PortScan) throws {
-            guard part.points.count == all.points.count, part.names.count == all.names.count,
-                part.totals.termCount == terms.count
-            else { throw HistoryError.invalidResponse }
-            for index in part.points.indices { all.points[index].merge(part.points[index]) }
-            all.names = zip(all.names, part.names).map { [$0, $1].compactMap(\.self).min() }
-            all.totals.merge(part.totals)
-        }
-        let report =
-            query.filter == .none
-            ? try await plan.scan(request, merge: merge)
-            : try await plan.scan({ FilteredPortsRequest(request: request($0), filter: query.filter) }, merge: merge)
-        return (all, report)
-    }
-
-    private func scan(_ plan: ScanPlan, ports: [[PortID]]?, _ report: inout ScanReport) async throws -> PortScan {
-        let (found, own) = try await scan(plan, ports: ports)
-        report.merge(own)
-        return found
-    }
-
-    private func topPorts(of term: Int, _ totals: PortTotals) -> [PortID] {
-        let ranks = totals.ports.enumerated().compactMap { index, port -> (rank: Double, mean: Double, port: PortID)? in
-            let values = totals.cells[index * totals.termCount + term].mean
-            guard let mean = values.value else { return nil }
-            switch query.ranking {
-            case .mean: return (mean, mean, port)
-            case .max: return (values.maximum, mean, port)
-            case .min: return (-values.minimum, mean, port)
-            }
-        }
-        let ranked = ranks.ordered { ($1.rank, $1.mean, $0.port) < ($0.rank, $0.mean, $1.port) }.map(\.port)
-        let extra = Set(query.extraPorts[term, default: []].map { PortID(agent: $0.agent, ifIndex: $0.ifIndex) })
-        return ranked.prefix(query.count) + ranked.dropFirst(query.count).filter(extra.contains)
-    }
-
-    /// The points of each term that has an aggregation. Each run of times between two gaps is scanned on its own,
-    /// because sums need the first and the last poll of each port in it.
-    private func aggregates(_ plan: ScanPlan, _ all: PortScan, _ report: inout ScanReport) async throws -> [[Double?]] {
-        guard query.terms.contains(where: { $0.aggregation != nil }) else { return [] }
-        let times = plan.combinable(in: steps.interval)
-        let runsPerScan = times.ranges.count / MetricQueryRun.runsMax + 1
-        var means = Array(repeating: Mean(), count: all.points.count)
-        var seconds = Array(repeating: 0.0, count: all.points.count)
-        for first in stride(from: 0, to: times.ranges.count, by: runsPerScan) {
-            let run = times.ranges[first...].prefix(runsPerScan).reduce(into: Intervals()) { $0.insert($1) }
-            let part = run == plan.held ? all : try await scan(plan.restricted(to: run), ports: nil, &report)
-            for (index, term) in query.terms.enumerated() {
-                let offset = index * steps.count
-                var points = Array(part.points[offset...].prefix(steps.count))
-                if term.aggregation == .sum {
-                    guard
-                        let known = extend(
-                            &points, part.totals.polled(index), in: run, of: all.totals.polled(index).count)
-                    else {
-                        continue
-                    }
-                    for step in points.indices {
-                        seconds[offset + step] += Double(known.clamped(to: steps[step]).duration) / 1e9
-                    }
-                }
-                for step in points.indices { means[offset + step].merge(points[step]) }
-            }
-        }
-        return query.terms.enumerated().map { index, term in
-            (0..<steps.count).map { step in
-                let mean = means[index * steps.count + step]
-                let seconds = seconds[index * steps.count + step]
-                guard !mean.isEmpty, times.overlaps(steps[step]) else { return nil }
-                switch term.aggregation {
-                case .max: return mean.maximum
-                case .min: return mean.minimum
-                case .avg: return mean.value
-                case .sum: return seconds > 0 ? Double(Float(mean.sum.value / seconds)) : nil
-                case nil: return nil
-                }
-            }
-        }
-    }
-
-    /// Ports are polled at different times, so the sum would fall towards the present, and towards a gap. Like the live
-    /// tables, it therefore assumes that a port continues at its last rate until its next poll is due; likewise before
-    /// its first poll.
-    /// - Returns: the times that the means then cover; nil if the run is too short for all ports to have been polled.
-    private func extend(_ means: inout [Mean], _ ports: [PortTotal], in run: Intervals, of portCount: Int) -> Intervals?
-    {
-        guard let start = ports.map(\.first.time).min(), let end = ports.map(\.last.time).max(), start < end,
-            let bounds = run.bounds,
-            ports.count == portCount
-                || run.duration >= 2 * min(ports.map(\.last.pollLength).max() ?? 0, HistorySnapshot.pollingMax)
-        else { return nil }
-        let known = (start..<end).clamped(to: steps.interval)
-        func extend(_ edge: PortTotal.Edge, over interval: Range<Int64>) {
-            guard Double(interval.count) <= 1.25 * Double(edge.pollLength) else { return }
-            steps.forEach(overlapping: interval.clamped(to: known)) {
-                means[$0].add(edge.value, maximum: edge.value, for: $1)
-            }
-        }
-        for port in ports {
-            extend(port.first, over: start..<port.first.time)
-            extend(port.last, over: port.last.time..<end)
-        }
-        return Intervals(known).subtracting(Intervals(bounds).subtracting(run))
-    }
-}
-
-extension PortTotals {
-    /// The ports that have a value of a term.
-    fileprivate func polled(_ term: Int) -> [PortTotal] {
-        stride(from: term, to: cells.count, by: termCount).map { cells[$0] }.filter { !$0.mean.isEmpty }
+    private func means(_ plan: ScanPlan, ports: [[PortID]]?) async throws -> [Mean] {
+        var report = ScanReport()
+        if let ports { return try await scanner.series(of: ports, plan, &report).points }
+        let goals = query.terms.map { _ in PortDigest.Goal() }
+        return try await scanner.digestsByHost(PortSources(plan.parts), goals, &report).flatMap(\.points)
     }
 }

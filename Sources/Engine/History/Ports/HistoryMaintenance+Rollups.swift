@@ -7,11 +7,11 @@ internal import Synchronization
 extension HistoryMaintenance {
     /// Bounds the time of one run when there is much to catch up with.
     private static let stepsPerRun = 16
-    /// A partition may always have as many ports as one agent, and is split at most so often.
-    private static let partitionPortsMin = 16_384, splitsMax = 12
+    /// A partition may always have as many ports as one agent.
+    private static let partitionPortsMin = 16_384
     /// A rollup is computed once, so it waits for the polls that a stalled ingest node delivers late. Queries read the
     /// finer layer meanwhile.
-    private static let rollupDelay = 150 * second
+    static let rollupDelay = 150 * second
 
     func rollUp(_ tier: Int, until settled: Int64) {
         let step = Layer.portSteps[tier]
@@ -25,11 +25,7 @@ extension HistoryMaintenance {
             let limit = min(
                 isShort ? settled : settled - HistoryMaintenance.rollupDelay, metadata.rolledUntil[tier - 1])
             let done = metadata.rolledUntil[tier]
-            // Steps are aligned by the clock, and end where it steps.
-            func endOfStep(_ time: Int64) -> Int64 {
-                let span = metadata.timeline.span(at: time)
-                return min(time + step - max(0, time - span.offset) % step, span.end)
-            }
+            func endOfStep(_ time: Int64) -> Int64 { metadata.timeline.end(ofStep: step, at: time) }
             guard done < limit, isShort || endOfStep(done) <= limit else { return }
             let extents = HistorySnapshot(store, inStoredTime: true).extents(of: finer, in: done..<historyTimeMax)
             let from = min(max(done, extents.map(\.interval.lowerBound).min() ?? limit), limit)
@@ -40,20 +36,13 @@ extension HistoryMaintenance {
         }
     }
 
-    /// Takes the agents in partitions by their hash, which are halved until the rollups of one fit into the working
-    /// memory.
     private func rollUp(_ part: HistorySnapshot.Part) {
-        var first: UInt64 = 0
-        var splits = 0
-        while true {
-            let hashes = first...(first | UInt64.max >> splits)
-            guard let rollups = rollups(of: part, hashes: hashes, mayFail: splits < HistoryMaintenance.splitsMax) else {
-                splits += 1
-                continue
+        AgentPartition.all.forEach { partition in
+            guard let rollups = rollups(of: part, hashes: partition.hashes, mayFail: partition.canSplit) else {
+                return false
             }
             write(rollups, to: part.layer + 1, arrival: part.interval.upperBound - 1)
-            guard hashes.upperBound < .max else { return }
-            first = hashes.upperBound + 1
+            return true
         }
     }
 
@@ -63,7 +52,7 @@ extension HistoryMaintenance {
         let countMax = max(
             HistoryMaintenance.partitionPortsMin, store.workingBytes / 2 / (MemoryLayout<Rollup>.stride + 64))
         var rollups: [Rollup] = []
-        var indices: [Rollup.Key: Int] = [:]
+        var indices: [NumberedPort: Int] = [:]
         let (numberings, timeline) = store.state.withLock { ($0.profiles.numberings, $0.metadata.timeline) }
         let offset = timeline.span(at: part.interval.lowerBound).offset
         var hasFailed = false
@@ -71,19 +60,16 @@ extension HistoryMaintenance {
         let snapshot = HistorySnapshot(store, inStoredTime: true)
         _ = snapshot.read([part], agents: nil, hashRange: hashes, isCancelled: { hasFailed }) { entry, payload, _ in
             let former = numberings[entry.agent] ?? []
-            func numbering(at time: Int64) -> UInt8 { UInt8(clamping: former.count { $0.until <= time - offset }) }
             PortPoint.forEach(in: payload, arrival: entry.arrival, isRollup: part.layer > Layer.ports.lowerBound) {
                 point in
-                let port = PortID(agent: entry.agent, ifIndex: point.ifIndex)
-                let key = Rollup.Key(
-                    port: port, first: numbering(at: point.start), last: numbering(at: point.interval.upperBound))
+                let key = NumberedPort(point, of: entry.agent, former, offset: offset)
                 if let index = indices[key] { return rollups[index].add(point) }
                 guard rollups.count < countMax else {
                     hasFailed = mayFail
                     return
                 }
                 indices[key] = rollups.count
-                rollups.append(Rollup(port: port, interval: point.interval))
+                rollups.append(Rollup(port: key.port, interval: point.interval))
                 rollups[rollups.count - 1].add(point)
             }
         }
@@ -104,14 +90,30 @@ extension HistoryMaintenance {
     }
 }
 
-private struct Rollup {
-    /// Within one step, an ifIndex may have belonged to several ports.
-    struct Key: Hashable {
-        let port: PortID
-        /// The numberings at the start and the end of a point.
-        let first: UInt8, last: UInt8
+extension Timeline {
+    /// The end of the step that has a stored time. Steps are aligned by the clock, and end where it steps.
+    func end(ofStep length: Int64, at time: Int64) -> Int64 {
+        let span = span(at: time)
+        return min(time + length - max(0, time - span.offset) % length, span.end)
     }
+}
 
+/// Within one step, an ifIndex may have belonged to several ports.
+struct NumberedPort: Hashable {
+    let port: PortID
+    /// The numberings at the start and the end of a point.
+    let first: UInt8, last: UInt8
+
+    /// - Parameter offset: the point's time minus the clock's.
+    init(_ point: PortPoint, of agent: IPAddress, _ former: [FormerNumbering], offset: Int64) {
+        func numbering(at time: Int64) -> UInt8 { UInt8(clamping: former.count { $0.until <= time - offset }) }
+        port = PortID(agent: agent, ifIndex: point.ifIndex)
+        first = numbering(at: point.start)
+        last = numbering(at: point.interval.upperBound)
+    }
+}
+
+private struct Rollup {
     let port: PortID
     var interval: Range<Int64>
     var sums = PortPoint.Values.zero, weights = PortPoint.Values.zero, maxima = PortPoint.Values(repeating: -.infinity)

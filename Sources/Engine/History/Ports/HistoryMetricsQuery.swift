@@ -3,13 +3,10 @@
 package import Bytes
 package import NetworkModel
 package import Queries
-package import ShardEngine
+internal import ShardEngine
 
 package struct HistoryMetricsQuery: Sendable {
     package enum Aggregation: String, CaseIterable, Sendable { case max, min, sum, avg }
-
-    /// What the history knows about a port besides its counters.
-    package enum Attribute: String, CaseIterable, Sendable { case iftype, ifname }
 
     package struct Term: Sendable {
         /// As the client wrote it.
@@ -57,8 +54,7 @@ package struct HistoryMetricsQuery: Sendable {
     /// By term: ports that are listed even if they do not rank among the first `count`.
     package var extraPorts: [Int: [(agent: IPAddress, ifIndex: UInt32)]] = [:]
     package var isExact = false
-    /// Conditions on the attributes of ports.
-    package var filter = RowFilter.none
+    package var filter = PortFilter.none
 
     /// Which ports are listed first: those with the largest mean, the largest maximum or the smallest minimum. Ties go
     /// to the larger mean, so that a port that went down ranks before one that was never up.

@@ -65,9 +65,11 @@ struct PortTotals: Sendable {
     private(set) var ports: [PortID] = []
     /// `termCount` for each port.
     var cells: [PortTotal] = []
-    private var rows: [PortID: Int] = [:]
+    private var positions: [PortID: Int] = [:]
+    /// The position in `ports` after the last one that was looked up.
+    private var next = 0
 
-    /// Limit for the number of ports.
+    /// Limit for the number of ports. Scans with more are split.
     static let countMax = 1 << 18
     private static let cellsMax = 1 << 19
 
@@ -77,9 +79,17 @@ struct PortTotals: Sendable {
 
     /// The index of the port's first cell; nil for a new port beyond the limit.
     mutating func row(of port: PortID) -> Int? {
-        if let row = rows[port] { return row }
+        // Ports are polled in the same order each time, which saves most of the hashing.
+        if next < ports.count, ports[next] == port {
+            next += 1
+            return (next - 1) * termCount
+        }
+        if let position = positions[port] {
+            next = position + 1
+            return position * termCount
+        }
         guard !isFull else { return nil }
-        rows[port] = cells.count
+        positions[port] = ports.count
         ports.append(port)
         cells += repeatElement(PortTotal(), count: termCount)
         return cells.count - termCount
@@ -99,6 +109,15 @@ struct PortScan: Sendable {
     var totals = PortTotals(termCount: 0)
     /// The interface name of each series of a single port.
     var names: [String?] = []
+
+    mutating func merge(_ other: PortScan) throws {
+        guard other.points.count == points.count, other.names.count == names.count,
+            other.totals.termCount == totals.termCount
+        else { throw HistoryError.invalidResponse }
+        for index in points.indices { points[index].merge(other.points[index]) }
+        names = zip(names, other.names).map { [$0, $1].compactMap(\.self).min() }
+        totals.merge(other.totals)
+    }
 }
 
 // MARK: Messages

@@ -37,7 +37,8 @@ struct PortsRequest: HistoryRequest {
 
     func respond(_ context: ScanContext) -> Scanned<PortScan> { respond(context, filter: .none) }
 
-    func respond(_ context: ScanContext, filter: RowFilter) -> Scanned<PortScan> {
+    /// - Parameter partition: if it can be split, the scan ends as soon as it has too many ports.
+    func respond(_ context: ScanContext, filter: PortFilter, partition: AgentPartition? = nil) -> Scanned<PortScan> {
         var scan = PortScan(points: Array(repeating: Mean(), count: seriesCount * steps.count))
         var report = ScanReport()
         guard let bounds = selection.bounds else { return Scanned(report: report, result: scan) }
@@ -51,7 +52,9 @@ struct PortsRequest: HistoryRequest {
         let all = terms.indices.map { (term: $0, series: $0) }
         var totals = PortTotals(termCount: terms.count)
         let listed = ports == nil ? context.addresses(selection.agents) : Set(series.keys.map(\.agent))
-        report.unreadable = context.scanPorts(selection, in: bounds, agents: listed, filter: filter) {
+        let scope = PortScope(agents: filter.agents(among: listed), hashes: partition?.hashes, filter: filter)
+        let canSplit = partition?.canSplit == true
+        report.unreadable = context.scanPorts(selection, in: bounds, scope, until: { canSplit && totals.isFull }) {
             port, point, tier in
             let interval = point.interval.clamped(to: steps.interval)
             guard !interval.isEmpty, let targets = ports == nil ? all : series[port] else { return }
@@ -75,8 +78,32 @@ struct PortsRequest: HistoryRequest {
     }
 }
 
+/// The ports of a selection that a scan reads.
+struct PortScope {
+    /// nil for all.
+    var agents: Set<IPAddress>?
+    var hashes: ClosedRange<UInt64>?
+    var filter = PortFilter.none
+}
+
+extension ScannedAgent {
+    /// The port that had an ifIndex at these times, under its current one; nil if it is not selected.
+    @inline(__always)
+    func port(_ ifIndex: UInt32, from start: Int64, to end: Int64, _ filter: PortFilter, _ wanted: PortClass?)
+        -> PortID?
+    {
+        let agent = at(end)
+        let port = PortID(agent: address, ifIndex: agent.currentIfIndex(ifIndex))
+        // A poll across a renumbering mixes two ports.
+        guard at(start).currentIfIndex(ifIndex) == port.ifIndex else { return nil }
+        guard agent.isSelected(ifIndex, by: filter.attributes), filter.lists(port) else { return nil }
+        guard wanted == nil || agent.portClass(DataSource(classNumber: 0, index: ifIndex)) == wanted else { return nil }
+        return port
+    }
+}
+
 extension ScanContext {
-    fileprivate func name(of port: PortID) -> String? {
+    func name(of port: PortID) -> String? {
         guard let current = profiles[port.agent]?.interfaceNames else { return nil }
         if let name = current[port.ifIndex] { return name }
         let ifIndex = port.ifIndex & ~PortRenumbering.removedFlag
@@ -88,7 +115,7 @@ extension ScanContext {
     /// of its time.
     /// - Returns: the times that could not be read.
     func scanPorts(
-        _ selection: Selection, in bounds: Range<Int64>, agents listed: Set<IPAddress>?, filter: RowFilter = .none,
+        _ selection: Selection, in bounds: Range<Int64>, _ scope: PortScope, until isDone: () -> Bool = { false },
         _ body: (PortID, PortPoint, _ tier: Int) -> Void
     ) -> Intervals {
         let snapshot = HistorySnapshot(store)
@@ -98,7 +125,9 @@ extension ScanContext {
         let rollups = parts.filter { $0.level > 0 }.map {
             (end: $0.interval.upperBound, arrivals: snapshot.rolledUp(tier: $0.level))
         }
-        return snapshot.read(parts, agents: listed, isCancelled: isCancelled) { entry, payload, part in
+        return snapshot.read(
+            parts, agents: scope.agents, hashRange: scope.hashes, isCancelled: { isCancelled() || isDone() }
+        ) { entry, payload, part in
             guard let agent = agents[entry.agent], part.level > 0 || agent.times.contains(entry.arrival) else { return }
             // A rollup may reach into times that are read from another tier or another worker.
             let ranges = part.level > 0 ? agent.times.clamped(to: part.interval).ranges : []
@@ -107,15 +136,10 @@ extension ScanContext {
                 $0.end == part.interval.lowerBound && $0.arrivals.contains(entry.arrival)
             }
             PortPoint.forEach(in: payload, arrival: entry.arrival, isRollup: part.level > 0) { point in
-                let (atStart, agent) = (agent.at(point.start), agent.at(point.interval.upperBound))
-                let ifIndex = agent.currentIfIndex(point.ifIndex)
-                // A poll across a renumbering mixes two ports.
-                guard atStart.currentIfIndex(point.ifIndex) == ifIndex else { return }
-                guard agent.isSelected(point.ifIndex, by: filter) else { return }
-                if let portClass, agent.portClass(DataSource(classNumber: 0, index: point.ifIndex)) != portClass {
+                let end = point.interval.upperBound
+                guard let port = agent.port(point.ifIndex, from: point.start, to: end, scope.filter, portClass) else {
                     return
                 }
-                let port = PortID(agent: entry.agent, ifIndex: ifIndex)
                 guard part.level > 0 else {
                     var poll = point
                     if isInRollup { poll.interval = point.interval.clamped(to: part.interval) }

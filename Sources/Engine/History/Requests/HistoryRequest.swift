@@ -73,6 +73,7 @@ package struct AnyHistoryRequest: WireCodable, Sendable {
         ArchiveListRequest.self, StorageRequest.self,
         CoverageRequest.self, StreamStatusRequest.self, RetireStreamRequest.self, FilteredPortsRequest.self,
         HostObservationsRequest.self, PrimaryAddressesRequest.self,
+        PortDigestRequest.self, UsageRowsRequest.self, UsageTalliesRequest.self, UsageSumRequest.self,
         SurveyRequest.self, FlowTotalsRequest.self, FlowSeriesRequest.self, PortsRequest.self, DatagramsRequest.self,
         PinRequest.self, CellsRequest.self,
         CountingEvidenceRequest.self, SamplingRequest.self, RestoredDatagramsRequest.self, PayloadTiersRequest.self,

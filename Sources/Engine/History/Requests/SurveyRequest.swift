@@ -5,7 +5,7 @@ internal import Queries
 internal import Wire
 
 struct SurveyRequest: HistoryRequest {
-    enum Reading: UInt8, Sendable, WireCodable { case status, datagrams, ports }
+    enum Reading: UInt8, Sendable, WireCodable { case status, datagrams, ports, usage }
 
     let agents: AgentSelector
     let interval: Range<Int64>
@@ -16,6 +16,8 @@ struct SurveyRequest: HistoryRequest {
 
     static let number: UInt8 = 0
     static let needsMemory = false
+
+    var contentVersion: Int { reading == .usage ? UsageRowsRequest.protocolVersion : 0 }
 
     var namedAgents: AgentSelector? {
         if case .listed(_, let names) = agents { return needsNames || !names.isEmpty ? agents : nil }
@@ -43,6 +45,7 @@ struct SurveyRequest: HistoryRequest {
                 let pinned = snapshot.pinned(of: levels, level: level).parts
                 survey.costs.append(costs.cost(of: parts) + costs.cost(of: pinned) >> level)
             }
+        case .usage: break
         case .ports:
             // A byte of port counters takes about four times as long as a byte of a datagram.
             survey.costs = Layer.portSteps.indices.map {
@@ -56,9 +59,12 @@ struct SurveyRequest: HistoryRequest {
     private func holdings(in snapshot: HistorySnapshot, since start: Int64?, summarized: Intervals) -> (
         shardCount: Int, holdings: [RecordedInterval]
     ) {
-        let coarsest = (reading == .ports ? [Layer.ports] : DatagramForm.allCases.map(\.layers)).map {
-            $0.upperBound - 1
-        }
+        let coarsest =
+            switch reading {
+            case .status, .datagrams: DatagramForm.allCases.map { $0.layers.upperBound - 1 }
+            case .ports: [Layer.ports.upperBound - 1]
+            case .usage: [Layer.ports.upperBound - 1, Layer.usage]
+            }
         var deleted = coarsest.reduce(Intervals(0..<historyTimeMax)) { $0.intersection(snapshot.missing(of: $1)) }
         deleted = deleted.subtracting(summarized).union(snapshot.expired)
         func times(_ stored: Range<Int64>) -> Intervals { snapshot.timeline.clockTimes(Intervals(stored)) }

@@ -33,14 +33,15 @@ struct SamplingRequest: HistoryRequest {
 
     static let number: UInt8 = 7
     static let protocolVersion = 5
-    private static let portsMax = 16_384
+    /// A batch of ``SamplingRotation`` fits, even if its last agent has the most ports that one can have.
+    private static let portsMax = 32_768
 
     func respond(_ context: ScanContext) -> Scanned<[SamplingVerdict]> {
         var collector = SampleCollector()
         guard let bounds = selection.bounds else { return Scanned(report: ScanReport(), result: []) }
         var polls = selection
         polls.level = 0
-        let unreadable = context.scanPorts(polls, in: bounds, agents: context.addresses(selection.agents)) {
+        let unreadable = context.scanPorts(polls, in: bounds, PortScope(agents: context.addresses(selection.agents))) {
             port, point, tier in
             // The samples of a poll's whole interval must be here. They may be on another host, or may never have been
             // recorded.

@@ -59,7 +59,7 @@ final class ScannedAgent {
     /// - Parameter filter: the same in all calls.
     func isSelected(_ ifIndex: UInt32, by filter: RowFilter) -> Bool {
         guard !filter.conditions.isEmpty else { return true }
-        if filteredPorts == nil { filteredPorts = profile?.interfaces(matching: filter) ?? [] }
+        if filteredPorts == nil { filteredPorts = profile?.interfaces(matching: filter, of: address) ?? [] }
         return filteredPorts?.contains(ifIndex) == true
     }
 

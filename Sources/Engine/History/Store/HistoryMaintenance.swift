@@ -8,6 +8,7 @@ package final class HistoryMaintenance {
     let store: HistoryStore
     let recorder: Recorder
     private let pins: PinCopier
+    private var usage: UsageRecorder
 
     /// Datagrams from other ingest nodes may be this much older than the newest one.
     private static let lateness = 3 * second
@@ -18,6 +19,7 @@ package final class HistoryMaintenance {
         self.store = store
         recorder = Recorder(store)
         pins = PinCopier(recorder)
+        usage = UsageRecorder(recorder)
     }
 
     /// - Parameter isLast: whether nothing may be postponed.
@@ -28,6 +30,7 @@ package final class HistoryMaintenance {
         let settled = max(0, now - HistoryMaintenance.lateness)
         for tier in Layer.portSteps.indices.dropFirst() { rollUp(tier, until: settled) }
         pins.run(settled: settled, now: now, isLast: isLast)
+        usage.run(until: settled)
         store.compact { $0.contains { now - ($0.firstArrival ?? now) > HistoryMaintenance.pendingAgeMax } }
     }
 }

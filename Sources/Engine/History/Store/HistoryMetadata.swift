@@ -13,6 +13,8 @@ package struct HistoryMetadata: Sendable {
     /// For each layer of port counters, the time up to which it has been computed from the one before.
     var rolledUntil = Layer.portSteps.map { $0 == 0 ? historyTimeMax : 0 }
     var summaries = SummaryProgress()
+    /// The time up to which the usage layer has been computed.
+    var usageUntil: Int64 = 0
 
     package init() {}
 
@@ -31,6 +33,7 @@ package struct HistoryMetadata: Sendable {
     /// The time up to which a layer is complete, if datagrams have been recorded up to `until`.
     package func end(of layer: Int, until: Int64) -> Int64 {
         if let tier = SummaryTier(layer: layer) { return min(until, summaries.end(of: tier)) }
+        if layer == Layer.usage { return min(until, usageUntil) }
         return Layer.ports.contains(layer) ? min(until, rolledUntil[layer - Layer.ports.lowerBound]) : until
     }
 }
@@ -46,6 +49,7 @@ extension HistoryMetadata {
         writer.write(originalPinLevels)
         writer.write(compactPinLevels)
         writer.write(summaries)
+        writer.write(usageUntil)
     }
 
     /// - Parameter format: the version of the history directory.
@@ -59,9 +63,12 @@ extension HistoryMetadata {
             expiredUntil = try reader.value()
         }
         if format > 2 { (originalPinLevels, compactPinLevels) = (try reader.value(), try reader.value()) }
-        if format > 3 { summaries = try reader.value() }
+        if format > 3 {
+            summaries = try reader.value()
+            usageUntil = try reader.value()
+        }
         guard rolledUntil.count == Layer.ports.count,
-            (rolledUntil + [expiredUntil]).allSatisfy((0...historyTimeMax).contains)
+            (rolledUntil + [expiredUntil, usageUntil]).allSatisfy((0...historyTimeMax).contains)
         else {
             throw reader.fault(.badValue)
         }

@@ -100,10 +100,11 @@ extension HistoryStore.State {
     }
 
     fileprivate var layerToShrink: Int? {
-        // Summaries are in memory only to be written.
-        if let layer = Layer.summaries.first(where: isOldestOnDisk) { return layer }
-        return Layer.toShrink(
-            bytes: layers.map(\.sealedBytes), oldest: { layers[$0].oldest }, sparing: { awaitsRollup($0) })
+        // Summaries and usage are in memory only to be written.
+        if let layer = (Layer.summaries + [Layer.usage]).first(where: isOldestOnDisk) { return layer }
+        var bytes = layers.map(\.sealedBytes)
+        bytes[Layer.usage] *= Layer.usageWeightInMemory
+        return Layer.toShrink(bytes: bytes, oldest: { layers[$0].oldest }, sparing: { awaitsRollup($0) })
     }
 
     /// Scans find a chunk on disk only when the index has been published, which is later than its write.

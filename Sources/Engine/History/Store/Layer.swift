@@ -29,7 +29,9 @@ package enum Layer {
     package static let ports = 11..<14
     /// By ``SummaryTier``.
     package static let summaries = 25..<27
-    package static let count = 27
+    /// Five-minute rates of ports; see ``PortHour``.
+    static let usage = 27
+    package static let count = 28
 
     package static func isOriginal(_ layer: Int) -> Bool { layer <= DatagramForm.original.pinned }
     package static func isPinned(_ layer: Int) -> Bool {
@@ -41,6 +43,7 @@ package enum Layer {
         case ports.lowerBound: .polls
         case ports: .rollups
         case summaries: .summary
+        case usage: .usage
         default: isOriginal(layer) ? .entries : .samples
         }
     }
@@ -62,7 +65,7 @@ package enum Layer {
     /// Compact datagrams are not evicted while they take less than this percentage of the evictable bytes.
     static let compactShare = 36
 
-    /// The shares of the budget in percent, and the relative sizes of the layers within each. A share that is not used
+    /// The relative shares of the budget, and the relative sizes of the layers within each. A share that is not used
     /// goes to the others. A compact layer gets two thirds as much as the one below it, and so reaches up to 2.7 times
     /// as far back.
     private static let groups: [(share: Int, layers: [(layer: Int, size: Double)])] = [
@@ -70,9 +73,14 @@ package enum Layer {
         (14, Array(zip(DatagramForm.original.layers, sequence(first: 1) { $0 / 2 }))),
         (40, Array(zip(ports, [1, 1, 2]))),
         (10, [(DatagramForm.original.pinned, 2), (DatagramForm.compact.pinned, 1)]),
-        // In a directory, summaries come on top of those 100. That guarantees the third that `Summarizer` plans with.
-        (62, Array(zip(summaries, [10, 1]))),
+        // A year of 5,000 busy ports in the default directory.
+        (39, [(usage, 1)]),
+        // In a directory, summaries come on top of those. That guarantees the third that `Summarizer` plans with.
+        (86, Array(zip(summaries, [10, 1]))),
     ]
+
+    /// In memory, usage gets only one part in so many of its share: recent samples need the room more.
+    static let usageWeightInMemory = 4
 
     /// The oldest block, chunk or segment of a layer, which can only be evicted as a whole.
     package typealias Oldest = (bytes: Int, end: Int64)

@@ -32,6 +32,7 @@ struct SimulateCommand {
 
     func run() throws {
         var fabric = try makeFabric()
+        if let fabric = fabric as? ClosSimulator { say(fabric.truthText) }
         if let path = settings.write {
             try write(&fabric, to: path)
         } else if let target = settings.target {
@@ -40,9 +41,25 @@ struct SimulateCommand {
     }
 
     func makeFabric() throws -> any SimulatedNetwork {
+        if settings.pods > 1 { return try threeTiers() }
         guard settings.gpu else { return try FabricSimulator(configuration()) }
         let epoch = settings.write == nil ? SteadyClock.now : SimulateCommand.fileEpoch
         return try GPUSimulator(GPUConfiguration(settings), epochNanoseconds: epoch)
+    }
+
+    private func threeTiers() throws -> ClosSimulator {
+        let standard = FabricConfiguration()
+        let unsupported: KeyValuePairs<String, Bool> = [
+            "gpu": settings.gpu, "attack": settings.attack != nil, "optics": settings.optics, "roce": settings.roce,
+            "elephants": settings.elephants != standard.elephants, "mice": settings.mice != standard.micePerSecond,
+            "lag": settings.lag != standard.lagMembers,
+        ]
+        for (name, isSet) in unsupported where isSet { throw CommandError("pods and \(name) are mutually exclusive") }
+        let configuration = try configuration()
+        for fault in configuration.faults where fault.kind != .linkDown {
+            throw CommandError("--fault \(fault.kind.rawValue): a fabric with pods supports only link-down")
+        }
+        return try ClosSimulator(pods: settings.pods, configuration)
     }
 
     private func configuration() throws -> FabricConfiguration {
@@ -113,12 +130,13 @@ struct SimulateCommand {
 
     private func send(_ fabric: inout any SimulatedNetwork, to target: Endpoint) throws {
         let socket = try ConnectedUDPSocket(host: target.host, port: target.port)
-        let started = Pace(), isPaced = settings.gpu
+        let started = Pace(), isPaced = settings.gpu || settings.pods > 1
         var count = 0
         for tick in 1...max(1, ticks(settings.duration > 0 ? settings.duration : .greatestFiniteMagnitude)) {
             fabric.nextTick()
             for datagram in fabric.datagrams {
-                // Without timestamps, arrival times are all that shows the bursts of a job.
+                // Without timestamps, arrival times are all that shows the bursts of a job. A tick of a large
+                // fabric would overflow the receive buffer.
                 if isPaced { started.wait(until: datagram.timeNanoseconds) }
                 // The collector need not be running yet.
                 fabric.withPayload(of: datagram) { bytes in _ = socket.send(bytes) }

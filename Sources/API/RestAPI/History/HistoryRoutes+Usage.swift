@@ -1,0 +1,154 @@
+// Routes for the volume, the 95th percentile and the growth of ports.
+
+internal import Bytes
+internal import HTTPRouter
+internal import History
+internal import JSON
+internal import Queries
+internal import QueryDistribution
+internal import Timestamps
+
+extension HistoryRoutes {
+    private static let usageParameters =
+        [
+            Route.Parameter("n", "Number of ports (default 100).", example: "10"),
+            Route.Parameter(
+                "sort",
+                "Ports with the largest `p95` (default), `mean`, `peak`, `bytes`, `utilization` or `growth` first.",
+                example: "utilization"),
+            Route.Parameter(
+                "sum", "true adds the rates of all selected ports before taking the percentile.", example: "false"),
+            Route.Parameter("step", "Adds the figures of each step, a multiple of 5m.", example: "1d"),
+        ] + PortParameters.all + interval
+
+    /// The polls of the last seconds are always missing.
+    private static let completeCoverage = 0.98
+    fileprivate static let usageFigures: [UsageQuery.Ranking] = [.bytes, .mean, .p95, .peak, .utilization, .growth]
+
+    static func usage(_ context: APIContext) -> [Route] {
+        let json = Route(
+            .get, "/history/usage/{agents}/json", needs: .read, group: group,
+            summary: "Get the volume and the 95th percentile of ports",
+            details: """
+                `in` and `out` of each of the `rows` have `bytes`, and the `mean`, `p95` and `peak` of the five-minute \
+                rates in bit/s. `utilization` is `p95` in percent of the speed, and `growth` the mean of the second \
+                half of the interval minus that of the first. `coverage` is the share of the interval for which \
+                counters are known. Unknown figures are null.
+                """,
+            pathParameters: [RestAPI.agents], queryParameters: usageParameters, takesFilters: true,
+            answer: .json(schema: #"{"type":"object"}"#), problems: problems
+        ) { request in
+            let (query, result) = try await usage(request, context)
+            return .json(indent: context.indent) { json in json.object { $0.members(of: result, query) } }
+        }
+        let csv = Route(
+            .get, "/history/usage/{agents}/csv", needs: .read, group: group,
+            summary: "Get the volume and the 95th percentile of ports as CSV",
+            details: "One row per port, or with `step` per port and step.", pathParameters: [RestAPI.agents],
+            queryParameters: usageParameters, takesFilters: true,
+            answer: .text(example: usageColumns.joined(separator: ",")),
+            problems: problems
+        ) { request in
+            let (query, result) = try await usage(request, context)
+            request.warn(gaps: result.gaps, isTruncated: result.isTruncated)
+            return table(result, query).response
+        }
+        return [json, csv]
+    }
+
+    private static func usage(_ request: RouteRequest, _ context: APIContext) async throws -> (UsageQuery, PortUsage) {
+        try await readingHistory {
+            let interval = try request.interval(now: context.queries.now)
+            var query = UsageQuery(agents: try await agents(of: request, context, in: interval), interval: interval)
+            query.count = try request.count ?? query.count
+            query.isSum = try request.isSet("sum")
+            if request.text("step") != nil { query.step = try request.step(for: interval, seriesCount: 1) }
+            if let text = request.text("sort") {
+                guard let ranking = UsageQuery.Ranking(rawValue: text) else {
+                    throw HTTPProblem.badRequest("sort=\(text): expected p95, mean, peak, bytes, utilization or growth")
+                }
+                query.ranking = ranking
+            }
+            query.filter = try await PortParameters(
+                request: request, context: context, known: usageParameters, isStrict: true
+            ).filter(
+                of: query.agents)
+            let result = try await context.queries.history.usage(query)
+            if result.rows.contains(where: { $0.total.coverage > 0 && $0.total.input.p95 == nil }) {
+                request.warnings.add("p95 and peak are null where the history has too few five-minute rates")
+            }
+            if let found = result.portCount, let listed = query.filter.list?.values.joined().count, found < listed {
+                request.warnings.add("the sum has only \(found) of the \(listed) listed ports")
+            }
+            if query.isSum, let coverage = result.rows.first?.total.coverage, coverage < completeCoverage {
+                request.warnings.add(
+                    "the sum may be too low: the counters of its ports cover \(Int(100 * coverage)) % of the interval")
+            }
+            return (query, result)
+        }
+    }
+
+    private static var usageColumns: [String] {
+        let figures = ["in", "out"].flatMap { direction in usageFigures.map { "\(direction).\($0.rawValue)" } }
+        return ["from", "to", "agent", "dataSource", "ifname"] + figures + ["coverage"]
+    }
+
+    private static func table(_ result: PortUsage, _ query: UsageQuery) -> CSVWriter {
+        var csv = CSVWriter()
+        for name in usageColumns { csv.cell(name) }
+        csv.endRow()
+        let times = query.periods.map { [Timestamp.text($0.lowerBound), Timestamp.text($0.upperBound)] }
+        for row in result.rows {
+            for (period, figures) in zip(times, query.step == nil ? [row.total] : row.steps) {
+                for text in period { csv.cell(text) }
+                for text in [row.agent?.description, row.ifIndex?.description, row.interfaceName] { csv.cell(text) }
+                for figure in usageFigures { csv.cell(figures.input[figure]) }
+                for figure in usageFigures { csv.cell(figures.output[figure]) }
+                csv.cell(figures.coverage)
+                csv.endRow()
+            }
+        }
+        return csv
+    }
+}
+
+extension UsageQuery {
+    fileprivate var periods: [Range<Int64>] {
+        guard let step, step < interval.count else { return [interval] }
+        return stride(from: interval.lowerBound, to: interval.upperBound, by: Int(step)).map {
+            $0..<min($0 + step, interval.upperBound)
+        }
+    }
+}
+
+extension JSONWriter {
+    fileprivate mutating func members(of result: PortUsage, _ query: UsageQuery) {
+        let periods = query.periods
+        members(interval: query.interval)
+        member("rows", objects: result.rows) { json, row in
+            if let agent = row.agent { json.member("agent", agent.description) }
+            if let ifIndex = row.ifIndex { json.member("dataSource", "\(ifIndex)") }
+            if let name = row.interfaceName { json.member("ifname", name) }
+            if let count = result.portCount { json.member("ports", count) }
+            json.members(of: row.total)
+            guard query.step != nil else { return }
+            json.member("steps", objects: zip(periods, row.steps)) { json, step in
+                json.members(interval: step.0)
+                json.members(of: step.1)
+            }
+        }
+        member("truncated", result.isTruncated)
+        member(gaps: result.gaps)
+    }
+
+    private mutating func members(of figures: UsageFigures) {
+        for (name, direction) in [("in", figures.input), ("out", figures.output)] {
+            member(name) { json in
+                json.object { json in
+                    for figure in HistoryRoutes.usageFigures { json.member(figure.rawValue, orNull: direction[figure]) }
+                }
+            }
+        }
+        member("coverage", figures.coverage)
+    }
+}

@@ -1,0 +1,60 @@
+// Selects among the ports of a query's agents.
+
+package import Bytes
+internal import Queries
+package import ShardEngine
+package import Wire
+
+package struct PortFilter: Equatable, Sendable {
+    /// What the history knows about a port besides its counters.
+    package enum Attribute: String, CaseIterable, Sendable { case iftype, ifname, ifindex, agent }
+
+    /// Ports by their current ifIndex.
+    package typealias List = [IPAddress: Set<UInt32>]
+
+    package var attributes = RowFilter.none
+    /// nil for all ports.
+    package var list: List?
+
+    package static let none = PortFilter()
+
+    var needsNames: Bool { attributes != .none }
+
+    func lists(_ port: PortID) -> Bool { list == nil || list?[port.agent]?.contains(port.ifIndex) == true }
+
+    /// The agents that a scan has to read, of the selected ones; nil for all.
+    func agents(among selected: Set<IPAddress>?) -> Set<IPAddress>? {
+        guard let list, list.count <= QueryLimits.agentsMax else { return selected }
+        return selected?.intersection(list.keys) ?? Set(list.keys)
+    }
+}
+
+extension PortFilter: WireCodable {
+    package func encode(into writer: inout WireWriter) {
+        writer.write(attributes)
+        writer.write(list?.mapValues { $0.ordered() })
+    }
+
+    package init(from reader: inout WireReader) throws(WireError) {
+        attributes = try reader.value()
+        list = try reader.value([IPAddress: [UInt32]]?.self)?.mapValues { Set($0) }
+    }
+}
+
+extension AgentProfile {
+    /// - Parameter filter: has at least one condition.
+    func interfaces(matching filter: RowFilter, of agent: IPAddress) -> Set<UInt32> {
+        let all = interfacesByType.values.joined()
+        let each = filter.conditions.map { condition -> Set<UInt32> in
+            func matches(_ text: String) -> Bool { condition.patterns.contains { $0.matches(.text(text)) } }
+            switch PortFilter.Attribute(rawValue: condition.metric.name) {
+            case .iftype: return Set(interfacesByType.filter { matches($0.key) }.values.joined())
+            case .ifname: return Set(interfaceNames.entries.filter { matches($0.value) }.map(\.key))
+            case .ifindex: return Set(all.filter { matches("\($0)") })
+            case .agent: return matches(agent.description) ? Set(all) : []
+            case nil: return []
+            }
+        }
+        return each.dropFirst().reduce(each.first ?? []) { $0.intersection($1) }
+    }
+}

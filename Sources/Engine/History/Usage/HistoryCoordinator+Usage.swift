@@ -1,0 +1,145 @@
+// Runs a query for the usage of ports on all hosts. It always reads five-minute rates, whatever that costs.
+
+internal import Bytes
+internal import Queries
+
+extension HistoryCoordinator {
+    /// - Throws: `QueryError` for an invalid query, and ``HistoryError``.
+    package func usage(_ query: UsageQuery) async throws -> PortUsage {
+        guard (1...UsageQuery.countMax).contains(query.count) else {
+            throw QueryError("n must be between 1 and \(UsageQuery.countMax)")
+        }
+        guard query.interval.count <= UsageQuery.lengthMax else {
+            throw QueryError("the interval is too long; the limit is \(UsageQuery.daysMax) days")
+        }
+        guard (query.step ?? 0).isMultiple(of: PortHour.slotLength) else {
+            throw QueryError("step must be a multiple of 5m")
+        }
+        let entire = try Steps(query.interval, step: nil)
+        let steps = try query.step.map { try Steps(query.interval, step: $0) }
+        let survey = SurveyRequest(agents: query.agents, interval: query.interval, reading: .usage, needsNames: true)
+        return try await admitted {
+            var plan = try await plan(survey, isExact: true)
+            while true {
+                var run = UsageRun(query: query, entire: entire, steps: steps, plan: plan)
+                let result = try await run.result()
+                guard let readable = plan.excluding(run.report.unreadable) else { return result }
+                plan = readable
+            }
+        }
+    }
+}
+
+private struct UsageRun {
+    let query: UsageQuery
+    let entire: Steps, steps: Steps?
+    let plan: ScanPlan
+    var report = ScanReport()
+
+    private static let spareCandidates = 100
+
+    mutating func result() async throws -> PortUsage {
+        var result = try await query.isSum ? sum() : ports()
+        result.isTruncated = report.isTruncated
+        result.gaps = plan.coverage(entire, unreadable: report.unreadable).gaps
+        return result
+    }
+
+    private mutating func sum() async throws -> PortUsage {
+        var sum = UsageSum(query.interval, recorded: plan.held)
+        report = try await plan.scan {
+            UsageSumRequest(scan: UsageScan(selection: $0, steps: entire, filter: query.filter))
+        } merge: {
+            try sum.merge($0)
+        }
+        var figures = [sum.figures(of: query.interval)]
+        if let steps { figures += (0..<steps.count).map { sum.figures(of: steps[$0]) } }
+        return PortUsage(rows: [UsageRow(figures: figures)], portCount: sum.portCount)
+    }
+
+    private mutating func ports() async throws -> PortUsage {
+        var top = try await rows(entire, query.filter, count: query.count)
+        guard let steps, !top.isEmpty else { return PortUsage(rows: top) }
+        try steps.check(seriesCount: top.count, pointsMax: UsageQuery.pointsMax)
+        let filter = query.filter.limited(to: top)
+        let series = Dictionary(grouping: try await rows(steps, filter, count: top.count), by: \.port)
+        for index in top.indices {
+            top[index].figures +=
+                series[top[index].port]?.first?.figures ?? Array(repeating: UsageFigures(), count: steps.count)
+        }
+        return PortUsage(rows: top)
+    }
+
+    private mutating func rows(_ steps: Steps, _ filter: PortFilter, count: Int) async throws -> [UsageRow] {
+        let ranking = UsageRanking(figure: query.ranking, count: count)
+        let sources = PortSources(plan.parts)
+        let exclusive = try await rowsByHost(sources.exclusive, steps, filter, ranking)
+        if ranking.isBoundedByParts, steps.count == 1 {
+            // As in `PortRanking`, the hosts nominate candidates, which usually saves the tallies of all other ports.
+            let candidateCount = min(2 * count + UsageRun.spareCandidates, UsageQuery.countMax)
+            let nomination = UsageRanking(figure: query.ranking, count: candidateCount, putsUnknownFirst: true)
+            let nominated = try await rowsByHost(sources.spread, steps, filter, nomination)
+            let candidates = try await mergedRows(sources.spread, steps, filter.limited(to: nominated), ranking)
+            let top = ranking.top(exclusive + candidates)
+            guard nominated.count == candidateCount, let bound = nominated.last else { return top }
+            if top.count == count, ranking.value(of: top[count - 1]) > nomination.value(of: bound) { return top }
+        }
+        return ranking.top(exclusive + (try await mergedRows(sources.spread, steps, filter, ranking)))
+    }
+
+    /// A port has a row for each host that has a part of its history.
+    private mutating func rowsByHost(
+        _ sources: PortSources, _ steps: Steps, _ filter: PortFilter, _ ranking: UsageRanking
+    ) async throws -> [UsageRow] {
+        var rows: [UsageRow] = []
+        try await sources.gather { part in
+            let scan = UsageScan(selection: part.selection, steps: steps, filter: filter)
+            return try await part.host.respond(to: UsageRowsRequest(scan: scan, ranking: ranking))
+        } merge: { response in
+            guard response.result.allSatisfy({ $0.figures.count == steps.count }) else {
+                throw HistoryError.invalidResponse
+            }
+            report.merge(response.report)
+            rows = ranking.top(rows + response.result)
+        }
+        return rows
+    }
+
+    private mutating func mergedRows(
+        _ sources: PortSources, _ steps: Steps, _ filter: PortFilter, _ ranking: UsageRanking
+    ) async throws -> [UsageRow] {
+        var rows: [UsageRow] = []
+        var pending = [AgentPartition.all]
+        while let partition = pending.popLast() {
+            if let tallies = try await tallies(sources, steps, filter, in: partition) {
+                rows = ranking.top(rows + tallies.rows(steps))
+            } else {
+                pending += partition.halves
+            }
+        }
+        return rows
+    }
+
+    /// nil if the partition must be split.
+    private mutating func tallies(
+        _ sources: PortSources, _ steps: Steps, _ filter: PortFilter, in partition: AgentPartition
+    ) async throws -> PortTallies? {
+        var all = PortTallies()
+        // One host at a time, so that the memory does not grow with their number.
+        for part in sources.parts {
+            let scan = UsageScan(selection: part.selection, steps: steps, filter: filter)
+            let response = try await part.host.respond(to: UsageTalliesRequest(scan: scan, partition: partition))
+            if partition.canSplit, response.report.isTruncated || all.isFull(steps) { return nil }
+            report.merge(response.report)
+            try all.merge(response.result, steps)
+        }
+        return all
+    }
+}
+
+extension PortFilter {
+    fileprivate func limited(to rows: [UsageRow]) -> PortFilter {
+        let list = rows.compactMap(\.port).reduce(into: List()) { $0[$1.agent, default: []].insert($1.ifIndex) }
+        return PortFilter(attributes: attributes, list: list)
+    }
+}

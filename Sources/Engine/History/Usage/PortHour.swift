@@ -1,0 +1,101 @@
+// The five-minute rates of one port during an hour of the clock. The payload of an entry in the usage layer is a
+// sequence of these, as they are in memory on all supported processors (little-endian). An hour compresses to about the
+// size of a single rollup.
+
+internal import Bytes
+
+struct PortHour: BitwiseCopyable {
+    /// The rates of one direction. Unit: bytes per second.
+    struct Rates: BitwiseCopyable {
+        private var peak: Float = 0
+        /// The distance of each rate from the peak, as a floating-point number without its last bits. The peak and
+        /// steady rates are therefore exact, and others are within 0.1 %.
+        private var distances = InlineArray<12, UInt16>(repeating: 0)
+
+        private static let droppedBits: UInt32 = 14
+        /// Far beyond any port. It keeps the sums of damaged or forged rates finite.
+        private static let rateMax: Float = 1e16
+
+        /// - Parameter rate: by slot; finite and not negative.
+        init(_ rate: (Int) -> Float) {
+            for slot in PortHour.slots { peak = max(peak, rate(slot)) }
+            for slot in PortHour.slots {
+                let difference = peak.bitPattern &- rate(slot).bitPattern
+                let rounded = (difference &+ 1 << (Rates.droppedBits - 1)) >> Rates.droppedBits
+                distances[slot] = UInt16(clamping: rounded)
+                if rate(slot) == 0 { distances[slot] = .max }
+            }
+        }
+
+        @inline(__always)
+        subscript(slot: Int) -> Float {
+            guard distances[slot] != .max else { return 0 }
+            let rate = Float(bitPattern: peak.bitPattern &- UInt32(distances[slot]) << Rates.droppedBits)
+            return Rates.isPlausible(rate) ? rate : 0
+        }
+
+        @inline(__always)
+        static func isPlausible(_ rate: Float) -> Bool { rate >= 0 && rate <= rateMax }
+    }
+
+    /// How much of a slot the polls cover.
+    struct Cover: BitwiseCopyable {
+        private let bits: UInt16
+
+        private static let coarseFlag: UInt16 = 0x8000
+
+        init(seconds: Double, isCoarse: Bool) {
+            bits = UInt16(min(seconds, PortHour.slotSeconds).rounded()) | (isCoarse ? Cover.coarseFlag : 0)
+        }
+
+        var seconds: Double { Double(bits & ~Cover.coarseFlag) }
+        /// Whether the rates are the means of a much longer time.
+        var isCoarse: Bool { bits & Cover.coarseFlag != 0 }
+    }
+
+    let ifIndex: UInt32
+    /// 0 if unknown. Unit: Mbit/s.
+    let speed: Float
+    let input: Rates, output: Rates
+    let covers: InlineArray<12, Cover>
+
+    static var slots: Range<Int> { 0..<12 }
+    static var slotSeconds: Double { 300 }
+    static let slotLength = 300 * second
+    static let length = 3_600 * second
+    static var byteCount: Int { MemoryLayout<PortHour>.size }
+
+    /// The hour that has a time of the clock.
+    static func interval(at time: Int64) -> Range<Int64> { (0..<length).shifted(by: time - time % length) }
+}
+
+/// The hours of a compact frame, after its `EntryTable`.
+struct PortHourTable: ~Copyable {
+    private var rows = Buffer()
+
+    /// - Returns: the number of hours.
+    mutating func add(_ payload: RawSpan) -> Int {
+        let count = payload.byteCount / PortHour.byteCount
+        rows.append(bytes: payload.extracting(first: count * PortHour.byteCount))
+        return count
+    }
+
+    /// Writes the hours and removes them.
+    mutating func move(to writer: ColumnWriter) {
+        writer.write(table: rows, width: PortHour.byteCount)
+        rows.removeAll()
+    }
+
+    /// Calls `body` with each of the entries and its payload.
+    mutating func read(_ entries: [CompactEntry], from reader: ColumnReader, _ body: (Entry, RawSpan) -> Void) throws {
+        guard let last = entries.last else { return }
+        let width = PortHour.byteCount
+        rows.removeAll()
+        guard try reader.read(table: &rows, width: width) >= last.items.upperBound else { throw DamagedFrame() }
+        rows.withBytes { bytes in
+            for one in entries {
+                body(one.entry, bytes.extracting(one.firstItem * width..<one.items.upperBound * width))
+            }
+        }
+    }
+}

@@ -1,0 +1,160 @@
+// A query for the volume, the 95th percentile and the growth of ports, and its result.
+
+package import Bytes
+package import Queries
+package import Wire
+
+package struct UsageQuery: Sendable {
+    /// Ports rank by the larger of their two directions.
+    package enum Ranking: String, CaseIterable, Sendable { case p95, mean, peak, bytes, utilization, growth }
+
+    package let agents: AgentSelector
+    /// Unit: nanoseconds since the Unix epoch.
+    package let interval: Range<Int64>
+    package var filter = PortFilter.none
+    package var ranking = Ranking.p95
+    package var count = 100
+    /// Whether the rates of all ports are added before the figures are computed.
+    package var isSum = false
+    /// Adds the figures of each step. Unit: nanoseconds.
+    package var step: Int64?
+
+    package static let countMax = 10_000
+    static let daysMax: Int64 = 732
+    static let lengthMax = daysMax * 24 * PortHour.length
+    /// Limit for the steps of all rows together.
+    static let pointsMax = 100_000
+
+    package init(agents: AgentSelector, interval: Range<Int64>) {
+        self.agents = agents
+        self.interval = interval
+    }
+}
+
+/// Rates are in bit/s, and nil if they are unknown.
+package struct UsageFigures: Equatable, Sendable {
+    package struct Direction: Equatable, Sendable {
+        package var bytes: Double?
+        package var mean: Double?, p95: Double?, peak: Double?
+        /// `p95` in percent of the latest speed.
+        package var utilization: Double?
+        /// The mean of the interval's second half minus that of the first.
+        package var growth: Double?
+
+        package subscript(figure: UsageQuery.Ranking) -> Double? {
+            switch figure {
+            case .p95: p95
+            case .mean: mean
+            case .peak: peak
+            case .bytes: bytes
+            case .utilization: utilization
+            case .growth: growth
+            }
+        }
+    }
+
+    package var input = Direction(), output = Direction()
+    /// The share of the interval for which counters are known.
+    package var coverage = 0.0
+}
+
+package struct UsageRow: Equatable, Sendable {
+    /// nil for a sum.
+    var port: PortID?
+    package var interfaceName: String?
+    /// Of the entire interval, followed by those of the steps.
+    var figures: [UsageFigures]
+
+    package var agent: IPAddress? { port?.agent }
+    package var ifIndex: UInt32? { port?.ifIndex }
+    package var total: UsageFigures { figures[0] }
+    package var steps: [UsageFigures] { Array(figures.dropFirst()) }
+}
+
+package struct PortUsage: Sendable {
+    package var rows: [UsageRow] = []
+    /// For a sum: the largest number of ports that it had at one time.
+    package var portCount: Int?
+    /// Whether a single agent had too many ports.
+    package var isTruncated = false
+    package var gaps: [HistoryGap] = []
+}
+
+/// Which rows a result has.
+struct UsageRanking: Sendable {
+    let figure: UsageQuery.Ranking
+    let count: Int
+    /// For nominations, because an unknown figure is no upper bound.
+    var putsUnknownFirst = false
+
+    /// Whether a port's figure never exceeds that of the best part of its history.
+    var isBoundedByParts: Bool { [.p95, .mean, .peak].contains(figure) }
+
+    func value(of row: UsageRow) -> Double { larger(figure, row) }
+
+    private func larger(_ figure: UsageQuery.Ranking, _ row: UsageRow) -> Double {
+        let unknown: Double = putsUnknownFirst ? .infinity : -.infinity
+        return max(row.total.input[figure] ?? unknown, row.total.output[figure] ?? unknown)
+    }
+
+    func top(_ rows: [UsageRow]) -> [UsageRow] {
+        let ranked = rows.compactMap { row in
+            row.port.map { (rank: RankedPort(port: $0, rank: larger(figure, row), mean: larger(.mean, row)), row: row) }
+        }
+        return ranked.ordered { $0.rank < $1.rank }.prefix(count).map(\.row)
+    }
+}
+
+// MARK: Messages
+
+extension UsageFigures.Direction: WireCodable {
+    package func encode(into writer: inout WireWriter) {
+        for figure in [bytes, mean, p95, peak, utilization, growth] { writer.write(figure) }
+    }
+
+    package init(from reader: inout WireReader) throws(WireError) {
+        self.init(
+            bytes: try reader.value(), mean: try reader.value(), p95: try reader.value(), peak: try reader.value(),
+            utilization: try reader.value(), growth: try reader.value())
+    }
+}
+
+extension UsageFigures: WireCodable {
+    package func encode(into writer: inout WireWriter) {
+        writer.write(input)
+        writer.write(output)
+        writer.write(coverage)
+    }
+
+    package init(from reader: inout WireReader) throws(WireError) {
+        self.init(input: try reader.value(), output: try reader.value(), coverage: try reader.finiteNumber())
+    }
+}
+
+extension UsageRow: WireCodable {
+    package func encode(into writer: inout WireWriter) {
+        writer.write(port)
+        writer.write(interfaceName)
+        writer.write(figures)
+    }
+
+    package init(from reader: inout WireReader) throws(WireError) {
+        self.init(port: try reader.value(), interfaceName: try reader.value(), figures: try reader.value())
+        guard !figures.isEmpty else { throw reader.fault(.badValue) }
+    }
+}
+
+extension UsageRanking: WireCodable {
+    func encode(into writer: inout WireWriter) {
+        writer.write(figure.rawValue)
+        writer.write(count)
+        writer.write(putsUnknownFirst)
+    }
+
+    init(from reader: inout WireReader) throws(WireError) {
+        guard let figure = UsageQuery.Ranking(rawValue: try reader.text()) else { throw reader.fault(.badValue) }
+        self.init(
+            figure: figure, count: try reader.integer(in: 0...UsageQuery.countMax), putsUnknownFirst: try reader.value()
+        )
+    }
+}

@@ -1,0 +1,78 @@
+// Stores the hours whose polls have all arrived, including those that an earlier release has recorded. In a large
+// fabric an hour takes several runs, so that pins and writes to disk do not wait for it.
+
+internal import Bytes
+internal import ShardEngine
+internal import Synchronization
+
+struct UsageRecorder {
+    private let recorder: Recorder
+    /// The stored times of the hour in progress, and the agents that are left.
+    private var interval: Range<Int64> = 0..<0
+    private var pending: [AgentPartition] = []
+
+    /// In a small fabric these are hours: more than the rollups advance in one run.
+    private static let partitionsPerRun = 2
+    private static let portsPerPartition = 8_192
+    /// Small entries fill blocks well.
+    private static let hoursPerEntry = 16
+
+    init(_ recorder: Recorder) { self.recorder = recorder }
+
+    private var store: HistoryStore { recorder.store }
+
+    mutating func run(until settled: Int64) {
+        for _ in 0..<UsageRecorder.partitionsPerRun {
+            if pending.isEmpty {
+                beginHour(endingBy: settled - HistorySnapshot.pollingMax - HistoryMaintenance.rollupDelay)
+            }
+            guard let partition = pending.popLast() else { return }
+            record(partition)
+            if pending.isEmpty { advance(to: interval.upperBound) }
+        }
+    }
+
+    private func advance(to time: Int64) { store.state.withLock { $0.metadata.usageUntil = time } }
+
+    private mutating func beginHour(endingBy limit: Int64) {
+        let (done, timeline) = store.state.withLock { ($0.metadata.usageUntil, $0.metadata.timeline) }
+        guard timeline.end(ofStep: PortHour.length, at: done) <= limit else { return }
+        // A downtime is skipped at once.
+        let first = min(HistorySnapshot(store, inStoredTime: true).firstPortTime(from: done) ?? limit, limit)
+        let end = timeline.end(ofStep: PortHour.length, at: first)
+        guard end <= limit else { return advance(to: max(done, end - PortHour.length)) }
+        interval = first..<end
+        let portCount = store.profiles.byAgent.values.reduce(0) { $0 + $1.interfacesByType.values.joined().count }
+        pending = [.all]
+        while pending.count * UsageRecorder.portsPerPartition < portCount, pending[0].canSplit {
+            pending = pending.flatMap(\.halves)
+        }
+    }
+
+    private func record(_ partition: AgentPartition) {
+        let snapshot = HistorySnapshot(store, inStoredTime: true)
+        let offset = snapshot.metadata.timeline.span(at: interval.lowerBound).offset
+        let builder = PortHourBuilder(snapshot: snapshot, numberings: store.profiles.numberings, offset: offset)
+        // What cannot be read lowers the coverage of its ports.
+        _ = builder.build(interval, in: partition) { agent, hours in
+            for start in stride(from: 0, to: hours.count, by: UsageRecorder.hoursPerEntry) {
+                var payload = Buffer()
+                for hour in hours[start...].prefix(UsageRecorder.hoursPerEntry) { payload.append(hour) }
+                let entry = Entry(arrival: interval.upperBound - 1, agent: agent, payloadBytes: payload.count)
+                recorder.append(entry, to: Layer.usage) { output in payload.withBytes { output.put($0) } }
+            }
+        }
+    }
+}
+
+extension HistorySnapshot {
+    /// The first stored time from `start` on that any poll or rollup may describe.
+    fileprivate func firstPortTime(from start: Int64) -> Int64? {
+        let times = zip(Layer.ports, Layer.portSteps).flatMap { layer, step in
+            extents(of: layer, in: start..<historyTimeMax).map {
+                $0.interval.lowerBound - step - HistorySnapshot.pollingMax
+            }
+        }
+        return times.min().map { max(start, $0) }
+    }
+}

@@ -1,0 +1,157 @@
+// The usage of single ports. A host ranks the ports whose entire history it has, and sends tallies for the others.
+
+internal import Wire
+
+struct PortTallies: Sendable {
+    fileprivate struct Port: Sendable {
+        var name: String?
+        /// By step.
+        var tallies: [UsageTally]
+    }
+
+    fileprivate var ports: [PortID: Port] = [:]
+
+    /// The memory of a scan, and the size of what a host may send.
+    static let scanBytesMax = 64 << 20, messageBytesMax = 32 << 20
+
+    init() {}
+
+    private static func countMax(_ steps: Steps, bytesMax: Int) -> Int {
+        max(1, bytesMax / (steps.count * UsageTally.byteCount(length: Int(steps.length))))
+    }
+
+    /// - Parameter partition: if it can be split, the scan ends as soon as it has too many ports.
+    fileprivate static func scan(
+        _ scan: UsageScan, _ context: ScanContext, in partition: AgentPartition, bytesMax: Int
+    ) -> Scanned<PortTallies> {
+        let countMax = countMax(scan.steps, bytesMax: bytesMax)
+        var all = PortTallies()
+        var report = ScanReport()
+        let unreadable = scan.run(context, in: partition, until: { partition.canSplit && report.isTruncated }) {
+            port, hour, times, step in
+            guard all.ports.count < countMax || all.ports[port] != nil else {
+                report.isTruncated = true
+                return
+            }
+            all.ports[port, default: Port(name: context.name(of: port), scan.steps)].tallies[step]
+                .add(hour, during: times, of: scan.steps[step])
+        }
+        report.unreadable = unreadable
+        return Scanned(report: report, result: all)
+    }
+
+    func isFull(_ steps: Steps) -> Bool {
+        ports.count > PortTallies.countMax(steps, bytesMax: PortTallies.scanBytesMax)
+    }
+
+    mutating func merge(_ other: PortTallies, _ steps: Steps) throws {
+        for (id, port) in other.ports {
+            guard port.tallies.count == steps.count else { throw HistoryError.invalidResponse }
+            var own = ports.removeValue(forKey: id) ?? Port(name: nil, steps)
+            own.name = [own.name, port.name].compactMap(\.self).min()
+            for step in own.tallies.indices { own.tallies[step].merge(port.tallies[step], of: steps[step]) }
+            ports[id] = own
+        }
+    }
+
+    /// Their figures are those of the steps.
+    func rows(_ steps: Steps) -> [UsageRow] {
+        ports.compactMap { id, port in
+            let figures = port.tallies.indices.map { port.tallies[$0].figures(of: steps[$0]) }
+            guard figures.contains(where: { $0.coverage > 0 }) else { return nil }
+            return UsageRow(port: id, interfaceName: port.name, figures: figures)
+        }
+    }
+}
+
+extension PortTallies.Port {
+    init(name: String?, _ steps: Steps) {
+        self.init(name: name, tallies: Array(repeating: UsageTally(), count: steps.count))
+    }
+}
+
+extension UsageTally {
+    fileprivate mutating func add(_ hour: PortHour, during times: Range<Int64>, of interval: Range<Int64>) {
+        hour.forEachSlot(during: times) { add($0, of: interval) }
+        note(speed: hour.speed, at: times.upperBound)
+    }
+}
+
+struct UsageRowsRequest: HistoryRequest {
+    let scan: UsageScan
+    let ranking: UsageRanking
+
+    static let number: UInt8 = 71
+    static let protocolVersion = 6
+
+    func respond(_ context: ScanContext) -> Scanned<[UsageRow]> {
+        var rows: [UsageRow] = []
+        var report = ScanReport()
+        AgentPartition.all.forEach { partition in
+            let part = PortTallies.scan(
+                scan, context, in: partition, bytesMax: PortTallies.scanBytesMax)
+            if part.report.isTruncated, partition.canSplit { return false }
+            report.merge(part.report)
+            rows = ranking.top(rows + part.result.rows(scan.steps))
+            return true
+        }
+        return Scanned(report: report, result: rows)
+    }
+}
+
+struct UsageTalliesRequest: HistoryRequest {
+    let scan: UsageScan
+    /// The coordinator repeats a truncated scan with its halves.
+    let partition: AgentPartition
+
+    static let number: UInt8 = 72
+    static let protocolVersion = 6
+
+    func respond(_ context: ScanContext) -> Scanned<PortTallies> {
+        let all = PortTallies.scan(scan, context, in: partition, bytesMax: PortTallies.messageBytesMax)
+        return all.report.isTruncated && partition.canSplit ? Scanned(report: all.report, result: PortTallies()) : all
+    }
+}
+
+// MARK: Messages
+
+extension PortTallies: WireCodable {
+    func encode(into writer: inout WireWriter) {
+        writer.write(unsigned: UInt64(ports.count))
+        for (id, port) in ports {
+            writer.write(id)
+            writer.write(port.name)
+            writer.write(port.tallies)
+        }
+    }
+
+    init(from reader: inout WireReader) throws(WireError) {
+        for _ in 0..<(try reader.count(minimumBytes: 4)) {
+            let id: PortID = try reader.value()
+            ports[id] = Port(name: try reader.value(), tallies: try reader.value())
+        }
+    }
+}
+
+extension UsageRowsRequest {
+    func encode(into writer: inout WireWriter) {
+        writer.write(scan)
+        writer.write(ranking)
+    }
+
+    init(from reader: inout WireReader) throws(WireError) {
+        self.init(scan: try reader.value(), ranking: try reader.value())
+        guard ranking.count * scan.steps.count <= UsageQuery.pointsMax else { throw reader.fault(.badValue) }
+    }
+}
+
+extension UsageTalliesRequest {
+    func encode(into writer: inout WireWriter) {
+        writer.write(scan)
+        writer.write(partition)
+    }
+
+    init(from reader: inout WireReader) throws(WireError) {
+        self.init(scan: try reader.value(), partition: try reader.value())
+    }
+}

@@ -1,0 +1,148 @@
+// The usage of several ports together. Their rates are added slot by slot, and the percentile is taken of that sum.
+
+internal import Wire
+
+/// One slot of all ports. Merging gives the same result in any order.
+struct SlotSum: Sendable {
+    private(set) var inputBytes = FixedSum(), outputBytes = FixedSum(), seconds = FixedSum()
+    /// The parts that were added, and those of them that cover most of the slot. A port whose shard has moved has
+    /// several parts.
+    private(set) var partCount = 0, majorCount = 0
+    /// Of the latter, so that each port counts once, with its own rate.
+    private var inputRate = FixedSum(), outputRate = FixedSum()
+    private var isCoarse = false
+
+    init() {}
+
+    var portSeconds: Double { seconds.value }
+
+    mutating func add(_ slot: SlotRates) {
+        inputBytes.add(Double(slot.input) * slot.seconds)
+        outputBytes.add(Double(slot.output) * slot.seconds)
+        seconds.add(slot.seconds)
+        partCount += 1
+        guard slot.isMostOfSlot else { return }
+        majorCount += 1
+        inputRate.add(Double(slot.input))
+        outputRate.add(Double(slot.output))
+        if slot.isCoarse { isCoarse = true }
+    }
+
+    mutating func merge(_ other: SlotSum) {
+        inputBytes.add(other.inputBytes)
+        outputBytes.add(other.outputBytes)
+        seconds.add(other.seconds)
+        partCount += other.partCount
+        majorCount += other.majorCount
+        inputRate.add(other.inputRate)
+        outputRate.add(other.outputRate)
+        isCoarse = isCoarse || other.isCoarse
+    }
+
+    /// - Parameters:
+    ///   - recorded: the seconds of the slot that were read.
+    ///   - share: of those.
+    fileprivate func rates(start: Int64, recorded: Double, share: Double) -> SlotRates {
+        if majorCount > 0 {
+            return SlotRates(
+                start: start, input: Float(inputRate.value), output: Float(outputRate.value), seconds: recorded * share,
+                isCoarse: isCoarse)
+        }
+        // This counts for the mean, but is no five-minute rate.
+        let known = min(recorded, PortHour.slotSeconds / 2)
+        return SlotRates(
+            start: start, input: Float(inputBytes.value / known), output: Float(outputBytes.value / known),
+            seconds: known * share, isCoarse: isCoarse)
+    }
+}
+
+struct UsageSum {
+    private let recorded: Intervals
+    private let slots: Steps
+    private var sums: [SlotSum]
+    /// The largest number of ports at one time.
+    private(set) var portCount = 0
+
+    init(_ interval: Range<Int64>, recorded: Intervals) {
+        self.recorded = recorded.clamped(to: interval)
+        slots = PortHour.slots(overlapping: interval)
+        sums = Array(repeating: SlotSum(), count: slots.count)
+    }
+
+    mutating func merge(_ other: [SlotSum]) throws {
+        guard other.count == sums.count else { throw HistoryError.invalidResponse }
+        for slot in sums.indices { sums[slot].merge(other[slot]) }
+        portCount = sums.reduce(0) { max($0, $1.majorCount) }
+        if portCount == 0 { portCount = sums.reduce(0) { max($0, $1.partCount) } }
+    }
+
+    /// - Parameter part: of the interval.
+    func figures(of part: Range<Int64>) -> UsageFigures {
+        var tally = UsageTally()
+        var portSeconds = 0.0
+        var bytes = (input: 0.0, output: 0.0)
+        slots.forEach(overlapping: part) { slot, _ in
+            let sum = sums[slot]
+            let times = recorded.clamped(to: slots[slot])
+            guard sum.partCount > 0, times.overlaps(part) else { return }
+            let share = Double(times.clamped(to: part).duration) / Double(times.duration)
+            tally.add(
+                sum.rates(start: slots[slot].lowerBound, recorded: Double(times.duration) / 1e9, share: share), of: part
+            )
+            portSeconds += sum.portSeconds * share
+            bytes.input += sum.inputBytes.value * share
+            bytes.output += sum.outputBytes.value * share
+        }
+        guard portSeconds > 0 else { return UsageFigures() }
+        var figures = tally.figures(of: part)
+        figures.input.bytes = bytes.input.rounded()
+        figures.output.bytes = bytes.output.rounded()
+        figures.coverage = min(1, portSeconds * 1e9 / Double(part.count) / Double(max(1, portCount)))
+        figures.input.utilization = nil
+        figures.output.utilization = nil
+        return figures
+    }
+}
+
+struct UsageSumRequest: HistoryRequest {
+    let scan: UsageScan
+
+    static let number: UInt8 = 73
+    static let protocolVersion = 6
+
+    func respond(_ context: ScanContext) -> Scanned<[SlotSum]> {
+        let slots = PortHour.slots(overlapping: scan.steps.interval)
+        var sums = Array(repeating: SlotSum(), count: slots.count)
+        var report = ScanReport()
+        report.unreadable = scan.run(context) { _, hour, times, _ in
+            hour.forEachSlot(during: times) { sums[slots.index(of: $0.start)].add($0) }
+        }
+        return Scanned(report: report, result: sums)
+    }
+}
+
+// MARK: Messages
+
+extension UsageSumRequest {
+    func encode(into writer: inout WireWriter) { writer.write(scan) }
+    init(from reader: inout WireReader) throws(WireError) { self.init(scan: try reader.value()) }
+}
+
+extension SlotSum: WireCodable {
+    func encode(into writer: inout WireWriter) {
+        for sum in [inputBytes, outputBytes, seconds, inputRate, outputRate] { writer.write(sum) }
+        for count in [partCount, majorCount] { writer.write(unsigned: UInt64(count)) }
+        writer.write(isCoarse)
+    }
+
+    init(from reader: inout WireReader) throws(WireError) {
+        inputBytes = try reader.value()
+        outputBytes = try reader.value()
+        seconds = try reader.value()
+        inputRate = try reader.value()
+        outputRate = try reader.value()
+        partCount = try reader.quantity()
+        majorCount = try reader.quantity()
+        isCoarse = try reader.value()
+    }
+}

@@ -1,0 +1,222 @@
+// Port counters and usage with many ports, long times and several hosts. Polls are written directly to the store.
+
+import Bytes
+import DataFiles
+import DatagramBuilding
+import Glibc
+import Logging
+import Queries
+import Synchronization
+import Testing
+
+@testable import History
+@testable import HistoryStorage
+
+private let origin = PortHour.interval(at: start).upperBound
+
+private func time(slot: Int) -> Int64 { origin + Int64(slot) * PortHour.slotLength }
+
+/// From 1 to 101 MB/s, without any pattern.
+private func noise(_ port: UInt32, _ slot: Int) -> Float {
+    1e6 + Float(IPAddress(v6High: UInt64(port), low: UInt64(slot)).stableHash % 100_000_000)
+}
+
+extension RecordedHistory {
+    /// Each agent has 64 ports.
+    fileprivate func poll(slots: Range<Int>, ports: UInt32, rate: (UInt32, Int) -> Float = noise) {
+        recorder.clock.note(arrival: time(slot: slots.lowerBound))
+        for slot in slots {
+            let arrival = time(slot: slot + 1)
+            recorder.clock.note(arrival: arrival)
+            for first in stride(from: 0, to: ports, by: 64) {
+                let points = (first..<min(ports, first + 64)).map { port in
+                    var values = PortPoint.Values.zero
+                    values[0] = rate(port, slot)
+                    values[1] = rate(port + ports, slot)
+                    return PortPoint(ifIndex: port, interval: time(slot: slot)..<arrival, means: values, maxima: values)
+                }
+                let bytes = points.reduce(0) { $0 + $1.byteCount(isRollup: false) }
+                let entry = Entry(arrival: arrival, agent: IPAddress(v4: 1 + first), payloadBytes: bytes)
+                recorder.append(entry, to: Layer.ports.lowerBound) { output in
+                    for point in points { point.write(to: &output, arrival: arrival, isRollup: false) }
+                }
+            }
+            recorder.clock.note(processed: arrival)
+        }
+    }
+
+    fileprivate func maintain() {
+        let maintenance = HistoryMaintenance(store)
+        for _ in 0..<20 { maintenance.run() }
+        store.compact()
+    }
+}
+
+private func usage(_ hosts: [RecordedHistory], slots: Int, isSum: Bool = false) async throws -> [UsageRow] {
+    var query = UsageQuery(agents: .all, interval: origin..<time(slot: slots))
+    query.isSum = isSum
+    query.step = PortHour.length
+    return try await RecordedHistory.coordinator(hosts, now: time(slot: slots)).usage(query).rows
+}
+
+private func metrics(
+    _ hosts: [RecordedHistory], slots: Int, _ ranking: HistoryMetricsQuery.Ranking = .mean, copies: Int = 1
+) async throws -> HistoryMetrics {
+    let terms = try (Array(repeating: "sum:ifinoctets", count: copies) + ["ifinoctets"]).map {
+        try HistoryMetricsQuery.Term($0)
+    }
+    var query = HistoryMetricsQuery(
+        terms, agents: .all, interval: origin..<time(slot: slots), step: PortHour.slotLength)
+    query.count = 3
+    query.ranking = ranking
+    return try await RecordedHistory.coordinator(hosts, now: time(slot: slots)).metrics(query)
+}
+
+/// The same polls on one host, and on two between which the shard moves halfway.
+private func moved(slots: Int, ports: UInt32, rate: (UInt32, Int) -> Float = noise) -> (
+    one: [RecordedHistory], two: [RecordedHistory]
+) {
+    let one = RecordedHistory()
+    let two = [RecordedHistory(), RecordedHistory(holding: .at(time(slot: slots / 2) + 1))]
+    one.poll(slots: 0..<slots, ports: ports, rate: rate)
+    two[0].poll(slots: 0..<slots / 2, ports: ports, rate: rate)
+    two[0].store.endHolding([0])
+    two[1].poll(slots: slots / 2..<slots, ports: ports, rate: rate)
+    return ([one], two)
+}
+
+@Suite struct PortScale {
+    /// With 32 terms, a scan has room for 16,384 ports.
+    @Test func morePortsThanOneScanHolds() async throws {
+        let history = RecordedHistory()
+        history.poll(slots: 0..<1, ports: 17_000) { port, _ in port % 8_000 == 900 ? Float(port) : 1 }
+        let result = try await metrics([history], slots: 1, copies: 31)
+        #expect(!result.isTruncated && result.series[0].points == [43_697])
+        #expect(result.series.compactMap(\.port?.ifIndex) == [16_900, 8_900, 900])
+    }
+
+    /// Port 0 has the largest mean, but is not among the first 600 of either host.
+    @Test(arguments: HistoryMetricsQuery.Ranking.allCases) func countersOfAMovedShard(
+        ranking: HistoryMetricsQuery.Ranking
+    ) async throws {
+        let hosts = moved(slots: 2, ports: 1_300) { port, slot in
+            port == 0 ? 9_000 : Float(port + (port % 2 == slot ? 10_000 : 0))
+        }
+        let one = try await metrics(hosts.one, slots: 2, ranking).series
+        let two = try await metrics(hosts.two, slots: 2, ranking).series
+        #expect(one.map(\.port?.ifIndex) == two.map(\.port?.ifIndex) && one.map(\.points) == two.map(\.points))
+        #expect((two[1].port?.ifIndex == 0) == (ranking == .mean))
+    }
+
+    @Test(arguments: [false, true]) func usageOfAMovedShard(isSum: Bool) async throws {
+        let hosts = moved(slots: 100, ports: 4)
+        let computed = try await usage(hosts.one, slots: 100, isSum: isSum)
+        for host in hosts.one + hosts.two { host.maintain() }
+        #expect(HistorySnapshot(hosts.one[0].store).usageTimes.contains(time(slot: 95)))
+        #expect(try await usage(hosts.one, slots: 100, isSum: isSum) == computed)
+        let rows = computed + (try await usage(hosts.two, slots: 100, isSum: isSum))
+        #expect(rows.count == (isSum ? 2 : 8))
+        for row in rows {
+            let ports: [UInt32] = row.ifIndex.map { [$0] } ?? [0, 1, 2, 3]
+            let rates = (0..<100).map { slot in ports.reduce(0.0) { $0 + 8 * Double(noise($1, slot)) } }.sorted()
+            #expect(isNear(row.total.input.p95 ?? 0, rates[94], within: 1e-3))
+            #expect(isNear(row.total.input.peak ?? 0, rates[99], within: 1e-3))
+            #expect(isNear(row.total.input.mean ?? 0, rates.reduce(0, +) / 100, within: 1e-3))
+            #expect(isNear(row.total.coverage, 1, within: 1e-6))
+        }
+    }
+
+    /// As above, port 0 is nominated by neither host.
+    @Test(arguments: UsageQuery.Ranking.allCases) func usageRankingOfAMovedShard(ranking: UsageQuery.Ranking)
+        async throws
+    {
+        let hosts = moved(slots: 2, ports: 300) { port, slot in
+            port == 0 ? 9_000 : Float(port + (port % 2 == slot ? 10_000 : 0))
+        }
+        var query = UsageQuery(agents: .all, interval: origin..<time(slot: 2))
+        query.ranking = ranking
+        query.count = 1
+        let one = try await RecordedHistory.coordinator(hosts.one, now: time(slot: 2)).usage(query).rows
+        let two = try await RecordedHistory.coordinator(hosts.two, now: time(slot: 2)).usage(query).rows
+        #expect(one.count == 1 && two.count == 1)
+        let order = UsageRanking(figure: ranking, count: 1)
+        #expect(
+            one.map(\.port) == two.map(\.port) || isNear(order.value(of: one[0]), order.value(of: two[0]), within: 2e-3)
+        )
+    }
+
+    @Test func aPortThatStopsDoesNotInflateASum() throws {
+        let interval = origin..<time(slot: 1)
+        var slot = SlotSum()
+        slot.add(SlotRates(start: origin, input: 1_000, output: 0, seconds: 300, isCoarse: false))
+        slot.add(SlotRates(start: origin, input: 0, output: 0, seconds: 160, isCoarse: false))
+        var sum = UsageSum(interval, recorded: Intervals(interval))
+        try sum.merge([slot])
+        let figures = sum.figures(of: interval)
+        #expect(figures.input.peak == 8_000 && figures.input.bytes == 300_000 && figures.coverage < 0.8)
+    }
+
+    @Test func usageOutlivesTheRollupsAndARestart() async throws {
+        let path = "/tmp/weir-usage-\(UInt64.random(in: 0 ... .max))"
+        defer {
+            for name in fileNames(in: path) { unlink("\(path)/\(name)") }
+            rmdir(path)
+        }
+        func open(_ history: RecordedHistory) throws -> SegmentWriter {
+            defer { history.store.beginHolding([0], .original) }
+            return try SegmentWriter(
+                path: path, bytesMax: 1 << 30, writesPayload: false, store: history.store, logger: Logger(label: "test")
+            )
+        }
+        func record() async throws -> [UsageRow] {
+            let history = RecordedHistory()
+            let writer = try open(history)
+            history.poll(slots: 0..<30, ports: 3)
+            history.maintain()
+            writer.flush(isLast: true)
+            return try await usage([history], slots: 24)
+        }
+        let expected = try await record()
+        let restarted = RecordedHistory()
+        _ = try open(restarted)
+        restarted.store.state.withLock {
+            for layer in Layer.ports { $0.layers[layer].lost = Intervals(0..<historyTimeMax) }
+        }
+        #expect(try await usage([restarted], slots: 24) == expected && expected.count == 3)
+    }
+
+    @Test func hourlyMeansHaveNoPercentile() async throws {
+        let history = RecordedHistory()
+        history.poll(slots: 0..<40, ports: 1) { _, _ in 1e6 }
+        history.maintain()
+        history.store.state.withLock { state in
+            for layer in Layer.ports.dropLast() + [Layer.usage] {
+                while state.layers[layer].oldest != nil { state.evict(from: layer) }
+            }
+        }
+        let figures = try #require(try await usage([history], slots: 24).first).total.input
+        #expect(figures.mean == 8e6 && figures.p95 == nil && figures.peak == nil)
+    }
+
+    /// Even if all rates are noise, and all other layers want more room.
+    @Test func aYearOf5000PortsFitsIntoTheDefaultDirectory() {
+        let history = RecordedHistory()
+        history.poll(slots: 0..<12, ports: 5_000)
+        history.poll(slots: 12..<14, ports: 0)
+        history.maintain()
+        let year = 366 * 24 * history.store.state.withLock { $0.layers[Layer.usage].sealedBytes }
+        let segment = (10 << 30) / 256
+        var bytes = Array(repeating: 256 * segment, count: Layer.count)
+        while bytes.reduce(0, +) > 10 << 30, let layer = Layer.toShrink(bytes: bytes, oldest: { _ in (segment, 0) }) {
+            bytes[layer] -= segment
+        }
+        #expect(year > 0 && year <= bytes[Layer.usage] - segment)
+    }
+
+    @Test(arguments: [10, 20_000]) func theSamplingCheckReachesAllAgents(count: UInt32) {
+        let agents = (0..<count).map { (address: IPAddress(v4: $0), portCount: 64) }
+        var rotation = SamplingRotation()
+        let batches = (0..<SamplingRotation.runsPerRound).flatMap { _ in rotation.next(among: agents) }
+        #expect(Set(batches.joined()).count == count && batches.allSatisfy { $0.count < 50 })
+    }
+}

@@ -1,0 +1,81 @@
+"""The volume and the 95th percentile of ports, and the filters of port history."""
+
+import csv
+
+import pytest
+from weirtest import *
+
+from history.test_flows import START, replayed
+
+# Seconds from the start of a capture to a full hour.
+HOUR = -START // 1000 % 3600
+INTERVAL = f"from={START + 1000 * HOUR}&to={START + 1000 * (HOUR + 40 * 300)}"
+
+
+def polls():
+    """In 40 slots, port 1 rises from 1 to 40 MB/s and port 2 falls from 41 to 2. Port 3 has 10 MB/s, and is slower."""
+    octets = [0, 0, 0]
+    for slot in range(41):
+        samples = []
+        for port, rate in enumerate([slot, 42 - slot, 10], 1):
+            octets[port - 1] += 300 * 10**6 * rate
+            record = generic_interface(port, speed=10**8 if port == 3 else 10**9, in_octets=octets[port - 1])
+            samples.append(counters_sample(slot + 1, 0, port, record, port_name(f"swp{port}")))
+        yield HOUR + 300 * slot, "10.0.0.1", datagram("10.0.0.1", slot + 1, *samples, uptime=300_000 * slot + 1)
+
+
+def test_usage(directory):
+    with replayed(capture(directory / "a.pcap", polls())) as server:
+
+        def usage(query):
+            return server.ask(f"/history/usage/ALL/json?{INTERVAL}&{query}")
+
+        def ports(query):
+            return "".join(row["dataSource"] for row in usage(query).json["rows"])
+
+        [row] = usage("sort=growth&n=1").json["rows"]
+        equal("the port", (row["agent"], row["ifname"], row["coverage"], row["out"]["p95"]), ("10.0.0.1", "swp1", 1, 0))
+        figures = {"bytes": 246e9, "mean": 164e6, "p95": 304e6, "peak": 320e6, "utilization": 30.4, "growth": 160e6}
+        equal("its figures", row["in"], pytest.approx(figures, rel=1e-3))
+        equal("rankings", [ports(f"sort={name}") for name in ("p95", "utilization", "growth")], ["213", "321", "123"])
+
+        [total] = usage("sum=true&ports=10.0.0.1/1,10.0.0.1/2").json["rows"]
+        equal("the percentile of a sum", (total["ports"], total["in"]["p95"]), pytest.approx((2, 336e6), rel=1e-3))
+        check("a missing port", "only 1 of the 2" in usage("sum=true&ports=10.0.0.1/1,10.0.0.1/9").headers["Warning"])
+
+        table = csv.DictReader(server.get(f"/history/usage/ALL/csv?{INTERVAL}&step=1h&ifindex=1").text.splitlines())
+        equal("steps", [float(line["in.peak"]) for line in table], [96e6, 192e6, 288e6, 320e6])
+
+        for condition, expected in {
+            "iftype=ethernetCsmacd": "213",
+            "ifname=*3": "3",
+            "ifspeed=1e9": "21",
+            "ifspeed=1e9&ports=10.0.0.1/1,10.0.0.1/3": "1",
+            "ifoperstatus=down": "",
+            "agent=10.0.0.*&ifindex=2": "2",
+            "agent=10.0.0.2": "",
+        }.items():
+            series = server.json(f"/history/metric/ALL/ifinoctets/json?{INTERVAL}&{condition}")["series"]
+            equal(condition, (ports(condition), "".join(one["dataSource"] for one in series)), (expected, expected))
+        check("a misspelled filter", "did you mean iftype" in usage("iftyp=x").text)
+        for query in ("n=0", "sort=x", "step=1m", "from=0", "ports=", "ports=1", "ports=nobody/1", "sum=2", "port=1"):
+            equal(query, usage(query).status, 400)
+
+
+def test_statistics_of_a_rate(directory):
+    subprocess.run([weir(), "simulate", f"--write={directory}/a.pcap", "--duration=21"], check=True)
+    with replayed(directory / "a.pcap") as server:
+
+        def flow(value):
+            query = f"value={value}&aggMode=sum&step=1s&from={START + 1000}&to={START + 20_000}"
+            return server.json(f"/history/flows/ALL/json?{query}")["flows"][0]
+
+        rates = sorted(flow("bps")["points"])
+        equal("of the steps", [flow(value)["total"] for value in ("p50:bps", "max:[Bps]")], [rates[9], rates[18] / 8])
+        equal("of packets", flow("max:bytes")["total"] < 10_000, True)
+        equal("the default step", server.json("/history/flows/ALL/json?value=p95:bps")["step"], 300_000)
+        response = server.ask("/flow/x/json", "PUT", body='{"value":"p95:bps"}')
+        check(
+            "a live definition gets a warning",
+            response.status < 300 and "single packets" in response.headers["Warning"],
+        )

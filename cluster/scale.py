@@ -1,0 +1,277 @@
+"""Runs a cluster on loopback against a simulated three-tier fabric, and prints its accuracy and its costs.
+
+    PYTHONPATH=Tests/process WEIR=$(bash deploy/build.sh) python3 cluster/scale.py --pods 16
+
+Each pod adds 68 switches with 64 ports: 16 pods are 1,088 switches, 148 are 10,064, and 232 have a million ports.
+"""
+
+import argparse
+import contextlib
+import dataclasses
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import time
+import urllib.parse
+from collections.abc import Iterator
+from typing import Any
+
+from weirtest import Late, Program, temporary_directory, wait_until
+from weirtest.browser import CHROMIUM, browsing
+from weirtest.clusters import Cluster, Etcd, Node
+
+PAGE_HAS_LOADED = "document.querySelector('.health') && !document.querySelector('[aria-busy=true]')"
+# The API responses of a page, uncompressed.
+API_BYTES = """performance.getEntriesByType('resource').filter(one => one.initiatorType === 'fetch')
+    .reduce((sum, one) => sum + one.decodedBodySize, 0)"""
+TIMEOUT_SECONDS = 120
+
+
+@dataclasses.dataclass(frozen=True)
+class Options:
+    pods: int = 16
+    workers: int = 3
+    rate: int = 400_000
+    polling: int = 20
+    # The results are measured after this time, and then a link fails.
+    seconds: int = 120
+
+
+@dataclasses.dataclass(frozen=True)
+class Row:
+    name: str
+    # None if it could not be measured.
+    value: float | None
+    target: str = ""
+    is_met: bool = True
+
+    def __str__(self) -> str:
+        value = "not measured" if self.value is None else f"{round(self.value, 2):,.10g}"
+        return f"| {self.name} | {value} | {self.target} | {'' if self.is_met else 'MISSED'} |"
+
+
+def at_most(name: str, value: float | None, limit: float) -> Row:
+    return Row(name, value, f"At most {limit:,}", value is not None and value <= limit)
+
+
+def all_of(name: str, value: int, count: int) -> Row:
+    return Row(name, value, f"{count:,}", value == count)
+
+
+def near_truth(name: str, share: float, percent: int) -> Row:
+    return Row(name, 100 * share, f"Within {percent} %", abs(100 * share - 100) <= percent)
+
+
+def cpu_seconds(node: Node) -> float:
+    fields = pathlib.Path(f"/proc/{node.process.pid}/stat").read_text().rpartition(")")[2].split()
+    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+
+def peak_megabytes(node: Node) -> int:
+    status = pathlib.Path(f"/proc/{node.process.pid}/status").read_text()
+    return int(status.partition("VmHWM:")[2].split()[0]) // 1024
+
+
+class Trial:
+    def __init__(self, cluster: Cluster, simulator: Program, options: Options) -> None:
+        self.cluster = cluster
+        self.leader = cluster.coordinators[0]
+        self.simulator = simulator
+        self.options = options
+        self.fabric = {name: int(value) for name, value in simulator.wait_line("fabric ", TIMEOUT_SECONDS).items()}
+        self.start = time.time()
+
+    def truth(self, kind: str) -> list[dict[str, str]]:
+        lines = [line.split() for line in self.simulator.output]
+        return [dict(word.split("=") for word in words[1:]) for words in lines if words[0] == kind]
+
+    def get(self, path: str, **parameters: object) -> Any:
+        return self.leader.json(f"{path}?{urllib.parse.urlencode(parameters)}")
+
+    def interval(self, start: int = 0) -> dict[str, int]:
+        """From a second of the simulation until the link fails."""
+        return {"from": int(1000 * (self.start + start)), "to": int(1000 * (self.start + self.options.seconds))}
+
+    def sampling_agents(self, condition: str) -> set[str]:
+        found = self.get("/history/flows/ALL/json", keys="agent", filter=condition, exact="true", **self.interval())
+        return {flow["key"] for flow in found["flows"]}
+
+    def counter_sum(self) -> list[float | None]:
+        interval = self.interval(self.options.polling)
+        result = self.get("/history/metric/ALL/sum:ifinoctets/json", step="10s", **interval)
+        return list(result["series"][0]["points"])
+
+    def discovery(self) -> Iterator[Row]:
+        time.sleep(max(0, self.start + self.options.seconds - time.time()))
+        known = self.get("/fabric/problems/json")["coverage"]
+        yield all_of("Switches known", known["agents"], self.fabric["switches"])
+        yield Row(f"Links known after {self.options.seconds} s, %", 100 * known["links"] / self.fabric["links"])
+
+    def link_failure(self) -> Iterator[Row]:
+        [port] = self.truth("link")
+
+        def has_paged() -> bool:
+            incidents = self.get("/incidents/json")["incidents"]
+            ends = [incident.get(end, {}) for incident in incidents for end in ("location", "peer")]
+            return any(port.items() <= end.items() for end in ends)
+
+        def is_shown() -> bool:
+            return any(end.get("status") == "down" for end in self.get("/fabric/link/json", **port)["ends"])
+
+        delay = None
+        with contextlib.suppress(Late):
+            wait_until("the link opens an incident", has_paged, TIMEOUT_SECONDS)
+            paged = time.monotonic()
+            wait_until("the link is shown as down", is_shown, TIMEOUT_SECONDS)
+            delay = time.monotonic() - paged
+        yield at_most('From a page to "down" on the link\'s page, s', delay, 2)
+
+    def accuracy(self) -> Iterator[Row]:
+        [total] = self.get("/history/flows/ALL/json", aggMode="dedup", **self.interval(self.options.polling))["flows"]
+        yield near_truth("Overview's total, % of the truth", total["rate"] / self.fabric["bytesPerSecond"], 5)
+
+        hosts = [
+            one for one in self.truth("host") if one["agent"] in self.sampling_agents(f"ipsource={one['address']}")
+        ]
+        yield all_of("Ordinary hosts located, of those sampled", sum(map(self.is_located, hosts)), len(hosts))
+
+        shown = sampled = 0
+        for flow in self.truth("flow"):
+            agents = self.sampling_agents(f"ipsource={flow['source']}&ipdestination={flow['destination']}")
+            path = self.get(
+                "/fabric/path/json", source=flow["source"], destination=flow["destination"], **self.interval()
+            )
+            sampled += len(agents)
+            shown += len(agents & set(flow["agents"].split(",")) & {hop["agent"] for hop in path["hops"]})
+        yield all_of("Hops of four flows, of those sampled", shown, sampled)
+
+        shares = [(point or 0) / self.fabric["ifinoctets"] for point in self.counter_sum()]
+        yield near_truth("History's sum of counters, worst point, %", max(shares, key=lambda share: abs(share - 1)), 1)
+
+        series = self.get("/history/metric/ALL/ifinoctets/json", n=10, **self.interval())["series"]
+        busiest = {(port["agent"], port["ifindex"]) for port in self.truth("port")}
+        yield all_of(
+            "Ten busiest ports of the past", len(busiest & {(one["agent"], one["dataSource"]) for one in series}), 10
+        )
+
+    def is_located(self, host: dict[str, str]) -> bool:
+        locations = self.get("/fabric/host/json", address=host["address"])["locations"]
+        attached = [(one["location"]["agent"], one["location"]["ifindex"]) for one in locations if one["attached"]]
+        return attached == [(host["agent"], host["ifindex"])]
+
+    def received_bytes(self) -> int:
+        """By the leader, on its open TCP connections."""
+        lines = subprocess.run(["ss", "-tinpO"], capture_output=True, text=True, check=True).stdout
+        return sum(map(int, re.findall(rf"pid={self.leader.process.pid},.*bytes_received:(\d+)", lines)))
+
+    def transfer(self) -> Iterator[Row]:
+        """The least of several attempts, because the leader's own jobs use the same connections."""
+        sizes = []
+        for _ in range(5 if shutil.which("ss") else 0):
+            before = self.received_bytes()
+            self.counter_sum()
+            sizes.append((self.received_bytes() - before) / 1e6)
+        yield at_most("Sent to the leader for one sum, MB", min(sizes, default=None), 1)
+
+    def query_costs(self) -> Iterator[Row]:
+        queries = {"sum of counters": "metric/ALL/sum:ifinoctets/json?", "top sources": "flows/ALL/json?keys=ipsource&"}
+        nodes = [self.leader, *self.cluster.workers]
+        for name, query in queries.items():
+            attempts = []
+            for _ in range(3):
+                before = [cpu_seconds(node) for node in nodes]
+                self.leader.json(f"/history/{query}exact=true&{urllib.parse.urlencode(self.interval())}")
+                attempts.append([cpu_seconds(node) - start for node, start in zip(nodes, before, strict=True)])
+            leader, *workers = (min(costs) for costs in zip(*attempts, strict=True))
+            yield Row(f"Exact {name}: CPU of the busiest worker, s", max(workers))
+            yield at_most(f"Exact {name}: the leader's share, %", 100 * leader / max(0.01, leader + sum(workers)), 20)
+
+    def pages(self) -> Iterator[Row]:
+        if not CHROMIUM:
+            yield at_most("Download for a page (needs chromium), MB", None, 1)
+            return
+        flow = self.truth("flow")[0]
+        path = f"path.html?source={flow['source']}&destination={flow['destination']}"
+        with browsing() as browser:
+            for name, url in {"Overview": "index.html", "Path": path, "Topology": "topology.html"}.items():
+                page = browser.page()
+                before = cpu_seconds(self.leader)
+                megabytes = None
+                with contextlib.suppress(Late):
+                    page.go(f"http://127.0.0.1:{self.leader.http}/html/{url}")
+                    page.wait(f"{name} has loaded", PAGE_HAS_LOADED, TIMEOUT_SECONDS)
+                    megabytes = page.value(API_BYTES) / 1e6
+                yield at_most(f"Download for {name}, MB", megabytes, 1)
+                yield at_most(f"Leader's CPU while {name} loads, s", cpu_seconds(self.leader) - before, 0.5)
+                page.close()
+
+    def memory(self) -> Iterator[Row]:
+        yield at_most("Leader's peak, MB", peak_megabytes(self.leader), 512 if self.fabric["ports"] < 700_000 else 1024)
+        yield Row("Largest worker's peak, MB", max(map(peak_megabytes, self.cluster.workers)))
+
+    def failover(self) -> Iterator[Row]:
+        successor = self.cluster.coordinators[1]
+
+        def is_checking() -> bool:
+            response = successor.ask("/fabric/problems/json")
+            if response.status != 200 or not response.json["complete"]:
+                return False
+            return bool(response.json["coverage"]["ports"] == self.fabric["ports"])
+
+        yield all_of("Leaders so far", 1 if self.leader.leads else 2, 1)
+        self.leader.kill()
+        delay = None
+        with contextlib.suppress(Late):
+            wait_until("the standby leads", lambda: successor.leads, TIMEOUT_SECONDS)
+            elected = time.monotonic()
+            wait_until("the new leader checks the fabric", is_checking, TIMEOUT_SECONDS)
+            delay = time.monotonic() - elected
+        yield at_most("Until a new leader checks the fabric, s", delay, 15)
+
+
+@contextlib.contextmanager
+def trial(options: Options) -> Iterator[Trial]:
+    with contextlib.ExitStack() as stack:
+        directory = stack.enter_context(temporary_directory())
+        store = stack.enter_context(Etcd(directory)).store if shutil.which("etcd") else None
+        cluster = stack.enter_context(contextlib.closing(Cluster(workers=options.workers, coordinators=2, store=store)))
+        cluster.coordinators.sort(key=lambda node: not node.leads)
+        ingest = cluster.add_ingest("ingest-1", "--sflow-port", 0, "--sflow-address", "127.0.0.1")
+        simulator = Program(
+            "simulate",
+            f"--pods={options.pods}",
+            f"--rate={options.rate}",
+            f"--polling={options.polling}",
+            f"--fault=link-down:start={options.seconds}",
+            f"--target=127.0.0.1:{ingest.ready['sflow']}",
+        )
+        stack.callback(simulator.kill)
+        yield Trial(cluster, simulator, options)
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    for field in dataclasses.fields(Options):
+        parser.add_argument(f"--{field.name}", type=int, default=field.default, help="default: %(default)s")
+    options = Options(**vars(parser.parse_args()))
+    if options.pods < 2 or options.seconds < 3 * options.polling:
+        parser.error("a trial needs at least 2 pods and 3 polling intervals")
+    status = 0
+    with trial(options) as run:
+        print(f"| Switches | {run.fabric['switches']:,} | Target | |\n| --- | --- | --- | --- |", flush=True)
+        results = [run.discovery, run.link_failure, run.accuracy]
+        for measure in [*results, run.transfer, run.query_costs, run.pages, run.memory, run.failover]:
+            try:
+                for row in measure():
+                    print(row, flush=True)
+                    status |= not row.is_met
+            except (AssertionError, LookupError, OSError, ValueError) as error:
+                print(Row(f"{measure.__name__} failed: {error!r}", None, is_met=False), flush=True)
+                status = 1
+    return status
+
+
+if __name__ == "__main__":
+    raise SystemExit(main())
