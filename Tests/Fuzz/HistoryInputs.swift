@@ -109,6 +109,7 @@ private struct HistoryFiles {
         for (tier, rollups) in Layer.ports.enumerated() where tier > 0 && rollups <= layer {
             index.metadata.rolledUntil[tier] = recorded.upperBound
         }
+        if layer == Layer.usage { index.metadata.usageUntil = recorded.upperBound }
         let extent = Extent(interval: recorded, bytes: segment.count, rarity: 0)
         index.segments[layer] = [Segment(number: 1, extent: extent, fileBytes: segment.count, batchCount: 1)]
         contents = ["index": versioned(index.wireBytes), "1.segment": segment]
@@ -167,6 +168,7 @@ private func query(_ coordinator: HistoryCoordinator) async {
         ]
         flows.mode = .sum
         for flow in try await coordinator.flows(flows).flows { check(flow.total.isFinite, "a sum is a number") }
+        _ = try await coordinator.usage(UsageQuery(agents: .all, interval: recorded))
         let terms = try ["ifinoctets", "sum:ifinoctets"].map { try HistoryMetricsQuery.Term($0) }
         _ = try await coordinator.metrics(
             HistoryMetricsQuery(terms, agents: .all, interval: recorded, step: 1200 * second))

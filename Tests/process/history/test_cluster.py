@@ -81,6 +81,8 @@ def test_same_as_one_process(directory):
         "flows/ALL/json?keys=reason&dropped=true",
         "metric/ALL/sum:ifinoctets,avg:ifinpkts,max:ifoututilization,ifoutoctets/json?n=5",
         "metric/CORE/ifinoctets/csv",
+        "usage/ALL/csv?n=5&step=5m",
+        "usage/EDGE/csv?sum=true&ifspeed=1e9",
         "capture/ALL/pcapng",
     ]
     with (

@@ -218,6 +218,10 @@ def test_ports_retain_their_past(directory):
                 [(one["ifname"], one["dataSource"], one["mean"]) for one in series],
                 [("bond0", "4", 3000), ("swp2", "3", 2000), ("swp1", "2", 1000)],
             )
+            octets = server.json(f"{path}/ifinoctets/json?{interval}")["series"]
+            rows = server.json(f"/history/usage/{stream.agent}/json?{interval}")["rows"]
+            means = {one["ifname"]: one["in"]["mean"] for one in rows}
+            equal("usage", means, {one["ifname"]: 8 * one["mean"] for one in octets})
             query = f"keys=ifname:inputifindex&value=frames&aggMode=sum&{interval}"
             flows = server.json(f"/history/flows/{stream.agent}/json?{query}")["flows"]
             equal("flows", {one["key"]: one["total"] / seconds for one in flows}, {"swp1": 1000, "swp2": 2000})
