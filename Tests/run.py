@@ -360,6 +360,10 @@ class Run:
                 "incident bench",
                 self.sessions.run([str(INCIDENT_BENCH), "--seeds", "0..<300"], 600, {}, low_priority=True),
             )
+            self.report(
+                "incident bench, properties",
+                self.sessions.run([str(INCIDENT_BENCH), "--properties", "0..<30"], 600, {}, low_priority=True),
+            )
             # GPU scenarios are expensive, so these are few: a failed NIC link, errors that a checkpoint interrupts, and
             # a successor job.
             for seeds in ("3..<4", "11..<12", "58..<59"):

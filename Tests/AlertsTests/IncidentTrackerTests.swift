@@ -23,6 +23,7 @@ struct Bench {
     var now = 1_700_000_000 * second
     /// Whether the absence of a condition is evidence of its recovery.
     var hasEvidence = true
+    var hold: Int64 = 0
     var sent: [(alert: Incident, destination: String, status: AlertStatus)] = []
     var records: [String: JSONValue] = [:]
 
@@ -34,7 +35,7 @@ struct Bench {
         for _ in 0..<seconds / Int(step) {
             now += step * second
             _ = tracker.update([rule] + otherRules, mutes: mutes, at: now)
-            let recoveries = tracker.unknownSymptoms.map { ($0.key, Recovery(at: $0.lastFailing)) }
+            let recoveries = tracker.unknownSymptoms.map { ($0.key, Recovery(at: $0.lastFailing, hold: hold)) }
             tracker.conclude(hasEvidence ? Dictionary(recoveries, uniquingKeysWith: { $1 }) : [:], at: now)
             while delivers, let (alert, destination, status) = due {
                 sent.append((alert, destination, status))

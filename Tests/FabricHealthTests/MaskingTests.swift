@@ -15,6 +15,7 @@ private struct Cables {
     var isCleared: (_ port: UInt32, _ time: Int) -> Bool = { _, _ in false }
     var uptime: (_ time: Double) -> Double = { 1000 + $0 }
     var discards = 0..<0
+    var discardedShare: (_ time: Int) -> Double = { _ in 0.2 }
     var pauseStorm = 0..<0
 
     private static let packetsPerPollMax = 250e6
@@ -40,7 +41,9 @@ private struct Cables {
             counters.sent += packets
             counters.received += packets
             if device == "a" {
-                if port == 2, discards.contains(time) { counters.discards += packets / 5 }
+                if port == 2, discards.contains(time) {
+                    counters.discards += UInt64(discardedShare(time) * Double(packets))
+                }
                 if port == 2, pauseStorm.contains(time) { storms += 1 }
                 if isCleared(port, time) { counters = Network.Counters() }
             }
@@ -101,7 +104,30 @@ private func firstFlaps(port: UInt32, time: Int) -> Bool { port == 1 && time % 1
     @Test(arguments: [0.01, 0.95])
     func laterDiscardsAreACause(utilization: Double) throws {
         let cables = Cables(isDown: firstIsCut, utilization: { $0 < 200 ? 0.01 : utilization }, discards: 600..<900)
-        #expect(try cables.causes(at: 600) == ["discards 2", "link_down 1"])
+        #expect(try cables.causes(at: 620) == ["discards 2", "link_down 1"])
+    }
+
+    @Test func discardsThatGetMuchWorseAreACause() throws {
+        var cables = Cables(isDown: firstIsCut, utilization: { _ in 0.7 }, discards: 200..<900)
+        cables.discardedShare = { $0 < 500 ? 0.0003 : 0.2 }
+        #expect(try cables.causes(at: 480) == ["link_down 1"])
+        #expect(try cables.causes(at: 520) == ["discards 2", "link_down 1"])
+    }
+
+    @Test func aCutExplainsLossForTenMinutes() throws {
+        let cables = Cables(isDown: firstIsCut, utilization: { _ in 0.7 }, discards: 200..<900)
+        #expect(try cables.causes(at: 780) == ["link_down 1"])
+        #expect(try cables.causes(at: 820) == ["discards 2", "link_down 1"])
+    }
+
+    @Test func burstsAtEachFlapAreACause() throws {
+        var cables = Cables(isDown: firstFlaps, utilization: { _ in 0.7 }, discards: 0..<900)
+        cables.discardedShare = { $0 % 120 == 80 ? 0.2 : 0 }
+        #expect(try cables.causes(at: 440) == ["discards 2", "link_flapping 1"])
+    }
+
+    @Test(arguments: [200, 220, 240]) func onePollOfDiscardsIsNoCause(time: Int) throws {
+        #expect(try Cables(discards: 200..<220).causes(at: time) == [])
     }
 
     @Test func aLaterPauseStormIsACause() throws {

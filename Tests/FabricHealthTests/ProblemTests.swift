@@ -180,7 +180,7 @@ private func report(seconds: UInt64, _ counters: (_ device: String, _ time: UInt
 @Suite struct LoadSharingTests {
     /// Rates are in percent of a member's speed.
     @Test(
-        arguments: [(70, 10, .warning), (30, 10, .info), (30, 20, nil), (8, 1, nil)]
+        arguments: [(95, 10, .warning), (70, 10, .info), (30, 10, .info), (30, 20, nil), (8, 1, nil)]
             as [(UInt64, UInt64, FabricProblem.Severity?)])
     func imbalanceOfALAG(first: UInt64, other: UInt64, severity: FabricProblem.Severity?) {
         var network = Network()
@@ -192,7 +192,19 @@ private func report(seconds: UInt64, _ counters: (_ device: String, _ time: UInt
         }
         let report = network.report()
         #expect(report.survey.groups(of: nil, ListPage()).listed.map(\.members.count) == [2])
-        #expect(report.problems.map(\.id) == (severity == nil ? [] : ["lag_imbalance:10.9.0.1:1"]))
-        #expect(report.problems.first?.severity == severity)
+        let problems = report.problems.filter { $0.kind != .saturation }
+        #expect(problems.map(\.id) == (severity == nil ? [] : ["lag_imbalance:10.9.0.1:1"]))
+        #expect(problems.first?.severity == severity)
+    }
+}
+
+@Suite struct LostWorkerTests {
+    @Test func workersThatReturnOneByOneAreNoSecondFailure() {
+        var workers = LostWorkers()
+        for time: Int64 in 0..<100 {
+            let returns: [String: Int64] = ["w1": 50, "w2": 54, "w3": 1_000]
+            workers.update(returns.mapValues { time < 10 || time >= $0 }, at: time * second)
+            #expect((workers.problem(at: time * second) != nil) == (time >= 69))
+        }
     }
 }

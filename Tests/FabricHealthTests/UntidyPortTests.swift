@@ -79,11 +79,11 @@ private let polls = stride(from: 0 as UInt64, through: 100, by: 20)
     /// A port of 100 Gb/s whose module has a minimum of 40 µW. With eight lanes, it is a leg of a breakout.
     @Test(
         arguments: [
-            ([600, 580, 610, 590], nil), ([600, 100, 610, 590], .warning), ([600, 45, 610, 590], .critical),
-            ([600, 0, 610, 590], .critical), ([30, 30, 30, 30], .critical), ([150, 35, 150, 150], .critical),
-            ([35], .critical),
+            ([600, 580, 610, 590], nil), ([600, 100, 610, 590], .warning), ([600, 45, 610, 590], .warning),
+            ([600, 0, 610, 590], .warning), ([30, 30, 30, 30], .warning), ([150, 35, 150, 150], .warning),
+            ([35], .warning),
             ([600, 580, 0, 0, 0, 1, 0, 0], nil), ([600, 580, 60, 70, 600, 600, 0, 0], nil),
-            ([600, 20, 0, 0, 0, 0, 0, 0], .critical),
+            ([600, 20, 0, 0, 0, 0, 0, 0], .warning),
         ] as [([UInt32], FabricProblem.Severity?)])
     func receivePower(microwatts: [UInt32], severity: FabricProblem.Severity?) {
         let module = Framed(10) { record in

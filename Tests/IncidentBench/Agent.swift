@@ -21,7 +21,7 @@ final class Agent {
         let interval: Double
         var next = 0.0
         var sequence: UInt32 = 0
-        var wasLost = false
+        var lostInARow = 0
     }
 
     private let node: Int, fabric: Fabric, network: Network
@@ -33,6 +33,7 @@ final class Agent {
     /// No datagram is lost around these short interruptions: nothing could tell the sum from a silent switch. Nor are
     /// the first two polls, from which Weir learns the interval.
     private let losslessPeriods: [ClosedRange<Double>]
+    private let removals: [FabricEvent]
     private var delayed: [(arrival: Double, bytes: [UInt8])] = []
     private var sequence: UInt32 = 0, started = -1e6, booted = -1e6
     private var writer = XDRWriter()
@@ -45,6 +46,7 @@ final class Agent {
         settings = fabric.switches[node]
         random = SeededGenerator(seed: scenario.seed ^ (node + 1) << 48)
         silences = scenario.events.filter { $0.kind.isOfSwitch && $0.target == node }.sorted { $0.start < $1.start }
+        removals = scenario.events.filter(\.removal.isFinite)
         let margin = 2 * settings.pollingInterval
         let unnoticeable = scenario.collectorEvents.filter {
             $0.kind == .pathOutage || $0.kind == .ingestDown && $0.end - $0.start <= 5
@@ -100,11 +102,10 @@ final class Agent {
             guard time < end else { return }
             timers[index].next += timers[index].interval
             guard write(&timers[index], at: time) else { continue }
-            // Two polls in a row are never lost: that is the definition of a silent switch.
-            let isLost =
-                random.number(0...1) < settings.loss && !timers[index].wasLost
-                && !losslessPeriods.contains { $0 ~= time }
-            timers[index].wasLost = isLost
+            // Losses come in bursts, of up to two polls of a port.
+            let chance = [settings.loss, 4 * settings.loss, 0][timers[index].lostInARow]
+            let isLost = random.number(0...1) < chance && !losslessPeriods.contains { $0 ~= time }
+            timers[index].lostInARow = isLost ? timers[index].lostInARow + 1 : 0
             if isLost {
                 if case .counters(let ports) = timers[index].content {
                     lostPolls.append(LostPoll(time: time, ports: ports))
@@ -122,7 +123,9 @@ final class Agent {
     /// - Returns: false if there is nothing to send.
     private func write(_ timer: inout Timer, at time: Double) -> Bool {
         var ports = [0]
-        if case .counters(let polled) = timer.content { ports = polled }
+        if case .counters(let polled) = timer.content {
+            ports = polled.filter { port in !removals.contains { $0.port == port && $0.removal <= time } }
+        }
         if case .frames(let sampled) = timer.content {
             ports = sampled.filter { network.read($0, at: time).status == .up }
         }

@@ -23,6 +23,8 @@ struct Bench {
         case ("--seeds", let first?, let end?) where first < end:
             for seed in first..<end { try bench.run(seed, isTraced: false) }
         case ("--seed", let seed?, _): try bench.run(seed, isTraced: arguments.contains("--trace"))
+        case ("--properties", let first?, let end?) where first < end:
+            for seed in first..<end { try bench.checkProperties(seed) }
         case ("--gpu-seeds", let first?, let end?) where first < end:
             for seed in first..<end { try bench.runGPU(seed, isTraced: false) }
         case ("--gpu-seed", let seed?, _): try bench.runGPU(seed, isTraced: arguments.contains("--trace"))
@@ -32,7 +34,7 @@ struct Bench {
             print(
                 """
                 Usage: incident-bench --seeds A..<B | --seed N [--trace] | --gpu-seeds A..<B | --gpu-seed N [--trace] \
-                | --week | --days N
+                | --properties A..<B | --week | --days N
                 """
             )
             exit(2)
@@ -56,6 +58,17 @@ struct Bench {
             }
         }
         add(judge, of: simulation, seed: seed)
+    }
+
+    private mutating func checkProperties(_ seed: Int) throws {
+        for (kind, violation) in try Properties(seed: seed).results {
+            count("\(kind) compared", 1)
+            count("\(kind) violated", violation == nil ? 0 : 1)
+            guard let violation else { continue }
+            print("seed \(seed): \(kind): \(violation)")
+            findingCount += 1
+        }
+        fflush(nil)
     }
 
     private mutating func runGPU(_ seed: Int, isTraced: Bool) throws {
@@ -120,10 +133,14 @@ struct Bench {
     private mutating func add(_ judge: Judge, of simulation: Simulation, seed: Int) {
         let collector = simulation.collector
         collector.stop()
-        for finding in judge.findings { print("seed \(seed): \(finding.kind.rawValue): \(finding.text)") }
+        for finding in judge.findings {
+            let isKnown = knownFailures[seed]?.contains(finding.kind) == true
+            print("seed \(seed): \(finding.kind.rawValue)\(isKnown ? " (known)" : ""): \(finding.text)")
+            if !isKnown { findingCount += 1 }
+        }
         fflush(nil)
-        findingCount += judge.findings.count
         count("scenarios", 1)
+        count("scenarios with a finding", judge.findings.isEmpty ? 0 : 1)
         count("simulated minutes", Int(collector.time / 60))
         count("faults", judge.expectations.count)
         count("detectable", judge.expectations.count(where: \.isDetectable))

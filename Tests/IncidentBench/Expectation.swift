@@ -128,29 +128,15 @@ struct Expectations {
             return expectation
         }
         switch event.kind {
-        case .agentRestart: return []
+        case .agentRestart, .drain, .clearedCounters: return []
         case .shutdown:
             // Congestion that maintenance causes is real, but it is not judged.
             var congestion = Expectation(
                 title: title, start: event.start, end: event.lastEffect, names: Expectations.congestion,
                 places: detours(around: event))
             congestion.isAmbiguous = true
-            var hidden = Expectation(
-                title: title, start: event.start, end: event.lastEffect, names: ["link_down"],
-                places: places(of: cables))
-            hidden.isAmbiguous = true
-            return (congestion.places.isEmpty ? [] : [congestion]) + (isHidden(shutdown: event) ? [hidden] : [])
-        case .recabling:
-            // Weir may still believe in the old cabling when one of these switches fails.
-            var moved = Expectation(
-                title: title, start: event.start, end: .infinity, names: ["link_down"], places: places(of: cables))
-            moved.isAmbiguous = true
-            let fails = scenario.events.contains {
-                $0.kind == .switchDown && cables.flatMap(fabric.nodes).contains($0.target)
-            }
-            var miscabling = expect(["miscabling"], at: moved.places)
-            miscabling.isAmbiguous = fails
-            return (fabric.isTopologyConfigured ? [miscabling] : []) + (fails ? [moved] : [])
+            return congestion.places.isEmpty ? [] : [congestion]
+        case .recabling: return fabric.isTopologyConfigured ? [expect(["miscabling"], at: places(of: cables))] : []
         case .switchSilent, .switchDown: return [expect(["switch_silent"], at: [.init(node: event.target)])]
         case .linkDown, .hostPortDown: return [expect(["link_down"], at: fabric.cables[event.target].ports.map(place))]
         case .linkFlap:
@@ -165,16 +151,6 @@ struct Expectations {
             let threshold =
                 fabric.cables[event.target].spinePort == nil ? [expect(["busy"], at: [place(event.port)])] : []
             return [expect(["saturation", "ecmp_imbalance", "lag_imbalance"], at: places(of: cables))] + threshold
-        }
-    }
-
-    /// Whether an outage of the path that is too short to notice may have swallowed all polls that show it.
-    private func isHidden(shutdown: FabricEvent) -> Bool {
-        let agent = fabric.switches[fabric.ports[shutdown.port].node]
-        let interval = agent.pollingInterval
-        return scenario.collectorEvents.contains {
-            $0.kind == .pathOutage && $0.end - $0.start < 2.5 * interval
-                && max($0.start - shutdown.start, shutdown.end - $0.end) < interval + agent.cacheInterval
         }
     }
 
@@ -219,9 +195,8 @@ struct Expectations {
             // If it returns during an outage, Weir cannot tell for how long it has been booting.
             let heard = outages(affecting: [other.target]).filter { $0.start <= other.end }.map(\.end).reduce(
                 other.end, max)
-            // Nor whether only the agent has restarted, because the counters to compare with have expired.
             gaps.append(
-                (other.start, heard + (other.kind == .agentRestart && heard == other.end ? 0 : Expectations.boot)))
+                (other.start, heard + (other.kind == .agentRestart ? 0 : Expectations.boot)))
         }
         // A change of the traffic hides loss for a window.
         if event.kind == .silentLoss {
@@ -255,11 +230,7 @@ struct Expectations {
         expectation.pageDeadline = delivery(of: expectation.due, since: event.start)
         expectation.isUndisturbed =
             expectation.pageDeadline == event.start + (needs.page + allowance) && needs.page == 2 * interval
-        // The congestion of several members of a LAG is one incident.
-        let isInLAG = event.kind == .saturation && fabric.ports[event.port].isLAGMember
-        let repair = scenario.events.filter { isInLAG && $0.kind == .lagImbalance }.map(\.end).reduce(
-            event.lastEffect, max)
-        expectation.resolveDeadline = delivery(of: due(needs.resolve, from: repair), since: event.start)
+        expectation.resolveDeadline = delivery(of: due(needs.resolve, from: event.lastEffect), since: event.start)
         let escalated = max(expectation.due, due(needs.page, from: event.escalation))
         if escalated <= event.end { expectation.criticalDeadline = delivery(of: escalated, since: event.start) }
         expectation.isAmbiguous = isAmbiguous(event, nodes: nodes, interval: interval, lost: lost)

@@ -27,7 +27,7 @@ struct Fabric {
     }
 
     struct Switch {
-        let name: String
+        var name: String
         var ports: [Int] = []
         let pollingInterval: Double
         /// The agent refreshes its cache of counters this often; 0 without a cache.
@@ -40,7 +40,8 @@ struct Fabric {
     }
 
     struct Port {
-        let node: Int, ifIndex: UInt32, name: String
+        let node: Int, name: String
+        var ifIndex: UInt32
         /// Unit: bits per second.
         let speed: Double
         /// The switch at the other end, if it is a member of a LAG.
@@ -129,6 +130,12 @@ struct Fabric {
         if quirks.contains(.standbyMember) { addStandbyCable(from: spineCount, to: 0, isMember: true) }
     }
 
+    /// Reverses the order of the names and of the ifIndexes.
+    mutating func relabel() {
+        for node in switches.indices { switches[node].name = "device\(switches.count - node)" }
+        for port in ports.indices { ports[port].ifIndex = 101 - ports[port].ifIndex }
+    }
+
     var longestInterval: Double { switches.map(\.pollingInterval).max() ?? 0 }
 
     func address(of node: Int) -> String { "10.0.0.\(node + 1)" }
@@ -187,7 +194,7 @@ struct Fabric {
     private mutating func addPort(_ node: Int, _ prefix: String, speed: Double) -> Int {
         switches[node].ports.append(ports.count)
         let ifIndex = switches[node].ports.count
-        ports.append(Port(node: node, ifIndex: UInt32(ifIndex), name: "\(prefix)\(ifIndex)", speed: speed))
+        ports.append(Port(node: node, name: "\(prefix)\(ifIndex)", ifIndex: UInt32(ifIndex), speed: speed))
         return ports.count - 1
     }
 

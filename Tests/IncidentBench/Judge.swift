@@ -23,6 +23,8 @@ struct Judge {
         var critical: Double?, resolved: Double?
         /// Indices of the expectations that it is about.
         var causes: [Int] = []
+        /// When updates named further causes.
+        var updates: [Int: Double] = [:]
     }
 
     let expectations: [Expectation]
@@ -45,6 +47,7 @@ struct Judge {
         expectations = Expectations(scenario, lostPolls: lostPolls).all
         for message in messages { follow(message, claimedStart: trueTime(message.start, message.time)) }
         for index in expectations.indices where !expectations[index].isAmbiguous { check(index, until: end) }
+        checkCommonCauses()
     }
 
     private mutating func report(_ kind: Finding.Kind, _ text: String) {
@@ -57,6 +60,7 @@ struct Judge {
         if let previous, pages[previous].resolved == nil {
             if !message.isFiring { pages[previous].resolved = message.time }
             if message.severity == "critical" { pages[previous].critical = pages[previous].critical ?? message.time }
+            if message.isFiring { follow(update: message, of: previous) }
         } else if message.isFiring {
             var page = Page(first: message, critical: message.severity == "critical" ? message.time : nil)
             page.causes = causes(of: message, claimedStart: claimedStart)
@@ -65,6 +69,37 @@ struct Judge {
             report(.missed, "only the resolution arrived: \(message)")
         }
     }
+
+    /// An update notifies of a further fault only if it names it, and if that fault began together with the first.
+    private mutating func follow(update: Message, of page: Int) {
+        let first = pages[page].causes.map { expectations[$0] }
+        for (index, fault) in expectations.enumerated() where !pages[page].causes.contains(index) {
+            let isNamed =
+                fault.names.contains(update.name) && update.conditions.map(place).contains(where: fault.places.contains)
+            // By their polls, two faults can seem closer by an interval than they are.
+            let isSimultaneous = first.contains { abs($0.start - fault.start) <= 2.5 * fabric.longestInterval }
+            let switches = first.flatMap(\.places).map(\.node)
+            let isRelated = update.name == "switch_silent" || fault.places.contains { switches.contains($0.node) }
+            guard isNamed, isSimultaneous, isRelated, fault.start <= update.time else { continue }
+            pages[page].causes.append(index)
+            pages[page].updates[index] = update.time
+        }
+    }
+
+    /// The host ports of a line card are one page, unless polls were lost or late.
+    private mutating func checkCommonCauses() {
+        let ports = expectations.indices.filter {
+            expectations[$0].names == ["link_down"] && expectations[$0].places.count == 1
+                && expectations[$0].isUndisturbed
+        }
+        let cards = Dictionary(grouping: ports) { [Int(expectations[$0].start), expectations[$0].places[0].node] }
+        for card in cards.values where pages.count(where: { $0.causes.contains(where: card.contains) }) > 1 {
+            report(.duplicate, "several pages for the line card of \(expectations[card[0]].title)")
+        }
+    }
+
+    /// The titles of the faults that a page or its update has named.
+    var notified: Set<String> { Set(pages.flatMap(\.causes).map { expectations[$0].title }) }
 
     private func place(_ condition: Message.Condition) -> Expectation.Place {
         .init(
@@ -138,9 +173,10 @@ struct Judge {
             }
             return
         }
-        timesToPage.append((page.first.time - expectation.start, expectation))
-        if page.first.time > expectation.pageDeadline {
-            report(.late, "\(title): due at \(Int(expectation.pageDeadline)), paged at \(Int(page.first.time))")
+        let paged = page.updates[index] ?? page.first.time
+        timesToPage.append((paged - expectation.start, expectation))
+        if paged > expectation.pageDeadline {
+            report(.late, "\(title): due at \(Int(expectation.pageDeadline)), paged at \(Int(paged))")
         }
         if page.critical ?? .infinity > expectation.criticalDeadline, isOver(expectation.criticalDeadline, at: end) {
             report(.notEscalated, "\(title): due at \(Int(expectation.criticalDeadline))")

@@ -85,7 +85,8 @@ final class Network {
             cables[event.otherCable] = Fabric.Cable(leafPort: second.leafPort, spinePort: first.spinePort)
         }
         setStatus(&ports, cables, active, at: now)
-        setTraffic(&ports, cables)
+        let drained = active.filter { $0.kind == .drain }.map { cables[$0.target].leafPort }
+        setTraffic(&ports, cables, drained: drained)
         for event in active where now < event.end { apply(event, to: &ports, at: now) }
         for port in ports.indices {
             // What is sent arrives, unless a fault has subtracted it.
@@ -127,14 +128,15 @@ final class Network {
     }
 
     /// The uplinks of a leaf that are up share its traffic.
-    private func setTraffic(_ ports: inout [PortReading], _ cables: [Fabric.Cable]) {
+    private func setTraffic(_ ports: inout [PortReading], _ cables: [Fabric.Cable], drained: [Int]) {
+        let isInUse = ports.indices.map { ports[$0].status == .up && !drained.contains($0) }
         let cables = cables.filter { !fabric.ports[$0.leafPort].isStandby }
         var uplinks = fabric.switches.map { _ in (all: 0.0, up: 0.0) }
         for cable in cables where cable.spinePort != nil {
             uplinks[fabric.ports[cable.leafPort].node].all += 1
-            if ports[cable.leafPort].status == .up { uplinks[fabric.ports[cable.leafPort].node].up += 1 }
+            if isInUse[cable.leafPort] { uplinks[fabric.ports[cable.leafPort].node].up += 1 }
         }
-        for cable in cables where ports[cable.leafPort].status == .up {
+        for cable in cables where isInUse[cable.leafPort] {
             let port = cable.leafPort
             let leaf = fabric.ports[port].node
             let usual = fabric.switches[leaf].utilization
@@ -162,7 +164,8 @@ final class Network {
         let arriving = peer.map { ports[$0].rates[PortReading.sent] } ?? ports[port].rates[PortReading.received]
         switch event.kind {
         case .saturation: ports[port].rates[PortReading.sent] = packets(1, on: port)
-        case .ecmpImbalance, .lagImbalance: ports[port].rates[PortReading.sent] = packets(0.75, on: port)
+        case .ecmpImbalance, .lagImbalance: ports[port].rates[PortReading.sent] = packets(0.97, on: port)
+        case .clearedCounters: ports[port].totals = .zero
         case .discards: ports[port].rates[PortReading.discards] = event.share * ports[port].rates[PortReading.sent]
         case .broadcastStorm: ports[port].rates[PortReading.broadcasts] = 50_000
         case .darkLane: ports[port].hasDarkLane = true

@@ -9,15 +9,18 @@ struct FabricEvent {
         case lagImbalance, hostPortDown, broadcastStorm
         /// These are no faults. A recabling swaps the spine's ends of two cables.
         case shutdown, agentRestart, recabling
+        /// Routing avoids a spine; a port is reconfigured, which clears its counters.
+        case drain, clearedCounters
 
+        var isOperation: Bool { self == .drain || self == .clearedCounters }
         var isOfSwitch: Bool { self == .switchSilent || self == .switchDown || self == .agentRestart }
         var takesLinksDown: Bool { [.linkDown, .linkFlap, .switchDown, .hostPortDown, .shutdown].contains(self) }
     }
 
     let kind: Kind
-    let start: Double
+    var start: Double
     /// Infinite if it is never repaired.
-    let end: Double
+    var end: Double
     /// The index of a switch or of a cable.
     let target: Int
     /// The port that shows the fault or is shut down.
@@ -30,6 +33,8 @@ struct FabricEvent {
     var share = 0.0
     /// When errors rise from `share` to 1 %.
     var escalation = Double.infinity
+    /// When the port of a shutdown is removed from its switch.
+    var removal = Double.infinity
 }
 
 struct CollectorEvent {
@@ -62,9 +67,10 @@ struct ReceiverEvent {
 }
 
 struct Scenario: CollectorScenario {
-    let seed: Int
-    let fabric: Fabric
-    let isCluster: Bool
+    /// It also determines when agents poll.
+    var seed: Int
+    var fabric: Fabric
+    var isCluster: Bool
     var events: [FabricEvent] = [], collectorEvents: [CollectorEvent] = [], receiverEvents: [ReceiverEvent] = []
 
     /// How often Weir's jobs get the CPU while nothing new happens.
@@ -90,7 +96,10 @@ struct Scenario: CollectorScenario {
         var start = first
         for index in 0..<random.pick([0, 1, 1, 1, 2, 2, 2, 3, 3, 4]) {
             if index == 0 || !random.chance(3) { start = random.time(first...first + 4 * interval + 60) }
-            plant(random.pick(FabricEvent.Kind.allCases + [.linkDown, .switchDown, .shutdown]), at: start)
+            plant(
+                random.pick(
+                    FabricEvent.Kind.allCases.filter { !$0.isOperation } + [.linkDown, .switchDown, .shutdown]),
+                at: start)
         }
         start = random.time(first...first + 6 * interval + 90)
         for _ in 0..<random.pick([0, 1, 1, 2]) {
@@ -104,6 +113,7 @@ struct Scenario: CollectorScenario {
             receiverEvents.append(
                 ReceiverEvent(kind: kind, start: start, end: start + random.time(10...180), seconds: seconds))
         }
+        plantOperations(from: first)
     }
 
     /// A healthy fabric with maintenance, restarts of agents, noise below the limits, and a daily restart or failover
@@ -153,12 +163,34 @@ struct Scenario: CollectorScenario {
                 kind == .ecmpImbalance ? fabric.cables[cable].leafPort : random.pick(fabric.cables[cable].ports)
             event.delay = state
             event.share =
-                kind == .silentLoss ? random.number(0.4...0.6) : random.pick([kind == .errors ? 2e-5 : 1e-3, 0.02])
+                kind == .silentLoss ? random.number(0.1...1) : random.pick([kind == .errors ? 2e-5 : 1e-3, 0.02])
             if kind == .errors, event.share < 0.001, random.chance(2) {
                 event.escalation = start + random.time(1...usual)
             }
             usedCables.insert(cable)
             events.append(event)
+        }
+    }
+
+    /// Everyday work, which must neither page nor hide a fault.
+    private mutating func plantOperations(from first: Double) {
+        let interval = fabric.longestInterval
+        for index in events.indices where events[index].kind == .shutdown && events[index].end == .infinity {
+            if random.chance(2) { events[index].removal = events[index].start + 4 * interval }
+        }
+        let free = fabric.cables.indices.filter { !usedCables.contains($0) }
+        let start = random.time(first...first + 4 * interval)
+        if random.chance(4), !free.isEmpty {
+            var event = FabricEvent(kind: .clearedCounters, start: start, end: start + 1, target: random.pick(free))
+            event.port = random.pick(fabric.cables[event.target].ports)
+            events.append(event)
+        }
+        guard random.chance(4), !events.contains(where: { $0.kind == .switchDown }) else { return }
+        // Nobody drains a leaf that needs the capacity.
+        let faulty = usedCables.filter { fabric.cables[$0].spinePort != nil }.map(fabric.leaf)
+        for cable in free where fabric.nodes(of: cable).last == 1 {
+            guard !fabric.isBusy(fabric.leaf(of: cable)), !faulty.contains(fabric.leaf(of: cable)) else { continue }
+            events.append(FabricEvent(kind: .drain, start: start, end: start + 6 * interval, target: cable))
         }
     }
 

@@ -50,7 +50,9 @@ final class Simulation {
         let interval = scenario.fabric.longestInterval
         // False loss takes two minutes to show.
         let fabricTimes = scenario.events.map {
-            ($0.end.isFinite ? $0.lastEffect : $0.start) + ($0.kind == .recabling ? 150 : 0)
+            $0.removal.isFinite
+                ? $0.removal + 4 * interval
+                : ($0.end.isFinite ? $0.lastEffect : $0.start) + ($0.kind == .recabling ? 150 : 0)
         }
         let times = fabricTimes + scenario.collectorEvents.map(\.end) + scenario.receiverEvents.map { $0.end + 60 }
         run(until: (times.max() ?? 300) + 6 * interval + 40)

@@ -53,6 +53,12 @@ package struct AlertCondition: Equatable, Sendable {
     package var subjects: [String] = []
     /// Whether it is only an effect of another condition. It then neither opens an incident nor keeps one open.
     package var isSecondary = false
+    /// How far apart the polls of one event can be. Within that time, similar conditions join at a common cause.
+    package var pollingCycle: Int64 = 0
+    /// Describes the event of which it is a part, and replaces the summary of a group.
+    package var commonCause: String?
+    /// Whether its source has not seen it begin, so that an incident knows its severity better.
+    package var isSeverityAssumed = false
 
     package init(id: String, scope: String, severity: AlertSeverity, labels: [String: String]) {
         hash = stableHash(id)
@@ -81,6 +87,8 @@ package struct AlertRule: Sendable {
 
         /// As in incidents and mutes.
         package var kind: String { source == .threshold ? "threshold" : name }
+        /// Whether its object is down, rather than degraded.
+        var isOutage: Bool { ["link_down", "link_flapping", Incident.silenceKind].contains(kind) }
     }
 
     package let key: Key

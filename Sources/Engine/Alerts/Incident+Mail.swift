@@ -47,7 +47,8 @@ extension Incident {
     /// Distinguishes the later messages of a thread; nil for the incident's initial state.
     private func updateName(_ status: AlertStatus) -> String? {
         guard status == .firing else { return status.rawValue }
-        return severities.dropFirst().last.map { "\($0.severity.rawValue).\($0.time / 1_000_000)" }
+        let change = severities.dropFirst().last.map { "\($0.severity.rawValue).\($0.time / 1_000_000)" }
+        return revision == 0 ? change : "\(change ?? "update").\(revision)"
     }
 
     /// Some mail clients thread by subject, so it is unique to the incident and has nothing that changes.

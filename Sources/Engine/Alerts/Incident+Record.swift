@@ -17,6 +17,7 @@ extension Incident {
         }
         let recipients = recipients.mapValues {
             ($0.severity?.rawValue ?? "") + ($0.isAcknowledged ? " acknowledged" : "")
+                + ($0.isOutdated ? " outdated" : "")
         }
         return .object(
             JSONObject([
@@ -32,6 +33,8 @@ extension Incident {
                 "muted": isMuted ? .bool(true) : nil,
                 "recipients": .object(JSONObject(recipients)), "lastConfirmed": .milliseconds(lastConfirmed),
                 "deliveries": deliveries.isEmpty ? nil : deliveriesJSON,
+                "revision": revision > 0 ? .number(Double(revision)) : nil,
+                "newsSince": newsSince.map(JSONValue.milliseconds),
             ]))
     }
 
@@ -58,6 +61,8 @@ extension Incident {
             Acknowledgement(user: $0.text("user") ?? "", time: $0.time("time") ?? 0)
         }
         isMuted = stored["muted"] == .bool(true)
+        revision = stored.integer("revision") ?? 0
+        newsSince = stored.time("newsSince")
         deliveries = stored.objects("deliveries").compactMap { one in
             guard let destination = one.text("destination"), let status = one.text("status").flatMap(AlertStatus.init),
                 let severity = one.severity, let time = one.time("time")
@@ -89,7 +94,8 @@ extension Incident {
         recipients = stored.texts("recipients").mapValues { text in
             let words = text.split(separator: " ").map(String.init)
             return Recipient(
-                severity: words.first.flatMap(AlertSeverity.init), isAcknowledged: words.contains("acknowledged"))
+                severity: words.first.flatMap(AlertSeverity.init), isAcknowledged: words.contains("acknowledged"),
+                isOutdated: words.contains("outdated"))
         }
     }
 
@@ -159,6 +165,8 @@ extension Symptom {
                 "start": condition.since.map(JSONValue.milliseconds),
                 "subjects": .array(condition.subjects.map(JSONValue.string)),
                 "secondary": condition.isSecondary ? .bool(true) : nil,
+                "heldUntil": hold.map { .milliseconds($0.upperBound) },
+                "commonCause": condition.commonCause.map(JSONValue.string),
             ]))
     }
 
@@ -177,6 +185,8 @@ extension Symptom {
         self.init(AlertRule.Key(source: source, name: name), hash: hash, severity)
         if stored["resolved"] == .bool(true) { state = .resolved }
         end = stored.time("end")
+        if state == .resolved, let end, let until = stored.time("heldUntil"), end < until { hold = end..<until }
+        condition.commonCause = stored.text("commonCause")
         condition.summary = stored.text("summary") ?? ""
         condition.labels = stored.texts("labels")
         condition.location = stored.location("location") ?? AlertLocation()

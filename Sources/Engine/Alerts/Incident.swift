@@ -20,10 +20,14 @@ package struct Symptom: Equatable, Sendable {
     package internal(set) var lastFailing: Int64
     /// When it recovered, which may be long before the other symptoms of its incident.
     package internal(set) var end: Int64?
+    /// The period after its recovery in which a recurrence continues the incident; nil once that has passed.
+    var hold: Range<Int64>?
 
     package var key: Key { Key(rule: rule, hash: condition.hash) }
     /// Whether it keeps its incident open.
     var isActiveCause: Bool { state != .resolved && !condition.isSecondary }
+    /// Whether its object belongs to the incident.
+    var claimsObject: Bool { isActiveCause || hold != nil }
     /// False if only its identity was stored, and it has not been observed since.
     var isDescribed: Bool { !condition.summary.isEmpty || state == .failing }
 }
@@ -32,17 +36,23 @@ package struct Symptom: Equatable, Sendable {
 package struct Recovery: Equatable, Sendable {
     let time: Int64
     let reason: String?
+    /// How long after `time` the incident waits for a recurrence.
+    let hold: Int64
 
     /// - Parameter reason: why it has ended, unless it has recovered.
-    package init(at time: Int64, because reason: String? = nil) {
+    package init(at time: Int64, because reason: String? = nil, hold: Int64 = 0) {
         self.time = time
         self.reason = reason
+        self.hold = hold
     }
 }
 
 package enum AlertStatus: String, Sendable { case firing, acknowledged, resolved }
 
 package struct Incident: Equatable, Sendable {
+    /// `IncidentTracker` has the transitions.
+    enum Phase { case failing, unknown, recovering, resolved }
+
     package struct Flow: Equatable, Sendable {
         package let key: String
         package let bitsPerSecond: Double
@@ -68,6 +78,8 @@ package struct Incident: Equatable, Sendable {
         /// nil until the first message has arrived.
         package var severity: AlertSeverity?
         var isAcknowledged = false
+        /// Whether it has yet to receive the current revision.
+        var isOutdated = false
     }
 
     /// A message that a destination has accepted.
@@ -89,8 +101,12 @@ package struct Incident: Equatable, Sendable {
     /// Those that all causes share. They are the alert's identity in Alertmanager, so they must not change after the
     /// first message.
     package var labels: [String: String]
-    /// Number of independent causes that began together.
-    let groupSize: Int
+    /// Number of objects whose faults began together.
+    var groupSize: Int
+    /// Number of updates other than changes of severity: further objects, or an object that has gone down.
+    package internal(set) var revision = 0
+    /// Since when such an update waits to be sent.
+    var newsSince: Int64?
     /// Number of symptoms, including those that are no longer listed.
     package internal(set) var count: Int
     /// Never empty.
@@ -121,24 +137,37 @@ package struct Incident: Equatable, Sendable {
 
     package var severity: AlertSeverity { severities[severities.count - 1].severity }
 
+    var phase: Phase {
+        if end != nil { return .resolved }
+        if symptoms.contains(where: { $0.state == .failing && !$0.condition.isSecondary }) { return .failing }
+        return symptoms.contains(where: \.isActiveCause) ? .unknown : .recovering
+    }
+
+    /// As in the API, to which a recovery is unknown until it has lasted.
     package var state: Symptom.State {
-        end != nil
-            ? .resolved : symptoms.contains { $0.state == .failing && !$0.condition.isSecondary } ? .failing : .unknown
+        switch phase {
+        case .failing: .failing
+        case .unknown, .recovering: .unknown
+        case .resolved: .resolved
+        }
     }
 
     var listed: [Symptom] { symptoms.prefix(Incident.symptomsListedMax).filter(\.isDescribed) }
 
-    /// The symptom that describes it best: the most severe cause that lasts.
+    /// The symptom that describes it best: the most severe cause that lasts, and an outage before a degradation.
     var leading: Symptom {
         let causes = listed.filter(\.isActiveCause)
         let highest = causes.map(\.condition.severity).max()
-        return causes.first { $0.condition.severity == highest } ?? symptoms[0]
+        let worst = causes.filter { $0.condition.severity == highest }
+        return worst.first(where: \.rule.isOutage) ?? worst.first ?? symptoms[0]
     }
 
     package var summary: String {
         let first = leading.condition.summary.isEmpty ? rule.name : leading.condition.summary
         guard groupSize > 1 else { return first }
-        let scope = (labels["node"] ?? labels["agent"] ?? labels["target"]).map { " on \($0)" } ?? ""
+        if let cause = leading.condition.commonCause { return cause }
+        let device = rule.source == .problem ? sharedSwitches.first?.node : labels["node"] ?? labels["agent"]
+        let scope = (device ?? labels["target"]).map { " on \($0)" } ?? ""
         return "\(groupSize) occurrences\(scope), including: \(first)"
     }
 
@@ -188,7 +217,7 @@ package struct Incident: Equatable, Sendable {
         guard end == nil else { return recipient.severity == nil ? .firing : .resolved }
         // Release 0.2 did not send changes of severity, or record them. They are sent once they are observed again.
         let isNews = recipient.severity == nil || severities.count > 1 || state == .failing
-        if recipient.severity != severity, isNews, !isMuted { return .firing }
+        if recipient.severity != severity || recipient.isOutdated, isNews, !isMuted { return .firing }
         return acceptsAcknowledgement && recipient.severity != nil && acknowledgement != nil
             && !recipient.isAcknowledged
             ? .acknowledged : nil

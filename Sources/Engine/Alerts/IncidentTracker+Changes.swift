@@ -95,14 +95,17 @@ extension IncidentTracker {
 
     // MARK: Destinations
 
-    /// - Parameter severity: that of the message, which may be outdated by now.
+    /// - Parameters severity, revision: those of the message, which may be outdated by now.
     package mutating func confirm(
-        _ status: AlertStatus, of id: String, severity: AlertSeverity, to destination: String, at now: Int64
+        _ status: AlertStatus, of id: String, severity: AlertSeverity, revision: Int? = nil, to destination: String,
+        at now: Int64
     ) {
         amend(id) { incident in
             incident.note(Incident.Delivery(destination: destination, status: status, severity: severity, time: now))
             switch status {
-            case .firing: incident.recipients[destination] = Incident.Recipient(severity: severity)
+            case .firing:
+                let isOutdated = revision.map { $0 < incident.revision } ?? false
+                incident.recipients[destination] = Incident.Recipient(severity: severity, isOutdated: isOutdated)
             case .acknowledged: incident.recipients[destination]?.isAcknowledged = true
             case .resolved: incident.recipients[destination] = nil
             }

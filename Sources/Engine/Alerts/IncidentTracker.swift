@@ -1,7 +1,9 @@
 // Turns conditions into incidents. A symptom is failing while it is reported and unknown otherwise; only `conclude`
 // resolves it.
 //
-//     failing ◀──▶ unknown ──evidence of recovery──▶ resolved ──confirmed by all destinations──▶ archived
+//     failing ◀──▶ unknown ──evidence──▶ recovering ──hold──▶ resolved ──confirmed by all destinations──▶ archived
+//        ▲                                    │
+//        └─────────────recurrence─────────────┘
 //
 // It compares states instead of following events, so a new leader needs only the stored incidents to continue.
 
@@ -20,6 +22,7 @@ package struct IncidentTracker: Sendable {
     /// The periods of the archived incidents of the collector.
     var pastOutages: [String: Range<Int64>] = [:]
     private var candidates: [AlertRule.Key: Candidates] = [:]
+    private var recurrences = Recurrences()
 
     /// For each rule and urgency class. They bound the stored state.
     package static let openMax = 500, conditionsMax = 5000
@@ -53,6 +56,7 @@ package struct IncidentTracker: Sendable {
                 continue
             }
             follow(position, present, byKey, at: now)
+            updateSeverity(position, at: now)
             updateMute(position, mutes)
             index.add(active[position], at: position)
         }
@@ -66,6 +70,7 @@ package struct IncidentTracker: Sendable {
         }
         for position in active.indices where active[position].end == nil {
             updateSeverity(position, at: now)
+            if active[position].publishNews(at: now) { changed.insert(active[position].id) }
             if active[position].state == .failing {
                 addRecipients(position, byKey[active[position].rule]?.destinations ?? [:])
             }
@@ -105,16 +110,20 @@ package struct IncidentTracker: Sendable {
                 guard let recovery = recoveries[symptom.key] else { continue }
                 active[position].symptoms[number].state = .resolved
                 active[position].symptoms[number].end = min(recovery.time, now)
+                active[position].symptoms[number].hold = recurrences.hold(of: symptom, after: recovery, at: now)
                 noteSymptomChange(position)
                 guard !symptom.condition.isSecondary, recovery.time >= active[position].recovery?.time ?? .min else {
                     continue
                 }
                 active[position].recovery = Recovery(at: min(recovery.time, now), because: recovery.reason)
             }
-            if !active[position].symptoms.contains(where: \.isActiveCause) {
-                resolve(position, active[position].recovery ?? Recovery(at: now), at: now)
-            } else if active[position].state == .unknown, hasExpired(active[position], at: now) {
+            switch active[position].phase {
+            case .recovering where !active[position].symptoms.contains(where: \.claimsObject):
+                let end = active[position].symptoms.compactMap(\.end).max() ?? now
+                resolve(position, active[position].recovery ?? Recovery(at: min(end, now)), at: now)
+            case .unknown where hasExpired(active[position], at: now):
                 resolve(position, Recovery(at: now, because: "its state was unknown for 30 days"), at: now)
+            default: break
             }
         }
         archiveFinished()
@@ -139,9 +148,14 @@ package struct IncidentTracker: Sendable {
         // What has outlasted its supposed cause becomes an incident of its own.
         let count = active[position].symptoms.count
         active[position].symptoms.removeAll { $0.condition.isSecondary && present[$0.key]?.isSecondary == false }
+        active[position].releaseLastingOutage(at: now)
         if active[position].symptoms.count < count {
             active[position].count -= count - active[position].symptoms.count
             changed.insert(active[position].id)
+        }
+        for number in active[position].symptoms.indices
+        where active[position].symptoms[number].hold?.contains(now) == false {
+            active[position].symptoms[number].hold = nil
         }
         for number in active[position].symptoms.indices where active[position].symptoms[number].state != .resolved {
             var symptom = active[position].symptoms[number]
@@ -240,7 +254,8 @@ package struct IncidentTracker: Sendable {
         }
         for (part, conditions) in parts.ordered(by: { $0.key < $1.key }) {
             for causes in Candidates.groups(Array(conditions.prefix(IncidentTracker.conditionsMax)), of: rule) {
-                open(causes, of: rule, isMuted: part >= 2, &index, at: now)
+                let new = causes.filter { !joinCommonCause($0, of: rule, isMuted: part >= 2, &index, at: now) }
+                if !new.isEmpty { open(new, of: rule, isMuted: part >= 2, &index, at: now) }
             }
         }
     }
@@ -253,7 +268,7 @@ package struct IncidentTracker: Sendable {
             && causes.allSatisfy { active[$0].isMuted && !mutes.contains(condition, of: active[$0].rule) }
     }
 
-    /// - Returns: whether an open incident has the same cause.
+    /// - Returns: whether an open incident has its object or its cause.
     private mutating func join(
         _ condition: AlertCondition, of rule: AlertRule, _ index: inout OpenIndex, _ mutes: Mutes, at now: Int64
     )
@@ -261,27 +276,57 @@ package struct IncidentTracker: Sendable {
     {
         let position = condition.subjects.flatMap { index.incidentsOfSubject[$0] ?? [] }.first { position in
             let incident = active[position]
-            guard incident.end == nil, incident.symptoms.count < IncidentTracker.conditionsMax else { return false }
+            if condition.isSecondary { return incident.hasRoom }
+            // Receivers do not page again for an acknowledged alert.
+            let isFirstOutage = rule.key.isOutage && !incident.symptoms.contains { $0.claimsObject && $0.rule.isOutage }
+            if isFirstOutage, incident.acknowledgement != nil { return false }
             // A message about many links says nothing about another kind of fault on one of them.
-            return condition.isSecondary
-                || (incident.groupSize == 1 || incident.rule == rule.key)
-                    && (incident.severity == .info) == (condition.severity == .info)
-                    && incident.isMuted == mutes.contains(condition, of: rule.key)
+            let isSimilar = incident.rule == rule.key || incident.rule.isOutage && rule.key.isOutage
+            guard isSimilar || incident.groupSize < max(2, rule.groupSizeMin) else { return false }
+            return incident.accepts(condition, isMuted: mutes.contains(condition, of: rule.key))
         }
         guard let position else { return false }
+        let isKnown = active[position].symptoms.contains { $0.claimsObject && $0.rule.isOutage == rule.key.isOutage }
+        if !condition.isSecondary, !isKnown { noteNews(position, at: now) }
+        add(condition, of: rule, to: position, &index, at: now)
+        return true
+    }
+
+    /// - Parameter conditions: those of one object.
+    private mutating func joinCommonCause(
+        _ conditions: [AlertCondition], of rule: AlertRule, isMuted: Bool, _ index: inout OpenIndex, at now: Int64
+    ) -> Bool {
+        let first = conditions[0]
+        guard first.pollingCycle > 0 else { return false }
+        let position = index.incidentsOfRule[rule.key]?.first {
+            active[$0].accepts(first, isMuted: isMuted) && active[$0].hasCommonCause(with: first)
+        }
+        guard let position else { return false }
+        for condition in conditions { add(condition, of: rule, to: position, &index, at: now) }
+        active[position].groupSize += 1
+        if active[position].recipients.isEmpty {
+            active[position].labels = active[position].labels.filter { first.labels[$0.key] == $0.value }
+        } else {
+            noteNews(position, at: now)
+        }
+        changed.insert(active[position].id)
+        return true
+    }
+
+    /// Whoever has acknowledged the incident has not seen this.
+    private mutating func noteNews(_ position: Int, at now: Int64) {
+        active[position].newsSince = active[position].newsSince ?? now
+        active[position].acknowledgement = nil
+    }
+
+    private mutating func add(
+        _ condition: AlertCondition, of rule: AlertRule, to position: Int, _ index: inout OpenIndex, at now: Int64
+    ) {
         var symptom = Symptom(rule: rule.key, condition: condition, lastFailing: rule.observed ?? now)
         symptom.condition.since = condition.since ?? now
-        if let number = active[position].symptoms.firstIndex(where: { $0.key == symptom.key }) {
-            // The first symptom is the incident's identity, and must stay.
-            guard number > 0 || !condition.isSecondary else { return true }
-            active[position].symptoms[number] = symptom
-        } else {
-            active[position].symptoms.append(symptom)
-            active[position].count += 1
-        }
+        active[position].add(symptom)
         index.add(symptom, isMuted: active[position].isMuted, at: position)
         noteSymptomChange(position)
-        return true
     }
 
     private mutating func open(
@@ -316,11 +361,53 @@ package struct IncidentTracker: Sendable {
     func contains(_ id: String) -> Bool { archive.contains(id) || active.contains { $0.id == id } }
 }
 
+extension Incident {
+    private static let outageMargin: Int64 = 300_000_000_000
+
+    fileprivate var hasRoom: Bool { end == nil && symptoms.count < IncidentTracker.conditionsMax }
+
+    /// An incident is notified or not as a whole.
+    fileprivate func accepts(_ condition: AlertCondition, isMuted: Bool) -> Bool {
+        hasRoom && self.isMuted == isMuted && (severity == .info) == (condition.severity == .info)
+    }
+
+    /// An outage that far outlasts the earlier ones is no mere recurrence, and becomes an incident of its own.
+    fileprivate mutating func releaseLastingOutage(at now: Int64) {
+        guard let number = symptoms.lastIndex(where: \.isActiveCause) else { return }
+        let outage = symptoms[number]
+        guard outage.rule.isOutage, outage.state == .failing, let since = outage.condition.since else { return }
+        let related = symptoms.indices.filter {
+            $0 != number && symptoms[$0].condition.subjects.contains(where: outage.condition.subjects.contains)
+        }
+        let earlier = symptoms[..<number].filter { $0.key == outage.key && !$0.condition.isSecondary }
+        guard let longest = earlier.map({ ($0.end ?? now) - ($0.condition.since ?? start) }).max() else { return }
+        guard (now - since - Incident.outageMargin) / 2 > longest else { return }
+        guard !related.contains(where: { symptoms[$0].isActiveCause }) else { return }
+        for other in related { symptoms[other].hold = nil }
+        symptoms.remove(at: number)
+        recovery = Recovery(at: since, because: "it continues as a lasting outage")
+    }
+
+    /// Each occurrence of a cause is listed with its own times, until they take half of the list.
+    fileprivate mutating func add(_ symptom: Symptom) {
+        let isSecondary = symptom.condition.isSecondary
+        let former = symptoms.lastIndex { $0.key == symptom.key && $0.condition.isSecondary == isSecondary }
+        if let former, isSecondary || symptoms.count >= Incident.symptomsListedMax / 2 {
+            symptoms[former] = symptom
+        } else {
+            symptoms.append(symptom)
+            count += 1
+        }
+        assert(!symptoms[0].condition.isSecondary, "BUG: an incident begins with an effect")
+    }
+}
+
 extension AlertCondition {
     /// Retains its start, its role, and the details that only a query can find.
     fileprivate mutating func update(from current: AlertCondition) {
         // A link that was shut down does not become critical because a switch has failed since.
-        if isSecondary || !current.isSecondary { severity = current.severity }
+        if isSecondary || !current.isSecondary, !current.isSeverityAssumed { severity = current.severity }
+        commonCause = current.commonCause ?? commonCause
         magnitude = current.magnitude ?? magnitude
         // The far end of a LAG's member is known only while both ends are down.
         if current.isSecondary == isSecondary, !current.subjects.allSatisfy(subjects.contains) {

@@ -7,6 +7,7 @@ struct OpenIndex {
     private(set) var incidentsOfSubject: [String: [Int]] = [:]
     private(set) var incidentCounts: [AlertRule.Key: [UrgencyClass: Int]] = [:],
         conditionCounts: [AlertRule.Key: [UrgencyClass: Int]] = [:]
+    private(set) var incidentsOfRule: [AlertRule.Key: [Int]] = [:]
     private(set) var thresholdCounts: [UrgencyClass: Int] = [:]
     /// The incidents whose state is unknown, the oldest first.
     var unknown: [AlertRule.Key: [UrgencyClass: [Int]]] = [:]
@@ -14,15 +15,16 @@ struct OpenIndex {
     mutating func add(_ incident: Incident, at position: Int) {
         let urgency = UrgencyClass(severity: incident.severity, isMuted: incident.isMuted)
         incidentCounts[incident.rule, default: [:]][urgency, default: 0] += 1
+        incidentsOfRule[incident.rule, default: []].append(position)
         if incident.state == .unknown { unknown[incident.rule, default: [:]][urgency, default: []].append(position) }
         if incident.rule.source == .threshold { thresholdCounts[urgency, default: 0] += 1 }
-        for symptom in incident.symptoms where symptom.state != .resolved {
+        for symptom in incident.symptoms where symptom.state != .resolved || symptom.hold != nil {
             add(symptom, isMuted: incident.isMuted, at: position)
         }
     }
 
     mutating func add(_ symptom: Symptom, isMuted: Bool, at position: Int) {
-        owned.insert(symptom.key)
+        if symptom.state != .resolved { owned.insert(symptom.key) }
         guard !symptom.condition.isSecondary else { return }
         for subject in symptom.condition.subjects { incidentsOfSubject[subject, default: []].append(position) }
         guard symptom.state == .failing else { return }

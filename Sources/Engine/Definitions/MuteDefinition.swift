@@ -29,7 +29,7 @@ package struct MuteDefinition: DefinitionValue {
     package static let kinds = [
         "switch_silent", "link_down", "link_flapping", "silent_loss", "optical_power", "errors", "discards",
         "pfc_pause", "saturation",
-        "subagent_silent", "sampling_stopped",
+        "subagent_silent", "sampling_stopped", "counter_mismatch",
         "ecmp_imbalance", "lag_imbalance", "miscabling", "sampling_mismatch", "collector_down", "ddos_attack",
         "threshold",
         "hash_collision", "rail_mismatch", "job_stalled", "job_slowed", "workload_source_down",
@@ -37,7 +37,8 @@ package struct MuteDefinition: DefinitionValue {
     ]
     /// For kinds that are newer than mutes: the first version of the node protocol whose coordinators accept them.
     private static let protocolVersions = [
-        "workload_source_down": 6, "subagent_silent": 6, "sampling_stopped": 6, "history_storage_failing": 6,
+        "workload_source_down": 6, "subagent_silent": 6, "sampling_stopped": 6, "counter_mismatch": 6,
+        "history_storage_failing": 6,
     ]
 
     private static let listNames = ["switches", "ports", "kinds"], members = listNames + ["end", "comment"]
@@ -50,15 +51,27 @@ package struct MuteDefinition: DefinitionValue {
     /// As the user wrote them, in the order of `listNames`.
     private let lists: [[String]]
     private let switches: Set<String>, ports: Set<Port>, kinds: Set<String>
+    /// Those that end in `*`.
+    private let switchPatterns: [String], portPatterns: Set<Port>
 
     /// - Parameter now: nanoseconds since the Unix epoch.
     package func matches(kind: String, locations: [Location], at now: Int64) -> Bool {
         if let end, now >= end * 1_000_000 { return false }
         guard kinds.isEmpty || kinds.contains(kind) else { return false }
-        return switches.isEmpty && ports.isEmpty
-            || locations.contains {
-                $0.switches.contains(where: switches.contains) || $0.ports.contains(where: ports.contains)
-            }
+        return switches.isEmpty && ports.isEmpty || locations.contains(where: covers)
+    }
+
+    private func covers(_ location: Location) -> Bool {
+        func fits(_ name: String, _ pattern: String) -> Bool {
+            pattern.hasSuffix("*") ? name.utf8.starts(with: pattern.utf8.dropLast()) : name == pattern
+        }
+        func coversSwitch(_ name: String) -> Bool {
+            switches.contains(name) || switchPatterns.contains { fits(name, $0) }
+        }
+        func coversPort(_ port: Port) -> Bool {
+            ports.contains(port) || portPatterns.contains { fits(port.device, $0.device) && fits(port.name, $0.name) }
+        }
+        return location.switches.contains(where: coversSwitch) || location.ports.contains(where: coversPort)
     }
 
     /// One of its kinds that coordinators before this version of the node protocol reject.
@@ -95,6 +108,8 @@ package struct MuteDefinition: DefinitionValue {
         self.ports = ports
         switches = Set(lists[0].map { Self.address($0[...]) ?? $0 })
         kinds = Set(lists[2])
+        switchPatterns = lists[0].filter { $0.hasSuffix("*") }
+        portPatterns = ports.filter { $0.device.hasSuffix("*") || $0.name.hasSuffix("*") }
         end = try Self.end(in: members)
         comment = try members.text("comment")
         try checkLength(comment ?? "", at: "comment", bytesMax: DefinitionLimits.valueBytes)

@@ -25,13 +25,20 @@ package struct FabricProblem: Hashable, Sendable {
         case jobSlowed = "job_slowed"
         case samplingStopped = "sampling_stopped"
         case samplingMismatch = "sampling_mismatch"
+        case counterMismatch = "counter_mismatch"
 
-        var isCongestion: Bool {
+        /// Whether it tends to come and go. The evidence of recovery from the other kinds takes minutes anyway.
+        package var mayRecur: Bool {
+            [.switchSilent, .linkDown, .opticalPower, .errors, .discards, .pfcPause, .saturation].contains(self)
+        }
+        package var isCongestion: Bool {
             [.discards, .pfcPause, .saturation, .ecmpImbalance, .lagImbalance, .hashCollision].contains(self)
         }
         /// The `node` of such a problem's location is the job.
         package var isOfJob: Bool { self == .jobStalled || self == .jobSlowed }
-        package var affectsJobs: Bool { !isOfJob && self != .collectorDown && !isOfSampling }
+        package var affectsJobs: Bool {
+            !isOfJob && ![.collectorDown, .counterMismatch].contains(self) && !isOfSampling
+        }
         package var isOfSampling: Bool { self == .samplingStopped || self == .samplingMismatch }
         /// The `magnitude` of such a problem is the number of the sub-agent.
         package var isOfSubAgent: Bool { self == .subAgentSilent || self == .samplingStopped }
@@ -75,7 +82,7 @@ package struct FabricProblem: Hashable, Sendable {
     /// The same for as long as the problem lasts, and on every coordinator.
     package let id: String
     package let kind: Kind
-    package let severity: Severity
+    package internal(set) var severity: Severity
     /// Unit: nanoseconds since the Unix epoch.
     package var start: Int64
     package let location: Location
@@ -90,6 +97,12 @@ package struct FabricProblem: Hashable, Sendable {
     /// Whether another problem explains it. `subjects` are then that problem's. It is also set while a cause may yet
     /// show.
     package var isSymptom = false
+    /// Describes the event, if several problems have begun together.
+    package internal(set) var commonCause: String?
+    /// Whether its impact is unknown, because it began before this process looked.
+    package internal(set) var isSeverityAssumed = false
+    /// For the fault of a port.
+    var episode: FaultEpisode?
     package internal(set) var origin: Origin?
     package var job: JobDetails?
 
@@ -123,6 +136,14 @@ package struct FabricProblem: Hashable, Sendable {
             kind.isCongestion ? Subject.congestion : Subject.signal)
     }
 
+    /// The problem as mere information.
+    func harmless(_ reason: String) -> FabricProblem {
+        var problem = self
+        problem.severity = .info
+        problem.summary += "; \(reason)"
+        return problem
+    }
+
     package var json: JSONValue {
         .members([
             "id": .string(id), "kind": .string(kind.rawValue), "severity": .string(severity.rawValue),
@@ -142,7 +163,9 @@ package struct FabricProblem: Hashable, Sendable {
 enum Subject {
     static func device(_ agent: IPAddress) -> String { "switch \(agent)" }
     static func sampling(_ agent: IPAddress) -> String { "sampling \(agent)" }
+    static func counters(_ agent: IPAddress) -> String { "counters \(agent)" }
     static func pauses(_ agent: IPAddress) -> String { "pauses \(agent)" }
+    static func congestion(ofHost mac: MACAddress) -> String { "congestion \(mac)" }
     static func cabling(_ link: String) -> String { "cabling \(link)" }
     static func status(_ port: FabricProblem.Location) -> String { text("status", port) }
     static func signal(_ port: FabricProblem.Location) -> String { text("signal", port) }

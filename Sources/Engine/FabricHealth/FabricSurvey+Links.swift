@@ -100,7 +100,7 @@ extension FabricSurvey {
 
     private func stateOfPort(_ port: Endpoint) -> (status: LinkSelection.Status, utilization: Float) {
         let poll = graph.inventory.counters(port) ?? .unknown
-        return switch poll.status {
+        return switch graph.inventory.evidentStatus(port) ?? .unknown {
         case .up: (.up, Float.maximum(0, Float.maximum(poll.inputRate, poll.outputRate) / poll.speed))
         case .down: (.down, 0)
         case .disabled: (.disabled, 0)

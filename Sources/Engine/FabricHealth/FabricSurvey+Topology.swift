@@ -23,7 +23,9 @@ extension FabricSurvey {
         guard !differences.isEmpty else { return nil }
         var document = TopologyDocument(topology.document, followsNames: true)
         document.remove(links: Set(differences.flatMap { $0.discovered.ends.flatMap(inventory.configuredLinkNames) }))
-        for difference in differences { document.add(difference.discovered, inventory, evidence: nil) }
+        for link in differences.map(\.discovered) {
+            document.add(link, inventory, evidence: link.evidenceToAdopt)
+        }
         let adopted = document.object
         return adopted == topology.document ? nil : .object(adopted)
     }

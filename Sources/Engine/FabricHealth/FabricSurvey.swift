@@ -213,7 +213,7 @@ package struct FabricSurvey: Sendable {
     /// Whether a link is known to have been there since its ports came up. Otherwise its cable may have been moved.
     /// A link that rests on equal counters cannot show a loss.
     private func isVerified(_ link: FabricLink) -> Bool {
-        guard let seen = link.evidence.map(\.seen).max() else { return true }
+        guard let seen = link.evidence.map(\.seen).max() else { return !restsOnCounters(configured: link) }
         let changes = link.ends.flatMap(inventory.physicalPorts).compactMap(inventory.counters).filter {
             $0.hasChanged && $0.status == .up
         }
@@ -248,6 +248,12 @@ package struct FabricSurvey: Sendable {
             guard !windows.isEmpty else { continue }
             checks[link.first.device].windows.add(windows, at: link.first.ifIndex, isInbound: receiver == link.first)
             let location = inventory.location(receiver)
+            if let loss = windows.loss, inventory.contradicts(loss, from: sender, to: receiver) {
+                losses[location, default: LossHistory()].dismiss(loss)
+                let problem = inventory.counterProblem(loss, from: sender, to: receiver)
+                checks[link.first.device].losses.append((link.first.ifIndex, problem))
+                continue
+            }
             guard windows.loss != nil || losses[location] != nil else { continue }
             guard let loss = losses[location, default: LossHistory()].update(windows, at: now) else { continue }
             let problem = inventory.lossProblem(loss, from: sender, to: receiver, link: link.name)

@@ -96,7 +96,7 @@ extension AlertService {
         // A leader that was suspended may have been replaced, and its successor has sent what is due here.
         var isLeader = await leader.isLeader
         while isLeader, !Task.isCancelled, let work = nextWork(for: name), let outlet = outlets[name] {
-            guard let (messages, severity) = messages(for: work, to: outlet) else {
+            guard let (messages, incident) = messages(for: work, to: outlet) else {
                 outlets[name]?.discardPlan()
                 continue
             }
@@ -113,8 +113,9 @@ extension AlertService {
             } else if error == nil, outlet.failures > 0 {
                 logger.notice("Notifications are delivered again", metadata: ["destination": "\(name)"])
             }
-            if error == nil, case .incident(let id, let status) = work {
-                tracker.confirm(status, of: id, severity: severity, to: name, at: clock.now())
+            if error == nil, let incident, case .incident(let id, let status) = work {
+                tracker.confirm(
+                    status, of: id, severity: incident.severity, revision: incident.revision, to: name, at: clock.now())
             }
             isLeader = await leader.isLeader
         }
@@ -124,9 +125,9 @@ extension AlertService {
         if isLeader { writeBehind() }
     }
 
-    /// - Returns: also the severity that they state; nil if the work is no longer due.
+    /// - Returns: also the incident that they describe; nil if the work is no longer due.
     private func messages(for work: DestinationState.Work, to outlet: DestinationState) -> (
-        [AlertMessage], AlertSeverity
+        [AlertMessage], Incident?
     )? {
         let now = clock.now()
         let name = outlet.name
@@ -136,15 +137,15 @@ extension AlertService {
             guard let incident = tracker.active.first(where: { $0.id == id }), outlet.due(incident) == status else {
                 return nil
             }
-            return ([AlertMessage(incident, status, to: name, definition, at: now)], incident.severity)
+            return ([AlertMessage(incident, status, to: name, definition, at: now)], incident)
         case .refresh:
             // Proxies limit the size of a request.
             let known = outlet.confirmed(among: tracker.active)
             let size = 200
             let batches = stride(from: 0, to: known.count, by: size).map { Array(known[$0...].prefix(size)) }
-            return (batches.map { AlertMessage(refreshing: $0, to: name, definition, at: now) }, .info)
+            return (batches.map { AlertMessage(refreshing: $0, to: name, definition, at: now) }, nil)
         case .heartbeat:
-            return ([AlertMessage(heartbeatTo: definition, url: "\(console)/html/index.html", at: now)], .info)
+            return ([AlertMessage(heartbeatTo: definition, url: "\(console)/html/index.html", at: now)], nil)
         }
     }
 }

@@ -37,7 +37,7 @@ struct MovedSymptoms {
         switch symptom.rule.source {
         case .problem:
             let id = ([symptom.rule.name] + place).joined(separator: ":")
-            return ["", ":in", ":out", ":reversed", " mild"].map { id + $0 }
+            return ["", ":in", ":out", ":reversed", " mild", ":in mild", ":out mild"].map { id + $0 }
         case .threshold:
             return ["", symptom.condition.labels["flowKey"] ?? ""].map { (place + [$0]).joined(separator: " ") }
         case .attack, .test:

@@ -23,11 +23,12 @@ extension FabricReport {
                 condition.isExpiring = former.contains(problem.id) || condition.isStale && kind != .switchSilent
                 condition.lags = [problem.location, problem.peer].compactMap { $0.flatMap(lag(of:)) }.map(
                     AlertLocation.init)
+                condition.pollingCycle = agents.map(liveness.pollingCycle).max() ?? 0
                 return condition
             }
             rule.observed = time
             rule.isComplete = isComplete
-            // Two or three faults at once are a coincidence.
+            // Two or three faults at once without a common switch are a coincidence.
             rule.groupSizeMin = 4
             return rule
         }
@@ -44,6 +45,8 @@ extension FabricReport {
         let agent = location.agent.flatMap { IPAddress($0) }
         let job = kind.isOfJob ? location.node : nil
         guard agent != nil || job != nil || kind == .collectorDown else { return recovery(ofUnlocated: symptom) }
+        let isMild = symptom.condition.severity == .info
+        let isShutdown = kind == .linkDown && isMild && symptom.condition.labels["link"] != nil
         let state =
             job.map {
                 self.state(
@@ -53,9 +56,10 @@ extension FabricReport {
             ?? self.state(
                 of: kind, agent: agent, ifIndex: location.ifIndex.flatMap { UInt32($0) },
                 value: symptom.condition.magnitude,
-                lastFailing: symptom.lastFailing, isShutdown: kind == .linkDown && symptom.condition.severity == .info)
+                lastFailing: symptom.lastFailing, isShutdown: isShutdown)
         guard case .ok(let since, let reason) = state else { return nil }
-        return Recovery(at: since, because: reason)
+        guard let agent, reason == nil, !isMild, kind.mayRecur else { return Recovery(at: since, because: reason) }
+        return Recovery(at: since, hold: liveness.recurrenceTime(agent))
     }
 
     /// Release 0.2 stored the locations of only three conditions of an alert. The others are over if they do not show
@@ -104,9 +108,9 @@ extension FabricProblem {
             case .warning: .warning
             case .critical: .critical
             }
-        // A shutdown or a mild imbalance may last for weeks. It must not keep the incident of a cut or of saturation
-        // open.
-        let variant = severity == .info && [.linkDown, .ecmpImbalance, .lagImbalance].contains(kind) ? " mild" : ""
+        // What is only informative may last for weeks. It must not keep the incident of a fault open.
+        let hasMildForm = kind.isCongestion || kind == .linkDown && link != nil
+        let variant = severity == .info && hasMildForm ? " mild" : ""
         var condition = AlertCondition(
             id: id + variant, scope: labels["agent"] ?? location.node, severity: severity, labels: labels)
         condition.summary = summary.shortened(to: 1024)
@@ -114,6 +118,8 @@ extension FabricProblem {
         condition.peer = peer.map(AlertLocation.init)
         condition.magnitude = magnitude
         condition.subjects = subjects
+        condition.commonCause = commonCause?.shortened(to: 1024)
+        condition.isSeverityAssumed = isSeverityAssumed
         condition.isSecondary = isSymptom
         condition.isDormant = kind == .linkFlapping && evidence.contains { $0.name == "endsDown" && $0.value == 0 }
         return condition

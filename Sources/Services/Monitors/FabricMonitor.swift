@@ -259,6 +259,16 @@ package actor FabricMonitor: PersistentService {
         }
     }
 
+    package nonisolated var dropReasonsJob: Job {
+        Job("drop-reasons", every: .seconds(4), [.leaderOnly, .followsData]) { _ in await self.readDropReasons() }
+    }
+
+    private func readDropReasons() async {
+        // After a failure, the earlier reasons remain until they expire.
+        guard let ports = try? await FilteringPorts(history: queries.history, report: report).read() else { return }
+        tracker.note(filtering: ports)
+    }
+
     // MARK: Coverage
 
     package nonisolated var coverageJob: Job {

@@ -44,9 +44,8 @@ LAB = {
     "switch-off-names": ["switch_silent spine1"],
     "cut": ["link_down spine1 swp1"],
     "flap": ["link_down spine2 swp3"],
-    # The overload fills two links in a row. The receiving end of the first, spine2 swp1, is polled later and must not
-    # page.
-    "overload-ended": ["saturation spine2 swp2", "discards leaf1 swp50"],
+    # The overload fills two links in a row, which join at spine2. The receiving end of the first is polled later.
+    "overload-ended": ["saturation spine2 swp2"],
 }
 
 
@@ -68,7 +67,7 @@ def test_cut_lag_member(directory):
     [fault] = simulate_faults(
         directory / "fabric.pcap",
         "--duration",
-        150,
+        180,
         "--polling",
         5,
         "--rate",

@@ -10,7 +10,7 @@ def test_faults_alert(directory):
     saturation, link = simulate_faults(
         directory / "fabric.pcap",
         "--duration",
-        100,
+        140,
         "--polling",
         5,
         "--rate",

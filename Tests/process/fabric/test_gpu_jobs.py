@@ -8,10 +8,10 @@ import struct
 import subprocess
 
 import pytest
-from weirtest import check, equal, serving, wait_equal, weir
+from weirtest import check, counters_sample, equal, opaque, serving, wait_equal, weir
 from weirtest.captures import replay
 from weirtest.clusters import clustered
-from weirtest.switches import problems, replayed
+from weirtest.switches import interface, problems, replayed
 
 SMALL = ["--gpu-rails", 2, "--rate", 800_000, "--polling", 10]
 
@@ -102,6 +102,7 @@ def test_end_and_successor(directory):
         ("straggler", "slowed", None),
         ("errors", "slowed", "errors"),
         ("hash-collision", "slowed", "hash_collision"),
+        ("pfc", "slowed", "pfc_pause"),
         ("hang", "stalled", None),
         ("link-down", "stalled", "link_down"),
     ],
@@ -165,10 +166,36 @@ def test_stall_outlasts_its_cause_and_retransmissions(stray_interval, directory)
         )
 
 
-@pytest.mark.parametrize(("kind", "status"), [("ring:checkpoint=0", "stalled"), ("inference", "running")])
-def test_scattered_samples_before_a_stall_is_confirmed(kind, status, directory):
+@pytest.mark.parametrize(("kind", "status"), [("ring:checkpoint=0", "unknown"), ("inference", "running")])
+def test_scattered_samples_while_the_gpus_compute(kind, status, directory):
+    """They are no data of a training job. Its GPUs draw as much power as before, as in an evaluation."""
     path, _, _ = simulate(directory, "--duration", 400, "--hosts", 2, "--gpu-jobs", kind)
     mute(path, 200, 10, delay=10)
+    with replayed(path) as server:
+        equal("the job", [job["status"] for job in server.json("/jobs/json")["jobs"]], [status])
+        equal("no page", warnings(server), [])
+
+
+@pytest.mark.parametrize(("packets_per_second", "status"), [(100, "stalled"), (1_000_000, "unknown")])
+def test_checkpoint_over_tcp(packets_per_second, status, directory):
+    """The GPUs wait as in a hang, while one host sends through another interface."""
+    options = ["--hosts", 2, "--gpu-jobs", "ring:checkpoint=0", "--fault", "hang:start=100"]
+    path, [truth], _ = simulate(directory, *options)
+    data, offset, polls = path.read_bytes(), 24, 0
+    merged, host = bytearray(data[:24]), truth["hosts"].split(",")[0]
+    while offset < len(data):
+        end = offset + 16 + struct.unpack_from(">I", data, offset + 8)[0]
+        record, offset = bytearray(data[offset:end]), end
+        if opaque(host.encode()) in record:
+            polls += 1
+            sample = counters_sample(polls, 0, 99, interface(99, sent=10 * polls * packets_per_second))
+            record += sample
+            # The lengths in the pcap, IP and UDP headers, and the number of samples.
+            for position, form in [(8, ">I"), (12, ">I"), (32, ">H"), (54, ">H"), (82, ">I")]:
+                [value] = struct.unpack_from(form, record, position)
+                struct.pack_into(form, record, position, value + (1 if position == 82 else len(sample)))
+        merged += record
+    path.write_bytes(merged)
     with replayed(path) as server:
         equal("the job", [job["status"] for job in server.json("/jobs/json")["jobs"]], [status])
 

@@ -57,6 +57,9 @@ def pmacct(server):
     """It reports no names: swp1 has the ifIndex 3, and swp49 has 6."""
     equal("problems", kinds(server), [("switch_silent", "10.99.0.2")])
     equal("a host", locations(server, "10.2.1.2"), ["10.99.0.12 3"])
+    ports = server.json("/fabric/ports/json?agent=10.99.0.12")["ports"]
+    statuses = {port["ifindex"]: port["status"] for port in ports}
+    equal("only traffic shows that a port is up", [statuses["6"], statuses["7"]], ["up", "unknown"])
     equal(
         "links",
         discovered(server),

@@ -17,7 +17,7 @@ def frame(source, destination, ttl=62, addresses=("10.1.0.1", "10.2.0.1")):
     return mac(destination) + mac(source) + b"\x08\x00" + ip + struct.pack(">4H", 4000, 5000, 980, 0)
 
 
-def interface(index, received=0, sent=0, status=3, errors=0, discards=0):
+def interface(index, received=0, sent=0, status=3, errors=0, discards=0, input_discards=0):
     """if_counters of a 100 Gb/s port with frames of 1,000 bytes."""
     return framed(
         1,
@@ -32,7 +32,7 @@ def interface(index, received=0, sent=0, status=3, errors=0, discards=0):
             received % 2**32,
             0,
             0,
-            0,
+            input_discards,
             errors,
             0,
             1000 * sent,

@@ -278,10 +278,17 @@ package struct HostRoutes: Sendable {
             let ends = [problem.location, problem.peer].compactMap { end in
                 end?.agent.map { (agent: $0, ifIndex: end?.ifIndex) }
             }
-            verdict.add(problem.kind, problem.severity, at: ends, summary: problem.summary, incident: nil)
+            verdict.add(
+                problem.kind, problem.severity, at: ends, isOutput: problem.id.hasSuffix(":out"),
+                summary: problem.summary, incident: nil)
         }
         for incident in known.incidents where incident.rule.source == .problem {
             verdict.add(incident, during: interval)
+        }
+        let bursts = try await RecordedBursts(history: context.queries.history, interval: interval)
+            .read(at: verdict.ports, survey)
+        for port in verdict.ports {
+            if let found = bursts[port] { verdict.add(found.burst, at: port, senders: found.senders) }
         }
         verdict.rank()
         verdict.unchecked += unchecked
@@ -290,7 +297,9 @@ package struct HostRoutes: Sendable {
             guard let (port, ifIndexes) = verdict.findings[index].congested, explained.insert(port).inserted else {
                 continue
             }
-            verdict.findings[index].flows = try await traffic.largeFlows(
+            // The flows that fill a port for a moment need not have the largest means.
+            var busiest = RecordedTraffic(context, bursts[port]?.period ?? interval)
+            verdict.findings[index].flows = try await busiest.largeFlows(
                 at: port.agent, ifIndexes, isOutput: port.isOutput, count: 5)
             guard verdict.findings[index].lacksReason else { continue }
             verdict.findings[index].explain(
@@ -356,7 +365,8 @@ extension PathVerdict {
                 return (agent, end.ifIndex.flatMap { UInt32($0) })
             }
             add(
-                kind, severity, at: ends, summary: condition.summary.isEmpty ? incident.summary : condition.summary,
+                kind, severity, at: ends, isOutput: condition.labels["direction"] == "out",
+                summary: condition.summary.isEmpty ? incident.summary : condition.summary,
                 incident: incident.id)
         }
     }

@@ -16,12 +16,15 @@ struct LinkProblems {
 
         /// Whether a problem went on through a whole period in which the cable was up.
         func hasFlapped(during problem: FabricProblem) -> Bool {
-            transitions.count { $0 > problem.start } >= LinkStatus.flapsMin
+            transitions.count { $0 > problem.episode?.start ?? problem.start } >= LinkStatus.flapsMin
         }
     }
 
     private let report: FabricReport
     private(set) var problems: [FabricProblem] = [], symptoms: [FabricProblem] = [], former: [FabricProblem] = []
+    /// The ports whose other end was shut down and removed.
+    private(set) var decommissioned: [Endpoint] = []
+    private var impact: Impact
     /// Number of links to each silent switch that are down.
     private(set) var linksDown: [IPAddress: Int] = [:]
     private var failureAtPort: [Endpoint: Failure] = [:], failuresAtSwitch: [IPAddress: [Failure]] = [:]
@@ -36,8 +39,12 @@ struct LinkProblems {
     /// The mean utilization from which bursts of rerouted traffic are a likely reason for a full queue.
     private static let busyUtilization: Float = 0.5
 
+    /// How long a failed link explains the loss and the load of other links. After that they are reported themselves.
+    private static let lossExcuse = 600 * second, loadExcuse = hour
+
     init(_ report: FabricReport) {
         self.report = report
+        impact = Impact(report)
         let survey = report.survey
         // An agent that is newer than the survey is checked after the next one. A LAG has only its members' faults.
         let changed = report.faulty.devices.flatMap { device in
@@ -49,14 +56,52 @@ struct LinkProblems {
         for end in changed + survey.portsDown where survey.inventory.lags[end] == nil {
             let link = survey.linkAt[end].map { survey.links[$0] }
             // Servers add and remove virtual interfaces all the time.
-            guard link != nil || !survey.inventory.devices[end.device].isHost else { continue }
+            let isVirtual = survey.inventory.devices[end.device].isHost || survey.graph.kind(of: end) == .virtual
+            guard link != nil || !isVirtual else { continue }
             noteRecovery(of: end)
             if checked.insert(link?.ends[0] ?? end).inserted { for cable in report.cables(at: end) { check(cable) } }
         }
+        for (port, since) in report.memory.partnerLost.ordered(by: { $0.key < $1.key }) { checkLACP(port, since) }
     }
 
+    /// The status of a cable and its signal are one object.
     private func subjects(_ ports: [Endpoint]) -> [String] {
-        ports.map { Subject.status(report.survey.inventory.location($0)) }
+        ports.map(report.survey.inventory.location).flatMap { [Subject.status($0), Subject.signal($0)] }
+    }
+
+    /// A LAG member that LACP has taken out of service is down, although it has a carrier.
+    private mutating func checkLACP(_ port: SwitchPort, _ since: Int64) {
+        let survey = report.survey
+        guard let end = survey.inventory.endpoint(port.agent, port.ifIndex), let state = report.port(end) else {
+            return
+        }
+        guard !survey.isServer(port.agent), !report.liveness.isSilent(port.agent) else { return }
+        if let failure = failureAtPort[end], failure.recovery == nil { return }
+        let link = survey.linkAt[end].map { survey.links[$0] }
+        let agents = link.map(report.agents(of:)) ?? [port.agent]
+        let poll = state.counters
+        let wasUsed = link != nil || state.frames.seen > 0
+        let isNegotiating = poll.polled <= since || agents.contains { poll.polled < LinkStatus.endOfBoot($0, report) }
+        guard wasUsed, !isNegotiating else { return }
+        let location = survey.inventory.location(end)
+        let ends = [end] + [survey.peers[end]].compactMap(\.self)
+        var problem = FabricProblem(
+            .linkDown, link == nil ? .warning : .critical, at: location, start: since,
+            "\(location) has lost its LACP partner and carries no traffic")
+        problem.link = link?.name
+        problem.peer = survey.link(at: end)?.peer.map(survey.inventory.location)
+        problem.subjects = subjects(ends)
+        if let link, let text = impact.ofLink(link) { problem.summary += "; \(text)" }
+        // A partner that hangs stops its sFlow too.
+        if let hung = agents.first(where: { report.liveness.contacts[$0]?.lastArrival ?? .max < since }) {
+            problem.subjects = [Subject.device(hung)]
+            problem.isSymptom = true
+        }
+        problems.append(problem)
+        let margin = 3 * report.liveness.pollingCycle(port.agent)
+        let failure = Failure(subjects: problem.subjects, effects: since - margin...since + margin, transitions: [])
+        for end in ends { failureAtPort[end] = failure }
+        if link != nil { for agent in agents { failuresAtSwitch[agent, default: []].append(failure) } }
     }
 
     private func transitions(at end: Endpoint) -> [Int64] { report.port(end)?.faults?.transitions ?? [] }
@@ -111,8 +156,13 @@ struct LinkProblems {
             // Congestion that maintenance causes is news to the operator.
             earliest = nil
             if !isEdge { problems.append(problem(.linkDown, .info, start: since, "is administratively down")) }
+        case .down where cable.isDecommissioned:
+            decommissioned += cable.down.map(\.end)
+            return
         case .down:
-            let down = problem(.linkDown, isEdge ? .warning : .critical, start: since, "is down")
+            var down = problem(.linkDown, isEdge ? .warning : .critical, start: since, "is down")
+            if isEdge { impact.weigh(&down, atEdge: ends[0]) }
+            if let link = cable.link, let text = impact.ofLink(link) { down.summary += "; \(text)" }
             if !isEdge || report.time - since <= LinkProblems.edgeLifetime {
                 problems.append(down)
             } else if report.time - since <= LinkProblems.edgeIncidentLifetime {
@@ -122,8 +172,10 @@ struct LinkProblems {
             earliest = flaps[0]
             latest = report.time
             let text = "has gone down or up \(flaps.count) times in 10 minutes"
-            problems.append(
-                problem(.linkFlapping, isEdge ? .warning : .critical, start: flaps[0], text, flaps: flaps.count))
+            var flapping = problem(
+                .linkFlapping, isEdge ? .warning : .critical, start: flaps[0], text, flaps: flaps.count)
+            if isEdge { impact.weigh(&flapping, atEdge: ends[0]) }
+            problems.append(flapping)
         case .explained(let agent):
             subjects.append(Subject.device(agent))
             guard !isEdge else { break }
@@ -152,9 +204,7 @@ struct LinkProblems {
             return problem
         }
         let locations = [problem.location, problem.peer].compactMap(\.self)
-        let ends = locations.compactMap { at in
-            at.agent.flatMap { agent in at.ifIndex.flatMap { report.survey.inventory.endpoint(agent, $0) } }
-        }
+        let ends = locations.compactMap(report.endpoint)
         var causes = ends.compactMap { failureAtPort[$0] }
         var isCauseOpen = false
         // Errors and low power that a later poll still shows are not left over from the failure.
@@ -166,7 +216,7 @@ struct LinkProblems {
             causes.removeAll { $0.recovery ?? .max < measured }
         }
         if problem.kind.isCongestion, let end = ends.first, report.survey.linkAt[end] != nil,
-            !isLossWithoutLoad(problem, at: end)
+            !isLossWithoutLoad(problem, at: end), !hasOutlastedExcuse(problem)
         {
             // Missing capacity explains a high load at any time, but the start of traffic loss is news.
             let mayBeginLater = !problem.losesTraffic || !isStartKnown(of: problem, at: end)
@@ -181,8 +231,12 @@ struct LinkProblems {
                 causes += (failuresAtSwitch[agent] ?? []).filter { failure in
                     guard let effects = failure.effects, problem.start >= effects.lowerBound else { return false }
                     if problem.losesTraffic, failure.hasFlapped(during: problem) { return false }
-                    return problem.start <= effects.upperBound
-                        || failure.recovery == nil && hasFewLinks && mayBeginLater
+                    guard report.time - effects.upperBound < LinkProblems.loadExcuse else { return false }
+                    if problem.kind == .discards, let episode = problem.episode, episode.worsened > episode.start {
+                        guard episode.worsened <= effects.upperBound else { return false }
+                    }
+                    if problem.start <= effects.upperBound { return true }
+                    return failure.recovery == nil && hasFewLinks && mayBeginLater
                 }
             }
         }
@@ -191,6 +245,11 @@ struct LinkProblems {
         symptom.subjects = causes.prefix(8).flatMap(\.subjects)
         symptom.isSymptom = true
         return symptom
+    }
+
+    private func hasOutlastedExcuse(_ problem: FabricProblem) -> Bool {
+        let age = report.time - (problem.episode?.start ?? problem.start)
+        return age > (problem.losesTraffic ? LinkProblems.lossExcuse : LinkProblems.loadExcuse)
     }
 
     /// Whether a link keeps losing traffic although it has capacity to spare, which rerouted traffic cannot explain.

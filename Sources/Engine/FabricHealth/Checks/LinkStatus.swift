@@ -70,6 +70,13 @@ struct LinkStatus {
         return isNegotiating || waits || isPairingOpen || hasCarriedFrames ? .pending : .down
     }
 
+    /// Whether the other end was shut down, and has been removed from a switch that still reports.
+    var isDecommissioned: Bool {
+        let down = down
+        guard agents.count == 2, down.count == 1, report.isDownSinceShutdown(down[0].end) else { return false }
+        return !ports.contains { $0.poll.status == .up }
+    }
+
     /// Whether one end was last polled during an earlier outage than the one that the other end shows.
     private var hasOutdatedEnd: Bool {
         let down = down
@@ -120,6 +127,11 @@ extension FabricReport {
             return false
         }
         return port(end)?.faults?.transitions.last ?? .min <= shutdown + liveness.pollingInterval(agent)
+    }
+
+    func endpoint(_ location: FabricProblem.Location) -> Endpoint? {
+        guard let agent = location.agent, let ifIndex = location.ifIndex else { return nil }
+        return survey.inventory.endpoint(agent, ifIndex)
     }
 
     /// The latest that is known about a port.

@@ -43,8 +43,9 @@ package struct LoadSharingGroup: Sendable {
     /// Including those whose rate is not known yet.
     let upCount: Int
 
-    /// Utilization of the busiest member from which an imbalance is reported, and from which it is a warning.
-    private static let reported = 0.1, serious = 0.6
+    /// Utilization of the busiest member from which an imbalance is reported, and from which it has no capacity to
+    /// spare and is a warning.
+    private static let reported = 0.1, serious = 0.9
 
     /// Imbalanced groups are listed first, then those with members down, then the busiest.
     typealias Rank = (imbalanced: Int, degraded: Int, rate: Double)
@@ -143,7 +144,9 @@ extension Inventory {
                     || (isLAG ? hasLACP : routes(over: end, to: links.peer(of: end), at: now))
             }.map(\.member)
             let down = ends.filter {
-                physicalPorts($0).allSatisfy { [.down, .disabled].contains(counters($0)?.status) }
+                physicalPorts($0).allSatisfy {
+                    [.down, .disabled].contains(counters($0)?.status) || isBlockedByLACP($0)
+                }
             }
             guard members.count + down.count > 1 else { return }
             let upCount = up.count - (measured.count - members.count)
@@ -198,7 +201,7 @@ extension Inventory {
 
     /// The port, or the members of a LAG, that are up and not on LACP standby.
     private func upPorts(_ end: Endpoint) -> [PortPoll] {
-        let ports = physicalPorts(end)
+        let ports = physicalPorts(end).filter { !isBlockedByLACP($0) }
         let distributing = ports.filter(isDistributing)
         return (distributing.isEmpty ? ports : distributing).compactMap(counters).filter { $0.status == .up }
     }

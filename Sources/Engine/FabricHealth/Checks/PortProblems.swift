@@ -1,6 +1,7 @@
 // Turns the faults that agents' ports have now into problems, using the links of the last survey.
 
 internal import Bytes
+package import NetworkModel
 internal import ShardEngine
 
 struct PortProblems {
@@ -11,23 +12,22 @@ struct PortProblems {
         self.report = report
         let inventory = report.survey.inventory
         for device in report.faulty.devices {
-            for port in device.ports where port.counters.status != .disabled {
+            // A port that is down discards what is flooded to it, and its module is dark.
+            for port in device.ports where port.counters.status == .up {
                 // An agent that is newer than the survey is checked after the next one. A LAG has only its members'
                 // faults.
                 guard let end = inventory.endpoint(device.agent, port.ifIndex), inventory.lags[end] == nil else {
                     continue
                 }
                 for fault in port.faults?.active ?? [] {
-                    // A module without a fibre is dark, and the fault outlasts that by two polls.
                     let poll = port.counters
-                    let wasDown =
-                        poll.status != .up
-                        || fault.start < poll.statusSince && (fault.isFading || poll.polled == poll.statusSince)
+                    // A fault outlasts its cause by two polls.
+                    let wasDown = fault.start < poll.statusSince && (fault.isFading || poll.polled == poll.statusSince)
                     // Links have a few errors and discards when they come up.
                     let isTraining =
-                        poll.status == .up && poll.hasChanged && fault.start == poll.statusSince
+                        poll.hasChanged && fault.start == poll.statusSince
                         && (fault.isFading || poll.polled == fault.start)
-                    if wasDown && fault.kind.problemKind == .opticalPower
+                    if wasDown && [.opticalPower, .discards].contains(fault.kind.problemKind)
                         || isTraining && [.errors, .discards].contains(fault.kind.problemKind)
                     {
                         continue
@@ -76,7 +76,63 @@ struct PortProblems {
             problem.subjects = [Subject.device(sender)]
             problem.isSymptom = true
         }
-        problems.append(problem)
+        if problem.kind.isCongestion, problem.link == nil, let host = hostAddress(at: end) {
+            problem.subjects.append(Subject.congestion(ofHost: host))
+        }
+        problems.append(weighed(problem, fault, at: end))
+    }
+
+    /// Identifies the cable of a server at both of its ends.
+    private func hostAddress(at end: Endpoint) -> MACAddress? {
+        let inventory = report.survey.inventory
+        let device = inventory.devices[end.device]
+        if device.hasNICs { return device.adapters.first { $0.ifIndex == end.ifIndex }?.mac }
+        return inventory[end].flatMap { $0.frames.comeFromOneHost ? $0.frames.pair.remote : nil }
+    }
+
+    /// Only a loss that continues is critical.
+    private func weighed(_ problem: FabricProblem, _ fault: PortFault, at end: Endpoint) -> FabricProblem {
+        var problem = problem
+        problem.episode = report.memory.episode(of: fault.kind, at: report.survey.inventory.switchPort(end))
+        let isBurst = problem.episode?.isSustained != true
+        if isBurst, problem.kind == .errors { problem.severity = .warning }
+        if isBurst, problem.kind == .discards {
+            // It opens no incident, unless a further poll confirms it.
+            problem.isSymptom = true
+            problem.subjects = []
+            return problem.harmless("only one poll shows them")
+        }
+        return report.harmlessReason(of: fault, at: end).map(problem.harmless) ?? problem
+    }
+}
+
+extension FabricReport {
+    /// The evidence that a fault harms no traffic.
+    func harmlessReason(of fault: PortFault, at end: Endpoint) -> String? {
+        let inventory = survey.inventory
+        let port = inventory.switchPort(end)
+        let kind = fault.kind.problemKind
+        if fault.kind == .inputDiscards, memory.filtering[port] != nil { return "an access list denies them" }
+        if kind.isCongestion, survey.graph.kind(of: end) == .virtual { return "the port is virtual" }
+        guard kind == .saturation else { return nil }
+        if memory.hasExceeded(Float(fault.reference), at: port) {
+            return "its reported speed is wrong, since it has carried more"
+        }
+        // Pauses, discards and hash collisions show when that does harm.
+        let isTransfer = time - fault.start < FaultEpisode.lifetime
+        return isTransfer && survey.carriesRDMA(end) ? "RDMA transfers run at line rate" : nil
+    }
+
+    /// The rate of each port's input discards. Unit: packets per second.
+    package var inputDiscards: [SwitchPort: Double] {
+        var rates: [SwitchPort: Double] = [:]
+        for device in faulty.devices {
+            for port in device.ports {
+                let fault = port.faults?.active.first { $0.kind == .inputDiscards }
+                rates[SwitchPort(device.agent, port.ifIndex)] = fault?.value
+            }
+        }
+        return rates
     }
 }
 
@@ -131,7 +187,7 @@ extension PortFault {
                 ["framesPerSecond": value, "pausedPercent": isInput ? 100 * reference : .nan])
         case .receivePower, .transmitPower:
             return problem(
-                .opticalPower, isCritical: detail.isBelowMinimum || share < 0.1,
+                .opticalPower, isCritical: false,
                 """
                 \(isInput ? "receives" : "transmits") \(value.brief) µW on lane \(detail.lane); expected \
                 \(detail.isBelowMinimum ? "at least " : "")\(reference.brief) µW

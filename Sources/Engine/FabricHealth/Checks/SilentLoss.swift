@@ -1,6 +1,8 @@
 // Decides from the packet counts at the two ends of a link whether it loses packets.
 
 internal import Bytes
+internal import JSON
+internal import NetworkTopology
 internal import ShardEngine
 
 extension [LossWindow] {
@@ -34,6 +36,12 @@ struct LossHistory: Sendable {
 
     func isRelevant(at now: Int64) -> Bool { shown.map { abs(now - $0.end) < LossHistory.longestWindow } ?? false }
 
+    /// Ignores the windows that overlap one whose counters were wrong.
+    mutating func dismiss(_ window: LossWindow) {
+        shown = window
+        hasRecovered = true
+    }
+
     /// - Parameter windows: at least one.
     /// - Returns: the window to report.
     mutating func update(_ windows: [LossWindow], at now: Int64) -> LossWindow? {
@@ -51,7 +59,51 @@ struct LossHistory: Sendable {
     }
 }
 
+extension FabricLink {
+    /// An adopted link records that only equal counters have suggested it.
+    var evidenceToAdopt: JSONValue? {
+        evidence.first?.kind == .counters ? .array([.members(["type": .string("counters")])]) : nil
+    }
+}
+
+extension FabricSurvey {
+    /// Whether a link was adopted for its equal counters, and has no better evidence yet. If the counters then differ,
+    /// the link may simply be wrong.
+    func restsOnCounters(configured link: FabricLink) -> Bool {
+        let evidence = topology.document["links"]?.object?[link.name]?.object?["evidence"]?.elements
+        guard evidence?.first?.object?["type"]?.text == "counters" else { return false }
+        return confirmedLink(at: link.ends[0])?.evidence.first?.kind ?? .counters == .counters
+    }
+}
+
 extension Inventory {
+    /// Whether the receiver's counters are evidently too low, as when they are frozen.
+    func contradicts(_ loss: LossWindow, from sender: Endpoint, to receiver: Endpoint) -> Bool {
+        let ports = physicalPorts(receiver).compactMap { self[$0] }
+        let interval = devices[receiver.device].pollingInterval
+        let standsStill = ports.allSatisfy { $0.counters.inputRate == 0 && $0.counters.outputRate == 0 }
+        let hasSamples = ports.contains { $0.frames.seen > $0.counters.polled - interval / 2 }
+        let isHeard = physicalPorts(sender).contains { counters($0)?.inputRate ?? 0 > Inventory.controlRate }
+        if standsStill, hasSamples || isHeard { return true }
+        // Linux does not count discarded packets as sent, which also looks like a surplus.
+        let faults = ports.flatMap { $0.faults?.active ?? [] }
+        if faults.contains(where: { $0.kind == .outputDiscards || $0.kind == .outputErrors }) { return false }
+        // No cable delivers more than was sent. A port that counts too little does so in both directions.
+        return lossWindows(from: receiver, to: sender).contains { reverse in
+            let surplus = -reverse.lost
+            guard reverse.start == loss.start, surplus > reverse.detectable / 2 else { return false }
+            return surplus / (reverse.sent + surplus) > loss.lost / loss.sent / 2
+        }
+    }
+
+    func counterProblem(_ window: LossWindow, from sender: Endpoint, to receiver: Endpoint) -> FabricProblem {
+        let (from, to) = (location(sender), location(receiver))
+        var problem = FabricProblem(
+            .counterMismatch, .info, at: to, start: window.start,
+            "\(to) counts less than it forwards: its counters are frozen, or its link to \(from) is wrong")
+        problem.subjects = [Subject.counters(devices[receiver.device].agent)]
+        return problem
+    }
 
     func lossProblem(_ window: LossWindow, from sender: Endpoint, to receiver: Endpoint, link: String) -> FabricProblem
     {

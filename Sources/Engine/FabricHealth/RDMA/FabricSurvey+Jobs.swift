@@ -14,6 +14,21 @@ extension FabricSurvey {
         return speed > 0 ? (speed, up.reduce(0) { $0 + Double($1.outputRate) }) : nil
     }
 
+    /// The highest rate at any interface of a server, in either direction. Unit: bits per second.
+    package func highestRate(ofServer agent: IPAddress, polledAfter start: Int64) -> Double {
+        guard let index = inventory.indexOfAgent[agent], !inventory.devices[index].isSilent(at: time) else { return 0 }
+        let polls = inventory.devices[index].ports.map(\.counters).filter { $0.polled > start }
+        let rates = polls.flatMap { [$0.inputRate, $0.outputRate] }
+        return Double(rates.reduce(0, Float.maximum))
+    }
+
+    /// Whether either end of a port's link has sampled RDMA.
+    func carriesRDMA(_ end: Endpoint) -> Bool {
+        guard hasRDMA else { return false }
+        let ports = [end] + (link(at: end)?.peer.map(inventory.physicalPorts) ?? [])
+        return ports.contains { inventory[$0]?.frames.traits.contains(.rdma) == true }
+    }
+
     /// The link at a port, unless it leads to a server.
     package func link(at port: SwitchPort) -> (name: String, peer: SwitchPort?)? {
         guard let link = inventory.endpoint(port.agent, port.ifIndex).flatMap(link(at:)) else { return nil }

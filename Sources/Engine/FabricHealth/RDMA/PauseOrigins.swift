@@ -8,6 +8,8 @@ struct PauseOrigins {
     private let report: FabricReport
     /// The ports of each switch that receive pauses, the one with the most first.
     private var paused: [Int: [Endpoint]] = [:]
+    /// The devices that have these adapters; only while there are pauses.
+    private var owners: [MACAddress: Int] = [:]
 
     init(_ report: FabricReport) {
         self.report = report
@@ -17,6 +19,10 @@ struct PauseOrigins {
                 port.faults?.active.first { $0.kind == .pauseReceived }.map { (ifIndex: port.ifIndex, rate: $0.value) }
             }
             paused[index] = faults.ordered { $0.rate > $1.rate }.map { Endpoint(device: index, ifIndex: $0.ifIndex) }
+        }
+        guard paused.values.contains(where: { !$0.isEmpty }) else { return }
+        for (index, device) in report.survey.inventory.devices.enumerated() where device.hasNICs {
+            for adapter in device.adapters { owners[adapter.mac] = index }
         }
     }
 
@@ -53,7 +59,9 @@ struct PauseOrigins {
                 problem.isSymptom
                 || !isReceiving && report.time - problem.start < report.liveness.pollingInterval(source) / 2 * 3
         }
-        if origin != problem.location, origin != problem.peer {
+        if isReceiving, let host = survey.inventory[port].flatMap({ owners[$0.frames.pair.remote] }) {
+            problem.summary += "; the pauses start behind \(origin), at \(survey.inventory.names[host])"
+        } else if origin != problem.location, origin != problem.peer {
             problem.summary += "; the pauses start \(isReceiving ? "behind" : "at") \(origin)"
         }
         return problem

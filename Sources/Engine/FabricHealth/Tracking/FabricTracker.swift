@@ -24,6 +24,7 @@ package struct FabricReport: Sendable {
     fileprivate(set) var sampling = SamplingProblems()
     fileprivate(set) var coverage = CoverageProblems()
     fileprivate(set) var jobs = JobFindings()
+    fileprivate(set) var memory = PortMemory()
     /// The agents with faults, with only those ports. They are newer than the survey's.
     fileprivate(set) var faulty = Inventory([])
     /// When ports, or the other ends of their links, were last seen shut down.
@@ -90,6 +91,7 @@ package struct FabricTracker: Sendable {
             &report.survey.graph, stored: &report.liveness.inventory, with: reading, topology: topology, at: now)
         report.survey.follow(changes, of: reading)
         report.survey.graph.removeSeries()
+        report.memory.note(read: changes.read, in: report.survey.inventory, at: now)
     }
 
     /// The agents whose ports have changed since they were last read.
@@ -120,11 +122,13 @@ package struct FabricTracker: Sendable {
             report.jobs = JobFindings()
         }
         let links = LinkProblems(report)
+        report.liveness.inventory.retirePorts(links.decommissioned, in: report.survey.inventory)
         let faults =
             PortProblems(report).problems.map(PauseOrigins(report).traced) + report.survey.problems
             + report.jobs.problems
         let own = [collector.problem, report.workers.problem(at: now)].compactMap(\.self)
-        let problems = own + silentSwitches(links) + links.problems + faults.map(links.attributed)
+        let silent = Impact(report).withCommonCauses(silent: silentSwitches(links))
+        let problems = own + silent + links.problems + faults.map(links.attributed)
         report.problems =
             (problems + report.sampling.problems(in: report) + report.coverage.problems(in: report)).ranked
         report.symptoms = links.symptoms
@@ -135,6 +139,9 @@ package struct FabricTracker: Sendable {
     package mutating func note(_ verdicts: [SamplingVerdict], at now: Int64) { report.sampling.note(verdicts, at: now) }
 
     /// They show after the next `update`.
+    package mutating func note(filtering ports: Set<SwitchPort>) {
+        for port in ports { report.memory.filtering[port] = report.time }
+    }
     package mutating func note(_ findings: JobFindings) { report.jobs = findings }
     package mutating func note(_ statuses: [StreamStatus]) { report.coverage = CoverageProblems(statuses) }
 
@@ -173,6 +180,7 @@ package struct FabricTracker: Sendable {
             }
         }
         report.faulty = Inventory(faulty)
+        report.memory.note(faulty: faulty, report.liveness, at: now)
         // A port that was shut down before its shard first saw it has no change of status.
         for end in report.survey.portsDown {
             guard let poll = report.survey.inventory.counters(end), poll.status == .disabled else { continue }

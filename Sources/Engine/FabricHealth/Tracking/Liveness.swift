@@ -184,6 +184,14 @@ package struct Liveness: Sendable {
         inventory.switches[agent]?.pollingInterval ?? contacts[agent]?.interval.length ?? 0
     }
 
+    /// The time in which an agent reports an event at all its ports, allowing for cached counters and late datagrams.
+    package func pollingCycle(_ agent: IPAddress) -> Int64 { pollingInterval(agent) / 2 * 3 }
+
+    /// A fault that returns within this time is the same fault: 150 seconds with the usual polls every 20.
+    package func recurrenceTime(_ agent: IPAddress) -> Int64 {
+        min(5 * pollingInterval(agent) + 50 * second, 12 * pollingInterval(agent))
+    }
+
     /// The latest period in which an agent was heard without interruption; nil if no shard has the agent.
     package func heard(_ agent: IPAddress) -> ClosedRange<Int64>? {
         contacts[agent].flatMap { $0.isPresent ? $0.heardSince...$0.lastArrival : nil }

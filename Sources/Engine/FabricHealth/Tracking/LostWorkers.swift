@@ -23,6 +23,9 @@ struct LostWorkers: Sendable {
         lost =
             current.count >= expectedCount
             ? [] : Set(lost.union(failed).subtracting(current).ordered().prefix(expectedCount))
+        // Workers return from an outage one by one, and those that are still starting are no second failure.
+        let isReturning = current.count > running.count && now - since < LostWorkers.delay
+        if running.isEmpty || isReturning { since = now }
         if current != running { lastChange = now }
         running = current
     }

@@ -107,6 +107,7 @@ extension FabricReport {
             return .ok(since: shut.statusSince, reason: "the port was shut down")
         }
         if current.contains(where: { $0.status != .up }) { return .failing }
+        if ends.contains(where: survey.inventory.isBlockedByLACP) { return .failing }
         // A link that flaps is up at some polls.
         let peer = survey.link(at: ends[0])?.peer.map { survey.inventory.devices[$0.device].agent }
         let interval = max(liveness.pollingInterval(agents[0]), peer.map(liveness.pollingInterval) ?? 0)
@@ -127,7 +128,9 @@ extension FabricReport {
         let farLAG = ends.count == 1 ? survey.link(at: ends[0])?.peer : nil
         let isFarStable = unstableMembers(of: farLAG) <= unstableMembers(of: farLAG.flatMap { survey.peers[$0] })
         guard isUp, isFarStable, hold > 0, let since = current.map(\.statusSince).max() else { return .unknown }
-        return .ok(since: since)
+        // A LAG member that LACP had blocked was up all the time.
+        let hasChangedSince = wasFlapping || since > lastFailing - hold
+        return .ok(since: hasChangedSince ? since : lastFailing)
     }
 
     /// Whether the check that found a problem could have found it again.
@@ -156,7 +159,10 @@ extension FabricReport {
             // The fault may be hidden, because the other end reports it or the agent is not heard.
             let peer = kind == .pfcPause || kind == .saturation ? survey.link(at: end)?.peer : nil
             let ports = [end] + (peer.map(inventory.physicalPorts) ?? [])
-            return !ports.contains { inventory[$0]?.faults?.active.contains { $0.kind.problemKind == kind } == true }
+            return !ports.contains { port in
+                let faults = inventory[port]?.faults?.active.filter { $0.kind.problemKind == kind } ?? []
+                return faults.contains { harmlessReason(of: $0, at: port) == nil }
+            }
         }
     }
 }

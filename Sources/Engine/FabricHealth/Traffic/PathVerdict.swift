@@ -205,7 +205,10 @@ package struct PathVerdict: Sendable {
     package mutating func checkCounters(_ peaks: (Port) -> Peaks) {
         var missing: [String] = []
         for port in ports {
-            let peak = peaks(port)
+            var peak = peaks(port)
+            if let device = survey.inventory.indexOfAgent[port.agent], survey.inventory.countsCapturedPackets(device) {
+                (peak.discards, peak.errors) = (nil, nil)
+            }
             let location = survey.inventory.location(agent: port.agent, ifIndex: port.ifIndex)
             let direction = port.isOutput ? "output" : "input"
             if peak.discards != nil { checked.insert(port.agent) }
@@ -225,6 +228,10 @@ package struct PathVerdict: Sendable {
             }
             // Far more than the port's speed means that the speed is wrong.
             guard let utilization = peak.utilization, (90...125).contains(utilization) else { continue }
+            guard !carriesRDMA(port) else {
+                unchecked.append("\(location) ran at line rate, which is normal for RDMA")
+                continue
+            }
             findings.append(
                 Finding(
                     kind: "saturation", severity: .warning, location: location,
@@ -234,11 +241,40 @@ package struct PathVerdict: Sendable {
         note("Discards, errors or utilization are not known for", missing)
     }
 
+    /// A full port is then normal, as it is for fabric problems.
+    private func carriesRDMA(_ port: Port) -> Bool {
+        survey.inventory.endpoint(port.agent, port.ifIndex).map(survey.carriesRDMA) ?? false
+    }
+
+    /// Adds a burst in which traffic from several ports competed for an output port. The bottleneck of a single sender
+    /// is its own link.
+    package mutating func add(_ burst: Burst, at port: Port, senders: Int) {
+        guard burst.isFull, senders > 1 else { return }
+        let location = survey.inventory.location(agent: port.agent, ifIndex: port.ifIndex)
+        guard !findings.contains(where: { $0.congested?.port == port }) else { return }
+        let neighbor = survey.neighbor(of: port.agent, port.ifIndex)
+        let parallel = survey.linkedPorts(of: port.agent).count {
+            survey.neighbor(of: $0.agent, $0.ifIndex) == neighbor
+        }
+        let devices = [port.agent, neighbor].compactMap { $0.flatMap { survey.inventory.indexOfAgent[$0] } }
+        let isInGroup = devices.flatMap { survey.groups(of: $0) }.contains { group in
+            group.members.count > 1 && group.members.contains { $0.location == location || $0.peer == location }
+        }
+        let isCollision = neighbor != nil && (isInGroup || parallel > 1)
+        guard isCollision || !carriesRDMA(port) else { return }
+        let text = "flows from \(senders) ports filled it for \(burst.seconds.brief) s"
+        findings.append(
+            Finding(
+                kind: isCollision ? "hash_collision" : "saturation", severity: .warning, location: location,
+                summary: "\(isCollision ? "ECMP collision" : "Congestion") at \(location): \(text)",
+                congested: congestion(at: port)))
+    }
+
     /// Adds a problem or the symptom of an incident, if it is on the path.
     /// - Parameter ends: its location, and the other end of its link.
     package mutating func add(
         _ kind: FabricProblem.Kind, _ severity: FabricProblem.Severity, at ends: [(agent: IPAddress, ifIndex: UInt32?)],
-        summary: String,
+        isOutput: Bool = false, summary: String,
         incident: String?
     ) {
         guard let first = ends.first, severity > .info else { return }
@@ -250,6 +286,7 @@ package struct PathVerdict: Sendable {
         let isOnPath =
             switch kind {
             case .silentLoss: passes(first, asOutput: [false])
+            case .errors, .discards, .saturation: passes(first, asOutput: [isOutput])
             case .hashCollision: passes(first, asOutput: [true])
             case .linkDown, .linkFlapping, .opticalPower, .pfcPause:
                 ends.contains { passes($0, asOutput: [false, true]) }
@@ -259,9 +296,12 @@ package struct PathVerdict: Sendable {
         if isOnPath, kind == .switchSilent {
             silence = "\(summary), so the path cannot be checked"
         } else if isOnPath {
+            let port = first.ifIndex.map { Port(agent: first.agent, ifIndex: $0, isOutput: isOutput) }
+            let isCongested = kind == .saturation || kind == .discards && isOutput
             findings.append(
                 Finding(
-                    kind: kind.rawValue, severity: severity, location: location, summary: summary, incident: incident))
+                    kind: kind.rawValue, severity: severity, location: location, summary: summary, incident: incident,
+                    congested: isCongested ? port.map(congestion) : nil))
         }
     }
 

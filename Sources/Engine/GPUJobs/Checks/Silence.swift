@@ -17,6 +17,10 @@ struct Silence {
     private static let pauseMax = 240 * second
     /// How long the counters of a failed link take to arrive.
     private static let pollDelay = 40 * second
+    /// How long an evaluation and a checkpoint explain busy GPUs without RDMA.
+    private static let otherWorkMax = 1_800 * second, transferMax = 600 * second
+    /// Logs and heartbeats are far below this. Unit: bits per second.
+    private static let transferRateMin = 5e8
 
     func verdict(on job: GPUJob, _ suspects: Suspects) -> (status: GPUJob.Status, reason: String?) {
         let last = job.active.upperBound
@@ -40,10 +44,18 @@ struct Silence {
         guard paused >= job.silenceLimit else { return (.unknown, "its switches have not confirmed the silence yet") }
         // A transfer of weights ends, and leaves the GPUs busy.
         let trains = !job.steps.measurements.isEmpty
-        if activity == .busy, trains || job.isSustained { return (.stalled, "its GPUs are still busy") }
+        let onset = last - Silence.pollDelay...last + Silence.pollDelay
+        if activity == .busy, trains || job.isSustained {
+            let mayBeWorking = job.stallReason == nil && paused < Silence.otherWorkMax
+            if mayBeWorking, let work = otherWork(of: job),
+                !suspects.hasOutage(on: job, beginningIn: onset, includingEnded: true)
+            {
+                return (.unknown, work)
+            }
+            return (.stalled, "its GPUs are still busy")
+        }
         if activity == .busy, !job.isWorkload { return (.ended, "it had no step, and was probably a transfer") }
         // A fault that has ended can explain the start of a stall, but must not prolong it.
-        let onset = last - Silence.pollDelay...last + Silence.pollDelay
         let mayBegin = job.stallReason == nil && activity != .idle
         let hasFault = isCurrent && trains && suspects.hasOutage(on: job, beginningIn: onset, includingEnded: mayBegin)
         if hasFault, activity != .pending { return (.stalled, "a network fault began at the same time") }
@@ -67,6 +79,18 @@ struct Silence {
             activity == .idle
                 ? "its GPUs are idle" : "it is silent; without GPU counters or a workload, a stall looks the same"
         )
+    }
+
+    /// The evidence that busy GPUs do not just wait for a collective operation that hangs.
+    private func otherWork(of job: GPUJob) -> String? {
+        if environment.hosts.areComputing(job.hosts, in: job.active.upperBound..<end) {
+            return "it is silent, but its GPUs draw as much power as in an evaluation"
+        }
+        let last = job.active.upperBound
+        guard isCurrent, end - last < Silence.transferMax else { return nil }
+        let rates = job.hosts.map { environment.report.survey.highestRate(ofServer: $0, polledAfter: last) }
+        guard rates.contains(where: { $0 >= Silence.transferRateMin }) else { return nil }
+        return "it is silent, but its hosts transfer other data, as for a checkpoint over TCP"
     }
 
     /// Whether the status `ended` may resolve incidents. Mere silence may yet turn out to be a checkpoint.

@@ -12,6 +12,8 @@ struct SuspectMemory: Sendable {
     mutating func update(_ current: [FabricProblem], at time: Int64, lastData: Int64, pause: Int64, recovery: Int64) {
         let ids = Set(current.map(\.id))
         for index in entries.indices { entries[index].pause = max(entries[index].pause, pause) }
+        // Polls reveal a pause storm port by port, and the latest trace replaces the earlier ones.
+        if current.contains(where: { $0.kind == .pfcPause }) { entries.removeAll { $0.problem.kind == .pfcPause } }
         entries.removeAll { ids.contains($0.problem.id) || lastData - $0.observed > recovery + $0.pause }
         entries = Array((current.map { ($0, time, 0) } + entries).prefix(Suspects.listedMax))
     }

@@ -27,7 +27,7 @@ struct Suspects {
         }
     }
 
-    /// The most severe first, and pauses that have only spread last.
+    /// The most severe first, and pauses that have only spread last. Those with one origin are one suspect.
     func problems(on job: GPUJob) -> [FabricProblem] {
         guard !problems.isEmpty else { return [] }
         let ports = job.pathPorts(in: report.survey)
@@ -35,7 +35,11 @@ struct Suspects {
         func rank(_ index: Int) -> (Int, Int) {
             (problems[index].origin.map { $0.location == problems[index].location ? 0 : 1 } ?? 0, index)
         }
-        return indices.ordered { rank($0) < rank($1) }.prefix(Suspects.listedMax).map { problems[$0] }
+        var origins: Set<FabricProblem.Origin> = []
+        let distinct = indices.ordered { rank($0) < rank($1) }.map { problems[$0] }.filter { problem in
+            problem.origin.map { origins.insert($0).inserted } ?? true
+        }
+        return Array(distinct.prefix(Suspects.listedMax))
     }
 
     /// Whether a fault that can stop all traffic of a connection began at about this time.

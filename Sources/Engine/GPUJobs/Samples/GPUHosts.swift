@@ -83,9 +83,25 @@ package struct GPUHosts: Sendable {
         if known.contains(.busy), known.count < all.count { return .pending }
         return 2 * known.count { $0 == .released } > known.count ? .released : .idle
     }
+
+    /// Whether at least a quarter of the hosts still compute.
+    /// A GPU that waits for others is fully utilized too, but draws little power.
+    func areComputing(_ agents: [IPAddress], in silence: Range<Int64>) -> Bool {
+        4 * agents.count { byAgent[$0]?.isComputing(in: silence) == true } >= max(1, agents.count)
+    }
 }
 
 extension GPUHosts.Host {
+    /// Relative to the highest power in the last minutes of training.
+    private static let computingPowerShare = 0.7
+
+    fileprivate func isComputing(in silence: Range<Int64>) -> Bool {
+        let before = readings.filter { (silence.lowerBound - 300 * second...silence.lowerBound).contains($0.time) }
+        guard let training = before.compactMap(\.watts).max(), training > 0 else { return false }
+        guard let watts = reading(at: silence.upperBound)?.watts else { return false }
+        return watts >= Self.computingPowerShare * training
+    }
+
     /// nil if it is outdated.
     func reading(at time: Int64) -> GPUReading? { readings.last { $0.time <= time && time - $0.time < 150 * second } }
 

@@ -202,5 +202,5 @@ extension MetricName {
         datapath = MetricName("of_dpid")
     fileprivate static let guestName = MetricName("vir_host_name")
     fileprivate static let actor = MetricName("agg_actorsystemid"), partner = MetricName("agg_partneropersystemid")
-    fileprivate static let actorState = MetricName("agg_portactoroper")
+    static let actorState = MetricName("agg_portactoroper")
 }

@@ -10,6 +10,10 @@ package struct DeviceFacts: Sendable {
     package var countersStart: Int64 = 0
     /// The ifIndexes of the interfaces without a cable of their own.
     package var virtualPorts: [UInt32] = [], aggregates: [UInt32] = []
+    /// The LAG members that no longer receive LACP frames.
+    package var portsWithoutPartner: [UInt32] = []
+    /// Whether it counts the packets that it captures, and knows nothing of the status, errors and discards of ports.
+    package var countsCapturedPackets = false
 }
 
 extension DeviceFacts: WireCodable {
@@ -18,6 +22,8 @@ extension DeviceFacts: WireCodable {
         writer.write(countersStart)
         writer.write(virtualPorts)
         writer.write(aggregates)
+        writer.write(portsWithoutPartner)
+        writer.write(countsCapturedPackets)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -25,6 +31,8 @@ extension DeviceFacts: WireCodable {
         countersStart = try reader.time()
         virtualPorts = try reader.value()
         aggregates = try reader.value()
+        portsWithoutPartner = try reader.value()
+        countsCapturedPackets = try reader.value()
     }
 }
 
@@ -61,10 +69,13 @@ extension AgentView {
     private static let switchPortPrefixes = ["swp", "Ethernet"]
     /// Windows also calls its first few NICs `Ethernet`.
     private static let switchPortsMin = 5
+    /// IEEE 802.1AX, Actor_State.
+    private static let lacpDefaulted: UInt8 = 0x40
 
     /// - Parameter names: from `readInterfaceNames`.
     func facts(names: [String?]) -> DeviceFacts {
         var facts = DeviceFacts()
+        facts.countsCapturedPackets = agent.fabric.interfacesInSample > 1
         for port in agent.fabric.counters where port.series.start > 0 {
             facts.octets &+= port.totals.sentOctets &+ port.totals.receivedOctets
             facts.countersStart = max(facts.countersStart, port.series.start)
@@ -76,6 +87,11 @@ extension AgentView {
             case .aggregate: facts.aggregates.append(ifIndex)
             case .cable: break
             }
+        }
+        forEachReading(of: .actorState) { source, reading in
+            guard case .number(let number) = reading.value, let state = UInt8(exactly: number) else { return }
+            guard state & AgentView.lacpDefaulted != 0, let ifIndex = ifIndex(ofSource: source) else { return }
+            facts.portsWithoutPartner.append(ifIndex)
         }
         return facts
     }

@@ -15,11 +15,13 @@ extension FabricInspection {
 
     mutating func beginCounterSample(_ sample: CounterSample) -> Bool {
         dataSource = sample.dataSource
+        agent.fabric.interfacesInSample = 0
         return true
     }
 
     mutating func counterRecord(_ layout: CounterLayoutID, _ body: RawSpan) {
         if layout == .interfaceCounters {
+            agent.fabric.interfacesInSample &+= 1
             try? readInterface(body)
         } else if layout == .sfp {
             try? readOptics(body)

@@ -16,8 +16,9 @@ extension FabricInspection {
             var brightest: UInt32 = 0
             for position in 0..<count {
                 let lane = try OpticalLane(body, position, kind)
+                if lane.isAbsent { continue }
                 if lane.power != .max { brightest = max(brightest, lane.power) }
-                if lane.power < dimmest.power { dimmest = lane }
+                if lane.power < dimmest.power || dimmest.isAbsent { dimmest = lane }
             }
             let isDim = Double(dimmest.power) < FabricInspection.dimLane * Double(brightest)
             // Modules without diagnostics report zeros. If all lanes were really dark, the link would be down.
@@ -65,6 +66,12 @@ private struct OpticalLane {
     let power: UInt32, minimum: UInt32
     /// Unit: nanometres.
     let wavelength: UInt32
+    /// Agents list four lanes for a module with a single wavelength. A lane that has failed still has a bias current,
+    /// or light in one direction.
+    let isAbsent: Bool
+
+    /// Modules report no light as 0.1 µW, which agents may round up.
+    private static let noLight: UInt32 = 1
 
     init(_ body: RawSpan, _ position: Int, _ direction: PortFault.Kind) throws(OutOfBounds) {
         let start = 20 + OpticalLane.byteCount * position
@@ -74,6 +81,9 @@ private struct OpticalLane {
         power = try body.uint32(at: offset)
         minimum = try body.uint32(at: offset + 4)
         wavelength = try body.uint32(at: offset + 12)
+        let biasCurrent = try body.uint32(at: start + 4)
+        let light = try max(body.uint32(at: start + 8), body.uint32(at: start + 24))
+        isAbsent = biasCurrent == 0 && light <= OpticalLane.noLight
     }
 
     var isBelowMinimum: Bool { minimum != .max && power < minimum }

@@ -31,6 +31,8 @@ struct FabricObservations {
     /// Only while `forwarding` is `absent`. Not part of snapshots.
     var transit = TransitEvidence()
     var forwarding = Forwarding.unknown
+    /// The if_counters records of the latest counter sample. Only pmacct sends several. Not part of snapshots.
+    var interfacesInSample: UInt16 = 0
 
     static let adaptersMax = 1_024
 }

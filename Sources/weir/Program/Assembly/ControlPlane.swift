@@ -143,6 +143,7 @@ struct ControlPlane: Sendable {
             pods.job, storage.job,
             TenantPortResolver(queries: queries, publish: node.publishTenantPorts).job, poller.job, fabricMonitor.job,
             adoption?.job, hosts.job, counting.job,
+            fabricMonitor.dropReasonsJob,
             fabricMonitor.samplingJob, fabricMonitor.coverageJob, gpuJobs.job, fabricThresholds.job, protector.job,
             alerts.job,
             EventPins(events: node.events, queries: queries).job, IncidentPins(alerts, history: queries.history).job,

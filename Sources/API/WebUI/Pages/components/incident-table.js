@@ -101,6 +101,9 @@ async function close(incident, reload) {
 }
 
 /** @param {Incident} incident */
+const stateText = (incident) => incident.recovering ? 'recovering' : incident.state;
+
+/** @param {Incident} incident */
 const notes = ({ reason, acknowledged, acknowledgement, muted }) =>
   [reason, acknowledged && `acknowledged${acknowledgement ? ` by ${acknowledgement.user}` : ''}`, muted && 'muted']
     .filter(Boolean).join(', ');
@@ -123,7 +126,7 @@ export const stateBadge = (state) => badge(state, levels[state] ?? '');
 /** @param {Incident} incident */
 export const incidentState = (
   incident,
-) => [stateBadge(incident.state), notes(incident) !== '' && muted(' ', sentence(notes(incident)))];
+) => [stateBadge(stateText(incident)), notes(incident) !== '' && muted(' ', sentence(notes(incident)))];
 
 /** @param {{start: number, end?: number}} incident */
 export const lengthOf = ({ start, end = serverTime() }) => Math.max(0, end - start);
@@ -133,7 +136,7 @@ export const lengthText = (length) => length < 1_000 ? 'a moment' : duration(len
 
 /** The same at every zoom level. @param {Incident} incident */
 export const outcomeText = (incident) =>
-  incident.state === 'resolved' ? `ended after ${lengthText(lengthOf(incident))}` : incident.state;
+  incident.state === 'resolved' ? `ended after ${lengthText(lengthOf(incident))}` : stateText(incident);
 
 /** @type {import('./columns.js').Column<Incident>[]} */
 const summaryColumns = [

@@ -10,7 +10,7 @@ import { range, setServerTime } from './time-range.js';
 /** @typedef {Problem & {state: string, secondary?: boolean}} Symptom */
 /**
  * @typedef {Problem & {state: string, reason?: string, count: number, symptoms: Symptom[], acknowledged: boolean,
- *   acknowledgement?: {user: string, time?: number}, muted: boolean}} Incident
+ *   acknowledgement?: {user: string, time?: number}, muted: boolean, recovering?: boolean}} Incident
  */
 /** @typedef {{time: number, method: string, path: string, user?: string}} Change */
 /** @typedef {{incidents: Incident[], changes: Change[], count: number, complete: boolean, durable?: boolean}} Events */

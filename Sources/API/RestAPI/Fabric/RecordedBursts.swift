@@ -1,0 +1,65 @@
+// Reads the bursts of a path's output ports from the history.
+
+internal import Bytes
+internal import FabricHealth
+internal import FlowLanguage
+internal import History
+internal import Queries
+internal import QueryDistribution
+internal import ShardEngine
+
+struct RecordedBursts {
+    typealias Found = (burst: Burst, period: Range<Int64>, senders: Int)
+
+    let history: HistoryCoordinator
+    let interval: Range<Int64>
+
+    private static let second: Int64 = 1_000_000_000, stepsMax: Int64 = 300
+    private static let portsMax = 64, seriesMax = 200
+    /// An input port with this share of a burst takes part in it.
+    private static let senderShareMin = 0.1
+
+    private var step: Int64 { ((Int64(interval.count) - 1) / (Self.stepsMax * Self.second) + 1) * Self.second }
+
+    func read(at ports: [PathVerdict.Port], _ survey: FabricSurvey) async throws -> [PathVerdict.Port: Found] {
+        let outputs = ports.filter(\.isOutput).prefix(Self.portsMax)
+        guard !outputs.isEmpty else { return [:] }
+        let filter = "outputifindex=" + Set(outputs.map { String($0.ifIndex) }).ordered().joined(separator: ",")
+        var query = HistoryFlowsQuery(
+            FlowDefinition(
+                keys: ["outputifindex", "null:inputifindex:0"], value: "bytes", filter: filter, dropped: false),
+            agents: .listed(addresses: Set(outputs.map(\.agent)), names: []), interval: interval)
+        query.mode = .ports
+        query.count = Self.seriesMax
+        query.step = step
+        let series: [HistoryFlow] = try await readingHistory { [history, query] in
+            do { return try await history.flows(query).flows } catch HistoryError.disabled { return [] }
+        }
+        var found: [PathVerdict.Port: Found] = [:]
+        for port in outputs {
+            guard let speed = survey.load(of: SwitchPort(port.agent, port.ifIndex))?.speed else { continue }
+            let own = series.filter { $0.place?.agent == port.agent && $0.key.hasPrefix("\(port.ifIndex),") }
+            // A packet may be sampled both on ingress and on egress.
+            let egress = own.filter { $0.place?.ifIndex == port.ifIndex }
+            found[port] = burst(in: egress.isEmpty ? own : egress, speed: speed)
+        }
+        return found
+    }
+
+    private func burst(in inputs: [HistoryFlow], speed: Double) -> Found? {
+        let loads = inputs.map { $0.points.map { 8 * ($0 ?? 0) / speed } }
+        let total = (0..<(loads.map(\.count).min() ?? 0)).map { index in loads.reduce(0) { $0 + $1[index] } }
+        let samples = inputs.reduce(0) { $0 + $1.samples }
+        guard let burst = Burst(utilizations: total, stepSeconds: Double(step) / 1e9, samples: samples) else {
+            return nil
+        }
+        let sum = total[burst.steps].reduce(0, +)
+        let shares = loads.map { $0[burst.steps].reduce(0, +) / sum }
+        // In an incast, none of the many senders has a large share.
+        let large = shares.count { $0 >= Self.senderShareMin }
+        let isIncast = large <= 1 && shares.allSatisfy { $0 < 0.5 }
+        let start = interval.lowerBound + Int64(burst.steps.lowerBound) * step
+        let period = (start..<start + Int64(burst.steps.count) * step).clamped(to: interval)
+        return period.isEmpty ? nil : (burst, period, isIncast ? shares.count { $0 > 0 } : large)
+    }
+}

@@ -1,0 +1,154 @@
+"""One incident for each object, with a severity that follows the impact."""
+
+import json
+import struct
+
+import pytest
+from weirtest import CAPTURES, HAS_CAPTURES, check, equal, framed, opaque, serving, skip
+from weirtest.inputs import input_file
+from weirtest.switches import Network, frame, problems, replayed
+
+from .test_causes import notifying
+from .test_masking import cut, fabric, pages
+
+# The topology, and for each page its final severity, its kind and a part of its last summary.
+CASES = {
+    "verdicts/lacp-off": ("bonded", [("critical", "link_down", "LACP partner")]),
+    "verdicts/lag-cut": ("bonded", [("critical", "link_down", "leaf3 has 0 of 2")]),
+    "verdicts/root-moved": ("clos", []),
+    "verdicts/error-bursts": (None, [("critical", "errors", "leaf1 swp51")]),
+    "verdicts/servers-off": (None, [("warning", "link_down", "4 occurrences on leaf1")]),
+    "verdicts/failing-optic": (None, [("critical", "optical_power", "is down; leaf1 has 1 of 2 uplinks left")]),
+    "verdicts/spine-drained": (None, []),
+    "verdicts/port-removed": (None, []),
+    "verdicts/frozen-counters": (None, []),
+    "verdicts/single-lane": (None, []),
+    "sites/desks": (None, [("critical", "link_down", "10.0.0.2 49 is down")]),
+    "sites/reboot": (None, [("warning", "link_down", "leaf1 swp2")]),
+    "sites/pods": (None, []),
+}
+
+
+def last_updates(messages):
+    return list({message["id"]: message for message in messages if message["status"] == "firing"}.values())
+
+
+@pytest.mark.parametrize("name", CASES)
+def test_pages(directory, name):
+    topology, expected = CASES[name]
+    definitions = json.loads(input_file(f"lab/{topology}.json").read_text()) if topology else {}
+    with notifying(input_file(f"{name}.pcap"), directory, definitions) as (server, messages):
+        sent = last_updates(messages)
+        found = server.json("/incidents/json?severity=warning")["incidents"]
+    equal("the incidents", [(one["severity"], one["kind"]) for one in found], [one[:2] for one in expected])
+    equal("the pages", len(sent), len(expected))
+    for message, (_, _, text) in zip(sent, expected):
+        check("the summary", text in message["summary"], message["summary"])
+
+
+def test_switches_without_power(directory):
+    network = Network()
+    for number in range(43):
+        for seconds in range(number % 20, 100 if number < 40 else 300, 20):
+            network.describe(seconds, f"leaf{number}")
+            network.poll(seconds, f"leaf{number}", 1)
+    with notifying(network.write(directory / "power.pcap"), directory, {}) as (_, messages):
+        [page] = last_updates(messages)
+    check("names the event", page["summary"].startswith("40 switches have stopped"), page["summary"])
+    check("with few updates", len(messages) <= 5, len(messages))
+
+
+def test_recurring_overload_after_a_cut(directory):
+    def overload(end, seconds):
+        return end == ("leaf1", 3) and seconds >= 600 and seconds % 160 < 60
+
+    network = fabric(1800, down=cut, discarding=overload)
+    equal("two pages", pages(network, directory), ["critical discards leaf1 swp3", "critical link_down leaf1 swp1"])
+
+
+@pytest.mark.parametrize("pattern, count", [("leaf1:swp*", 0), ("leaf*:swp1", 0), ("leaf1:veth*", 1)])
+def test_mute_by_prefix(directory, pattern, count):
+    network = Network()
+    for seconds in range(0, 200, 20):
+        network.describe(seconds, "leaf1")
+        network.poll(seconds, "leaf1", 1, status=3 if seconds < 100 else 1)
+    mutes = {"mutes": {"work": {"ports": [pattern]}}}
+    with notifying(network.write(directory / "mute.pcap"), directory, mutes) as (_, messages):
+        equal("pages", len(messages), count)
+
+
+@pytest.mark.parametrize("reason, expected", [(258, []), (269, ["discards"])], ids=["acl", "blackhole"])
+def test_access_list(directory, reason, expected):
+    network = Network()
+    for seconds in range(0, 200, 20):
+        network.poll(seconds, "a", 1, received=10_000 * seconds, input_discards=1000 * seconds)
+    network.receive("a", 1, frame(1, 2), output=1 << 30 | reason, times=range(180))
+    with notifying(network.write(directory / "acl.pcap"), directory, {}) as (_, messages):
+        equal("pages", [page["name"] for page in last_updates(messages)], expected)
+
+
+def test_wrong_speed(directory):
+    network, sent = Network(), 0
+    for seconds in range(0, 300, 20):
+        sent += 750_000_000 if seconds < 100 else 250_000_000
+        network.poll(seconds, "a", 1, sent=sent)
+    with replayed(network.write(directory / "speed.pcap")) as server:
+        equal("no warning", [(one["kind"], one["severity"]) for one in problems(server)], [("saturation", "info")])
+
+
+@pytest.mark.parametrize("evidence, expected", [("counters", []), ("lldp", ["silent_loss"])])
+def test_adopted_link_whose_counters_diverge(directory, evidence, expected):
+    network = Network()
+    for seconds in range(0, 300, 20):
+        network.poll(seconds, "a", 1, sent=10_000 * seconds)
+        network.poll(seconds, "b", 1, received=3_000 * seconds)
+    link = {"node1": "a", "port1": "swp1", "node2": "b", "port2": "swp1", "evidence": [{"type": evidence}]}
+    topology = {"nodes": {name: {"agent": agent} for name, agent in network.agents.items()}, "links": {"ab": link}}
+    with notifying(network.write(directory / "link.pcap"), directory, {"topology": topology}) as (_, messages):
+        equal("pages", [page["name"] for page in messages], expected)
+
+
+def test_verdict_agrees_with_an_incident():
+    with replayed(input_file("verdicts/burst-then-discards.pcap")) as server:
+        verdict = server.json("/fabric/verdict/json?source=10.1.0.1&destination=10.2.0.1&from=-14m")
+        [incident] = server.json("/incidents/json?severity=warning")["incidents"]
+    equal("the finding", [one.get("incident") for one in verdict["forward"]["findings"]], [incident["id"]])
+
+
+def test_verdict_blames_the_flows_of_a_burst(directory):
+    network = Network()
+    for seconds in range(0, 140, 20):
+        network.switches("a", seconds=seconds)
+
+    def send(port, start, seconds, gigabits):
+        packet = frame(port, 9, ttl=64, addresses=(f"10.1.0.{port}", "10.2.0.1"))
+        header = framed(1, struct.pack(">III", 1, 1000, 4) + opaque(packet))
+        for number in range(seconds * gigabits):
+            sample = framed(1, struct.pack(">8I", number + 1, port, 125_000, 0, 0, port, 6, 1) + header)
+            network.add(start + number / gigabits, "a", lambda sample=sample: sample)
+
+    send(1, 0, 120, 6)
+    send(2, 60, 8, 48)
+    send(3, 60, 8, 44)
+    with replayed(network.write(directory / "burst.pcap")) as server:
+        [finding] = server.json("/fabric/verdict/json?source=10.1.0.1&from=-2m")["forward"]["findings"]
+    equal("the largest first", [flow["source"] for flow in finding["flows"]], ["10.1.0.2", "10.1.0.3", "10.1.0.1"])
+
+
+def test_recorded_ecmp_collision():
+    if not HAS_CAPTURES:
+        return skip("ecmp.pcap", "the shared captures are not here")
+    with replayed(CAPTURES / "ecmp.pcap") as server:
+        query = "source=10.4.1.2&destination=10.4.2.2&from=1426272725000&to=1426272743000"
+        verdict = server.json(f"/fabric/verdict/json?{query}")
+    check("the collision", verdict["summary"].startswith("ECMP collision at spine2 swp50"), verdict["summary"])
+    flows = verdict["forward"]["findings"][0]["flows"]
+    equal("two flows are halved", sum(4e9 < flow["bitsPerSecond"] < 6e9 for flow in flows), 2)
+
+
+@pytest.mark.timeout(300)
+def test_demo_opens_with_its_faults():
+    with serving("--demo") as server:
+        found = server.json("/incidents/json?severity=warning")["incidents"]
+    kinds = [one["kind"] for one in found]
+    check("one incident each", kinds == ["errors", "saturation", "link_down", "silent_loss"], found)
