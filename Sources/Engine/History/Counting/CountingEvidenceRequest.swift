@@ -126,8 +126,7 @@ private struct EvidenceCollector: DatagramVisitor {
         let product = Int(sample.samplingRate).multipliedReportingOverflow(by: weight)
         scale = product.overflow ? .max : product.partialValue
         observation = FlowObservation()
-        let resolution = row.map { scale / $0.weight * $0.resolution } ?? scale
-        observation.point = evidence.index(of: id, scale: resolution, point())
+        observation.point = evidence.index(of: id, scale: scale, point())
         observation.slot = slot
         observation.output = sample.output.ifIndex ?? 0
         if !id.isIngress { observation.input = sample.input.ifIndex ?? 0 }

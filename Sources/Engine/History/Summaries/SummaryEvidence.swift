@@ -1,7 +1,8 @@
-// Evidence for counting rules at times that have only summaries. Each row stands in for the one sample whose time and
-// ephemeral port it has, and rows are drawn by their packets as samples would be.
+// Evidence for counting rules at times that have only summaries. The inference expects samples, so rows are sampled
+// again by their packets. Only one connection of a row is known; its other samples appear as short ones.
 
 internal import Bytes
+internal import FlowLanguage
 internal import NetworkModel
 internal import Packets
 
@@ -10,13 +11,13 @@ struct EvidenceRow {
     let agent: ScannedAgent
     let arrival: Int64
     let isInferredEgress: Bool
-    /// The number of such samples that it represents, and the number below which a flow may have no row.
-    let weight: Int, resolution: Int
+    /// The number of such samples that it represents.
+    let weight: Int
 }
 
 extension CountingEvidenceRequest {
     /// Of all hosts and times together. This leaves room for the samples of other times.
-    private static let rowsMax = Double(CountingEvidence.observationsMax / 2)
+    private static let samplesMax = Double(CountingEvidence.observationsMax / 2)
     /// See `TimeSlots`.
     private static let slotsMax = 32.0
 
@@ -24,7 +25,7 @@ extension CountingEvidenceRequest {
         guard !selection.summaries.all.isEmpty else { return }
         let snapshot = HistorySnapshot(context.store)
         let listed = context.addresses(selection.agents)
-        let rowRate = Self.rowsMax * ownShare(of: listed) / (Double(slotLength) * Self.slotsMax)
+        let sampleRate = Self.samplesMax * ownShare(of: listed) / (Double(slotLength) * Self.slotsMax)
         let stack = LayerStack()
         var agents = ScannedAgents(context, selection)
         var restored = Buffer()
@@ -34,20 +35,28 @@ extension CountingEvidenceRequest {
                 guard let agent = agents[address], agent.times.contains(row.arrival - offset) else { return nil }
                 return agent.at(row.arrival - offset)
             }
-            var sizes: [Double] = []
+            var frames = 0.0
             try frame.peek {
                 try frame.forEachRow { row, _, address in
-                    if selected(row, of: address) != nil { sizes.append(row.frames) }
+                    if selected(row, of: address) != nil { frames += row.frames }
                 }
             }
-            let quota = Int(min(rowRate * Double(stored.count), Self.rowsMax)) + 1
-            let threshold = sizes.count > quota ? BalancedDraw.threshold(of: sizes, count: quota) : 0
+            let weightMin = max(1, frames / (min(sampleRate * Double(stored.count), Self.samplesMax) + 1))
             var random = UniformNumbers(seed: UInt64(frame.period.lowerBound))
             try frame.forEachRow { row, sample, address in
-                guard random.next() * threshold < row.frames, let agent = selected(row, of: address) else { return }
-                SummaryHeader.restore(ephemeralPort: row.ephemeralPort, in: sample, stack, to: &restored)
-                let drawn = EvidenceRow(row, of: agent, offset: offset, threshold: threshold)
-                restored.withBytes { body(drawn, $0) }
+                // A row is no better evidence than the independent samples that would be as precise.
+                let weight = max(weightMin, row.frames * min(1, row.quantum / row.bytes))
+                let count = row.frames / weight + random.next()
+                guard count >= 1, let agent = selected(row, of: address) else { return }
+                for number in 0..<Int(count) {
+                    let drawn = number == 0 ? row : row.another(within: stored, using: &random)
+                    SummaryHeader.restore(ephemeralPort: drawn.ephemeralPort, in: sample, stack, to: &restored)
+                    let evidence = EvidenceRow(
+                        agent: agent, arrival: drawn.arrival - offset,
+                        isInferredEgress: row.flags.contains(.isInferredEgress),
+                        weight: Int(min(weight, FixedSum.termMax).rounded()))
+                    restored.withBytes { body(evidence, $0) }
+                }
             }
         }
         for tier in SummaryTier.allCases {
@@ -64,11 +73,14 @@ extension CountingEvidenceRequest {
     }
 }
 
-extension EvidenceRow {
-    fileprivate init(_ row: SummaryRow, of agent: ScannedAgent, offset: Int64, threshold: Double) {
-        func drawn(_ frames: Double) -> Int { Int(min(max(1, frames, threshold), FixedSum.termMax)) }
-        self.init(
-            agent: agent, arrival: row.arrival - offset, isInferredEgress: row.flags.contains(.isInferredEgress),
-            weight: drawn(row.frames), resolution: drawn(row.frames * min(1, row.quantum / row.bytes)))
+extension SummaryRow {
+    /// With a random time and ephemeral port.
+    fileprivate func another(within times: Range<Int64>, using random: inout UniformNumbers) -> SummaryRow {
+        var row = self
+        let first = SummaryInputs.ephemeralPortMin
+        if ephemeralPort > 0 { row.ephemeralPort = first + UInt16(random.next() * Double(UInt16.max - first)) }
+        guard let span = active.map({ ($0.from..<$0.to).clamped(to: times) }) else { return row }
+        row.arrival = span.lowerBound + Int64(random.next() * Double(span.count))
+        return row
     }
 }
