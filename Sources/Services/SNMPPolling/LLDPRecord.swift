@@ -16,6 +16,8 @@ struct LLDPRecord {
     }
 
     private var entries: [Entry] = []
+    /// Cached, because each poll of the fabric reads them.
+    private var evidence: [(ifIndex: UInt32, neighbor: LLDPNeighbor)] = []
     private var systemName: String?, chassisMAC: MACAddress?, ports: [PolledDevice.Port] = []
 
     /// After this number of polls, a neighbor is no longer evidence: it would outrank newer evidence.
@@ -25,6 +27,7 @@ struct LLDPRecord {
 
     /// - Parameter tables: nil if the poll failed.
     mutating func update(_ tables: LLDPTables?, began: Int64) {
+        defer { updateEvidence() }
         for index in entries.indices { entries[index].missed += 1 }
         guard let tables else { return }
         if tables.hasAllPorts || tables.ports.count >= ports.count {
@@ -48,7 +51,12 @@ struct LLDPRecord {
         device.systemName = systemName
         device.chassisMAC = chassisMAC
         device.ports = ports
-        device.neighbors = entries.filter { $0.missed < LLDPRecord.missedMax }.map { entry in
+        device.neighbors = evidence
+        return device
+    }
+
+    private mutating func updateEvidence() {
+        evidence = entries.filter { $0.missed < LLDPRecord.missedMax }.map { entry in
             var neighbor = LLDPNeighbor(seen: entry.seen)
             neighbor.systemName = entry.remote.systemName
             neighbor.chassisMAC = entry.remote.chassisMAC
@@ -57,6 +65,5 @@ struct LLDPRecord {
             neighbor.portDescription = entry.remote.portDescription
             return (entry.remote.ifIndex, neighbor)
         }
-        return device
     }
 }
