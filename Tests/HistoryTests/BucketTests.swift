@@ -2,6 +2,7 @@
 
 import Bytes
 import DatagramBuilding
+import Glibc
 import Queries
 import SFlow
 import SeededRandom
@@ -88,6 +89,64 @@ extension BucketProcess {
         }
     }
 
+    @Test func aSlowBucketHasRecentTimesDownsampled() async throws {
+        let process = try BucketProcess(objects)
+        process.record(0..<100)
+        process.upload()
+        process.record(100..<1100)
+        objects.state.withLock { $0.partsLeft = 12 }
+        #expect(!process.upload())
+        let reader = try BucketProcess(objects)
+        #expect(try await reader.read(0..<100) == (100, false))
+        let recent = try await reader.read(100..<1100)
+        #expect(!recent.hasGaps && (1..<500).contains(recent.count))
+        objects.recover()
+        #expect(process.upload())
+        #expect(try await reader.read(0..<1100) == (1100, false))
+    }
+
+    @Test func aShorterRetentionMakesRoomInAFullBucket() async throws {
+        let process = try BucketProcess(objects)
+        process.record(0..<400)
+        process.upload()
+        objects.state.withLock { $0.bytesMax = $0.bytes }
+        process.record(400..<450)
+        #expect(!process.upload())
+        process.history.store.expire(before: start + 400 * second, followedBy: 0)
+        process.writer.flush(expiry: start + 400 * second)
+        #expect((0..<3).contains { _ in process.upload() })
+        #expect(try await BucketProcess(objects).read(400..<450) == (50, false))
+    }
+
+    @Test func aFailingDiskDoesNotDestroyItsArchive() async throws {
+        let process = try BucketProcess(objects)
+        process.record(0..<50)
+        process.upload()
+        process.record(50..<100)
+        for name in try process.files().keys { truncate("\(process.path)/\(name)", 0) }
+        for _ in 0..<4 { process.bucket.synchronize(process.history.store) }
+        #expect(try await BucketProcess(objects).read(0..<50) == (50, false))
+    }
+
+    @Test func anArchiveDisplacesNoPayload() async throws {
+        try archive(50..<150)
+        let replica = try BucketProcess(objects)
+        replica.record(10..<100)
+        replica.history.store.endHolding([0])
+        #expect(try await replica.read(0..<150, needsPayload: true) == (90, true))
+    }
+
+    @Test func anArchiveCountsAsManyKeysAsItsHost() async throws {
+        try archive(0..<2200)
+        let definition = HistoryFlowsQuery().definition
+        var query = HistoryFlowsQuery(definition, agents: .all, interval: start..<start + 2200 * second)
+        query.mode = .sum
+        let reader = try BucketProcess(objects)
+        let result = try await RecordedHistory.coordinator([reader.history], now: start + 2200 * second).flows(query)
+        #expect(!result.flows.isEmpty && !result.isTruncated)
+        extendLifetime(reader)
+    }
+
     @Test func damagedObjectsAreGaps() async throws {
         try archive(0..<60)
         for key in objects.keys {
@@ -141,7 +200,7 @@ extension BucketProcess {
         process.record(100..<200)
         process.history.store.expire(before: start + 150 * second, followedBy: 0)
         process.writer.flush(expiry: start + 150 * second)
-        for _ in 0..<2 { process.upload() }
+        for _ in 0..<3 { process.upload() }
         #expect(!parts.isEmpty && parts.isDisjoint(with: objects.keys))
     }
 

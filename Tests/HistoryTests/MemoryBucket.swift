@@ -18,6 +18,11 @@ final class MemoryBucket: ObjectStore {
         /// Whether a failing request only loses its response.
         var failsLate = false
         var downloadCount = 0
+        var bytesMax = Int.max
+        /// Further parts of segments are refused.
+        var partsLeft = Int.max
+
+        var bytes: Int { objects.values.reduce(0) { $0 + $1.bytes.count } }
     }
 
     let state = Mutex(State())
@@ -31,9 +36,21 @@ final class MemoryBucket: ObjectStore {
         }
     }
 
-    func recover() { fail(after: .max) }
+    func recover() {
+        fail(after: .max)
+        state.withLock { $0.partsLeft = .max }
+    }
 
-    func put(_ key: String, _ bytes: [UInt8]) throws { try request { $0.objects[key] = (bytes, $0.now / 1_000_000) } }
+    func put(_ key: String, _ bytes: [UInt8]) throws {
+        try state.withLock { state in
+            guard state.bytes + bytes.count <= state.bytesMax else { throw ObjectStoreError("full") }
+            guard key.split(separator: ".").contains("segment") else { return }
+            guard state.partsLeft > 0 else { throw ObjectStoreError("timeout") }
+            state.partsLeft -= 1
+        }
+        try request { $0.objects[key] = (bytes, $0.now / 1_000_000) }
+    }
+
     func delete(_ key: String) throws { try request { $0.objects[key] = nil } }
 
     func get(_ key: String, bytesMax: Int) throws -> [UInt8]? {

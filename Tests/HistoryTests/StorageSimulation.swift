@@ -11,6 +11,7 @@ import Queries
 import SFlow
 import SeededRandom
 import ShardEngine
+import Synchronization
 import Testing
 import Wire
 
@@ -250,7 +251,9 @@ extension Simulation {
         switch action {
         case 0: try loseDisk()
         case 1, 2:
-            objects?.fail(after: .random(in: 2..<24, using: &random), isLate: random.chance(2))
+            objects?.fail(after: .random(in: 2..<40, using: &random), isLate: random.chance(2))
+            let partsLeft = Int.random(in: 0..<8, using: &random)
+            objects?.state.withLock { $0.partsLeft = partsLeft }
             try upload()
             objects?.recover()
             if action == 2 { try loseDisk() }

@@ -6,7 +6,7 @@ internal import Synchronization
 
 package final class HistoryStorageMonitor: Sendable {
     private let history: HistoryCoordinator
-    private let healths = Mutex<StorageHealths>([.disk: nil, .bucket: nil])
+    private let healths = Mutex<StorageHealths>([.disk: .unknown, .bucket: .unknown])
 
     package init(_ history: HistoryCoordinator) { self.history = history }
 
@@ -24,11 +24,17 @@ package final class HistoryStorageMonitor: Sendable {
     package var dependencies: [Dependency] {
         let healths = healths.withLock { $0 }
         return StorageKind.allCases.compactMap { kind in
-            healths[kind].map { Dependency(.historyStorage, kind.rawValue, outcome: $0?.outcome) }
+            healths[kind].map { Dependency(.historyStorage, kind.rawValue, outcome: $0.outcome) }
         }
     }
 }
 
 extension StorageHealth {
-    fileprivate var outcome: Result<Void, JobError> { error.map { .failure(JobError($0)) } ?? .success(()) }
+    fileprivate var outcome: Result<Void, JobError>? {
+        switch self {
+        case .unknown: nil
+        case .working: .success(())
+        case .failing(let error): .failure(JobError(error))
+        }
+    }
 }

@@ -81,7 +81,8 @@ package final class HistoryService: Sendable {
         (isPersistent, clock) = (writer != nil, configuration.clock)
         let period = configuration.retention.map { Int64($0) * 1_000_000_000 }
         let retention = period.map(Retention.init)
-        if let settings = configuration.bucket, let writer {
+        if var settings = configuration.bucket, let writer {
+            settings.openBytesMax = max(settings.openBytesMax, configuration.memoryMax / 8)
             let bucket = HistoryBucket(
                 settings, directory: writer.directory, claim: writer.claim, retention: period, logger: logger
             ) { configuration.clock.now }

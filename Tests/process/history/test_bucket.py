@@ -113,6 +113,7 @@ def test_another_server_reads_the_archive(bucket, directory):
         for route in [
             f"flows/{agent}/json?keys=ipsource",
             "flows/ALL/json?keys=ipsource&step=1h&aggMode=dedup",
+            "flows/ALL/json?keys=ipsource&step=1h&basedOn=summaries",
             "metric/ALL/ifinoctets/json?step=1h",
             "metric/ALL/sum:ifinoctets/json?step=5m",
         ]
@@ -120,6 +121,7 @@ def test_another_server_reads_the_archive(bucket, directory):
     with replayed(path, *options(bucket.port, directory / "first")) as server:
         expected = [server.json(query) for query in queries]
         check("there is data", all(one.get("flows") or one["series"] for one in expected), expected)
+        check("also from summaries", "summaries" in expected[2]["basedOn"], expected[2])
         server.terminate(30)
     file = directory / "credentials"
     file.write_text(f"[default]\naws_access_key_id = {ACCESS_KEY}\naws_secret_access_key = wrong\n")

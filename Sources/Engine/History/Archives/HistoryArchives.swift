@@ -28,8 +28,8 @@ package struct ArchiveVersion: Hashable, Sendable {
 package protocol HistoryArchives: Sendable {
     /// That of this process.
     var ownArchive: UInt64 { get }
-    /// nil until the first upload has ended.
-    var health: StorageHealth? { get }
+    /// Unknown until the first upload has ended.
+    var health: StorageHealth { get }
     /// False from a failed read until the bucket responds again.
     var isReadable: Bool { get }
     var failedReadCount: Int { get }

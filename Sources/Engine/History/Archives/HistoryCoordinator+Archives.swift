@@ -33,6 +33,17 @@ extension HistoryCoordinator {
         }
         return []
     }
+
+    /// The others would displace the replicas that have it, and make their times a gap of all shards.
+    func withPayload(_ archives: [any HistoryHost]) async throws -> [any HistoryHost] {
+        var result: [any HistoryHost] = []
+        for archive in archives {
+            guard var tiers = try await archive.respondIfAvailable(to: PayloadTiersRequest()) else { continue }
+            let absent = tiers.removeValue(forKey: PayloadTiersRequest.absent) ?? Intervals()
+            if tiers.values.contains(where: { !$0.subtracting(absent).isEmpty }) { result.append(archive) }
+        }
+        return result
+    }
 }
 
 /// A host with a bucket, during one query. It reads one archive at a time, because it runs only a few scans.

@@ -5,7 +5,7 @@ internal import Synchronization
 internal import Wire
 
 package enum StorageHealth: Equatable, Sendable {
-    case working
+    case unknown, working
     case failing(String)
 
     package init(error: String?) { self = error.map(StorageHealth.failing) ?? .working }
@@ -13,8 +13,8 @@ package enum StorageHealth: Equatable, Sendable {
     package var error: String? { if case .failing(let error) = self { error } else { nil } }
 }
 
-/// Of all hosts. A storage that none of them uses is absent, and one whose health is unknown is nil.
-package typealias StorageHealths = [StorageKind: StorageHealth?]
+/// Of all hosts. A storage that none of them uses is absent.
+package typealias StorageHealths = [StorageKind: StorageHealth]
 
 package enum StorageKind: String, CaseIterable, Sendable { case disk, bucket }
 
@@ -28,12 +28,12 @@ extension HistoryCoordinator {
         for kind in StorageKind.allCases {
             let healths = reports.compactMap { $0.report.healths[kind] }
             let errors = reports.compactMap { host, report in
-                report.healths[kind]??.error.map { error in host.nodeName.map { "\($0): \(error)" } ?? error }
+                report.healths[kind]?.error.map { error in host.nodeName.map { "\($0): \(error)" } ?? error }
             }
             if let error = errors.min() {
                 result[kind] = .failing(errors.count > 1 ? "\(error) (\(errors.count) workers fail)" : error)
-            } else if !haveAllResponded || healths.contains(nil) {
-                result.updateValue(nil, forKey: kind)
+            } else if !haveAllResponded || healths.contains(.unknown) {
+                result[kind] = .unknown
             } else if !healths.isEmpty {
                 result[kind] = .working
             }
@@ -86,7 +86,7 @@ struct StorageRequest: HistoryRequest {
         if let disk { report.healths[.disk] = StorageHealth(error: disk.error) }
         if let directoryError { report.healths[.disk] = .failing(directoryError) }
         guard let archives = context.store.archives else { return report }
-        report.healths.updateValue(archives.health, forKey: .bucket)
+        report.healths[.bucket] = archives.health
         report.archive = archives.ownArchive
         report.isBucketReadable = archives.isReadable
         return report
@@ -98,8 +98,8 @@ extension StorageReport: WireCodable {
         for kind in StorageKind.allCases {
             writer.write(healths.keys.contains(kind))
             guard let health = healths[kind] else { continue }
-            writer.write(health != nil)
-            writer.write(health?.error)
+            writer.write(health != .unknown)
+            writer.write(health.error)
         }
         writer.write(archive)
         writer.write(isBucketReadable)
@@ -110,7 +110,7 @@ extension StorageReport: WireCodable {
             guard try reader.value(Bool.self) else { continue }
             let isKnown = try reader.value(Bool.self)
             let health = StorageHealth(error: try reader.value(String?.self))
-            healths.updateValue(isKnown ? health : nil, forKey: kind)
+            healths[kind] = isKnown ? health : .unknown
         }
         archive = try reader.value(UInt64?.self)
         isBucketReadable = try reader.value()

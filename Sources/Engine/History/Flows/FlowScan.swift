@@ -36,7 +36,7 @@ struct FlowScan: Sendable {
     static func totals(of scans: [FlowScan], _ selection: Selection, _ context: ScanContext) throws -> [Scanned<
         FlowCells
     >] {
-        let countMax = min(max(context.store.bytesMax / 2048, 1 << 14), FlowCells.countMax)
+        let countMax = min(max(context.ownStore.bytesMax / 2048, 1 << 14), FlowCells.countMax)
         let flows = try scans.map { scan in
             let compiled = try scan.compiled(for: context)
             let cells = FlowCells(compiled.valueFunction, countMax: countMax)

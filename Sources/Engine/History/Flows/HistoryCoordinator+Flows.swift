@@ -25,7 +25,7 @@ extension HistoryCoordinator {
     {
         let survey = SurveyRequest(
             agents: query.agents, interval: query.interval, reading: .datagrams, needsNames: run.needsNames,
-            summaries: needs)
+            summaries: needs, needsPayload: run.needsPayload)
         let plan = try await plan(survey, isExact: query.isExact, past: query.past)
         let sources = FlowSources(plan)
         let adapted = sources.hasSummaries ? try FlowQueryRun(query.adapted(to: sources)) : run

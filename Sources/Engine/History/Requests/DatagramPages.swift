@@ -100,7 +100,7 @@ extension HistoryCoordinator {
     {
         let steps = try Steps(interval, step: nil)
         let admission = try admit()
-        let survey = SurveyRequest(agents: agents, interval: interval, reading: .datagrams)
+        let survey = SurveyRequest(agents: agents, interval: interval, reading: .datagrams, needsPayload: needsPayload)
         let plan = try await plan(survey, isExact: bytesMax == nil, costMax: bytesMax ?? 0)
         return DatagramPages(plan, steps, admission, needsPayload: needsPayload)
     }

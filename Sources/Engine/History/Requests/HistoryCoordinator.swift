@@ -59,7 +59,7 @@ package final class HistoryCoordinator: Sendable {
         }
         let statuses = surveys.compactMap { $0.host is ArchiveHost ? $0.survey.status?.archived : $0.survey.status }
         var status = HistoryStatus(statuses, payloadTiers: payloadTiers, plan)
-        status.bucketError = try await storageHealth()[.bucket]??.error
+        status.bucketError = try await storageHealth()[.bucket]?.error
         return status
     }
 
@@ -96,18 +96,26 @@ package final class HistoryCoordinator: Sendable {
     {
         // Read the time first, so that all scans of the query see the same datagrams.
         let interval = request.interval.clamped(to: past ?? self.past)
+        var request = request
+        var surveys = try await survey(request)
+        // The choice of summaries must depend on who has recorded the interval, or scaling would change results.
+        let holderCount = max(1, surveys.count { $0.survey.holdings.contains { $0.interval.overlaps(interval) } })
+        if let assumed = request.summaries?.hostCount, assumed != holderCount {
+            request.summaries?.hostCount = holderCount
+            surveys = try await survey(request)
+        }
         return ScanPlan(
-            try await survey(request), agents: request.agents, interval: interval, outages: await outages(),
+            surveys, agents: request.agents, interval: interval, outages: await outages(),
             costMax: isExact ? nil : costMax)
     }
 
     private func survey(_ request: SurveyRequest) async throws -> Surveys {
         var present = try await survey(request, of: hosts())
-        // A worker that was removed for its silence may not know yet that it receives nothing.
-        for index in present.indices where present[index].host.isDeparting {
-            present[index].survey.holdings.removeAll { $0.isOpen }
-        }
-        return try await present + survey(request, of: archiveHosts(for: request.interval, besides: present))
+        // A worker that was removed for its silence may not know yet that it receives nothing. Its archive does.
+        present.removeAll { $0.host.isDeparting && $0.survey.holdings.contains(where: \.isOpen) }
+        var archives = try await archiveHosts(for: request.interval, besides: present)
+        if request.needsPayload { archives = try await withPayload(archives) }
+        return try await present + survey(request, of: archives)
     }
 
     /// Hosts that do not respond or do not record are left out; what only they hold becomes a gap.

@@ -89,7 +89,7 @@ struct PayloadTiersRequest: HistoryRequest {
     static let protocolVersion = 5
     static let needsMemory = false
     /// The tier of the times that were recorded, but have no payload.
-    fileprivate static let absent = Int.max
+    static let absent = Int.max
 
     init() {}
     init(from reader: inout WireReader) {}

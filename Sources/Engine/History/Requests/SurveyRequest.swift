@@ -14,6 +14,9 @@ struct SurveyRequest: HistoryRequest {
     /// nil if the query reads no summaries.
     var summaries: SummaryNeeds?
 
+    /// Only for the coordinator, so it is not sent.
+    var needsPayload = false
+
     static let number: UInt8 = 0
     static let needsMemory = false
 

@@ -12,6 +12,8 @@ package import Workloads
 /// Groups, maps, the topology and routes are those of the time of the query.
 package struct ScanContext: Sendable {
     let store: HistoryStore
+    /// That of this process, whose memory budget also applies to the scan of an archive.
+    private(set) var ownStore: HistoryStore
     let environment: FlowEnvironment
     let topology: Topology
     let routes: AgentRoutes?
@@ -27,6 +29,7 @@ package struct ScanContext: Sendable {
         workloads: WorkloadTable? = WorkloadTable(), isCancelled: @escaping @Sendable () -> Bool
     ) {
         self.store = store
+        ownStore = store
         self.environment = environment
         self.topology = topology
         self.routes = routes
@@ -40,9 +43,11 @@ package struct ScanContext: Sendable {
 
     /// The same for another store.
     func reading(_ other: HistoryStore) -> ScanContext {
-        ScanContext(
+        var context = ScanContext(
             store: other, environment: environment, topology: topology, routes: routes, deviceNames: deviceNames,
             workloads: hasLoadedWorkloads ? workloads : nil, isCancelled: isCancelled)
+        context.ownStore = ownStore
+        return context
     }
 
     /// The agents that a selector lists; nil if it does not list them.

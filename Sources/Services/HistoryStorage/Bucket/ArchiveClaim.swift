@@ -4,7 +4,7 @@
 internal import DataFiles
 internal import Wire
 
-/// Saved before each upload, so it is never behind the bucket.
+/// Saved before each upload, so one that is behind the bucket shows a copy.
 struct ArchiveClaim {
     private(set) var archive = UInt64.random(in: 0 ... .max)
     private(set) var generation: UInt64 = 0

@@ -88,6 +88,34 @@ struct ArchiveManifest {
 }
 
 extension ArchiveManifest {
+    var objects: Set<ArchiveObject> {
+        Set(index.segments.joined().flatMap { ArchiveObject.all(of: $0, partBytes: partBytes) } + details)
+    }
+
+    /// A later index with only these segments: what they lack is missing, and what it has evicted is left out.
+    func advanced(to later: SegmentIndex) -> ArchiveManifest {
+        var result = self
+        result.index = later
+        for layer in 0..<Layer.count {
+            let segments = index.segments[layer]
+            var missing = index.missing[layer]
+            missing.formUnion(later.missing[layer])
+            missing.insert(index.metadata.end(of: layer, until: index.until)..<historyTimeMax)
+            if Layer.isPinned(layer) {
+                // Pins are also added to earlier times.
+                let sizes = segments.reduce(into: [:]) { $0[$1.number] = $1.fileBytes }
+                for segment in later.segments[layer] where sizes[segment.number] != segment.fileBytes {
+                    missing.insert(segment.extent.interval)
+                }
+            }
+            result.index.missing[layer] = missing
+            result.index.segments[layer] = segments.filter {
+                !Intervals($0.extent.interval).subtracting(later.missing[layer]).isEmpty
+            }
+        }
+        return result
+    }
+
     init(_ bytes: [UInt8], key: String) throws {
         var reader = WireReader(try VersionedFile(bytes, path: key).contents)
         partBytes = try reader.value()

@@ -1,5 +1,6 @@
-// Makes the archive equal to the directory: first the objects that it lacks, then a manifest, and then the deletions.
-// It reads segments as a scan does, so nothing waits for it, and it can stop at any point.
+// Makes the archive equal to the directory: it deletes what is obsolete, uploads the missing objects, and then a
+// manifest. It reads segments as a scan does, so nothing waits for it. If it does not get through, the manifest has the
+// remaining layers as they were, so a slow bucket has recent times downsampled instead of not at all.
 
 internal import Bytes
 internal import Clocks
@@ -28,6 +29,12 @@ struct ArchiveUploader {
     /// What the archive has; nil if it must be listed.
     private var stored: Set<ArchiveObject>?
     private var obsolete = Obsolete()
+    /// The latest version, and its generation.
+    private var published: ArchiveManifest
+    private var publishedGeneration: UInt64 = 0
+
+    /// The finest layers grow fastest and matter least.
+    private static let layerOrder = Array(Layer.ports) + (0..<Layer.count).reversed().filter { !(Layer.ports ~= $0) }
 
     init(_ configuration: HistoryBucket.Configuration, directory: DataDirectory, claim: ArchiveClaim, logger: Logger) {
         self.configuration = configuration
@@ -36,60 +43,78 @@ struct ArchiveUploader {
         self.logger = logger
         objects = configuration.objects
         inheritedGeneration = claim.generation
+        published = ArchiveManifest(index: SegmentIndex(), partBytes: configuration.partBytes)
     }
 
     /// Makes the next upload restore the objects that have disappeared from the bucket.
     mutating func forgetListing() { stored = nil }
 
     /// - Parameter isOverdue: ends the upload early. The next one continues with what is missing.
-    /// - Returns: nil if it has ended early.
-    mutating func upload(_ reader: SegmentReader, catalog: ArchiveCatalog, isOverdue: () -> Bool) throws
-        -> ArchiveVersion?
-    {
-        let versions = try prepare(catalog, for: reader.index)
-        var manifest = ArchiveManifest(index: reader.index, partBytes: configuration.partBytes)
-        var needed: Set<ArchiveObject> = []
-        // The finest layers are replaced soonest, so they come last.
-        for layer in (0..<Layer.count).reversed() {
-            manifest.index.segments[layer] = []
-            guard configuration.uploadsPayload || !Layer.isOriginal(layer) else {
-                manifest.index.missing[layer] = Intervals(0..<historyTimeMax)
-                continue
-            }
-            for segment in reader.index.segments[layer] {
-                let parts = ArchiveObject.all(of: segment, partBytes: manifest.partBytes)
-                do {
-                    for part in parts where stored?.contains(part) != true {
-                        guard let bytes = try contents(of: part, segment, in: reader.files) else { continue }
-                        try put(part, bytes)
-                        if isOverdue() { return nil }
-                    }
-                    manifest.index.segments[layer].append(segment)
-                    needed.formUnion(parts)
-                } catch let error as StoreError where error.reason == .notFound {
-                    // It has been evicted meanwhile.
-                    manifest.index.missing[layer].insert(segment.extent.interval)
-                }
+    /// - Returns: false if it has ended early.
+    mutating func upload(_ reader: SegmentReader, catalog: ArchiveCatalog, isOverdue: () -> Bool) throws -> Bool {
+        var wanted = ArchiveManifest(index: reader.index, partBytes: configuration.partBytes)
+        for layer in 0..<Layer.count where Layer.isOriginal(layer) && !configuration.uploadsPayload {
+            wanted.index.segments[layer] = []
+            wanted.index.missing[layer] = Intervals(0..<historyTimeMax)
+        }
+        let versions = try prepare(catalog, for: wanted.index)
+        var manifest = published.advanced(to: wanted.index)
+        // This makes room in a full bucket. Its failure must not stop the uploads.
+        let deletion = Result { try sweep(versions, needed: manifest.objects.union(wanted.objects), isOverdue) }
+        let transfer = Result {
+            manifest.details = try DetailFile.allCases.compactMap { try upload($0) }
+            return try Self.layerOrder.allSatisfy { layer in
+                try upload(layer, of: wanted.index, from: reader.files, into: &manifest.index, isOverdue)
             }
         }
-        manifest.details = try DetailFile.allCases.compactMap { try upload($0) }
-        needed.formUnion(manifest.details)
-        let version = try put(manifest, generation: claim.generation)
-        if monotonicNow - obsolete.since >= configuration.deletionDelay {
-            let deleted = obsolete.versions
-            try deleteObsolete(except: needed, isOverdue: isOverdue)
-            obsolete = Obsolete(
-                versions: Set(versions).subtracting(deleted), objects: stored?.subtracting(needed) ?? [])
-        }
-        return version
+        try put(manifest, generation: claim.generation)
+        published = manifest
+        publishedGeneration = claim.generation
+        try deletion.get()
+        return try transfer.get()
     }
 
-    private mutating func deleteObsolete(except needed: Set<ArchiveObject>, isOverdue: () -> Bool) throws {
+    /// Updates the layer in `result` all at once, because its new segments may replace old ones.
+    private mutating func upload(
+        _ layer: Int, of index: SegmentIndex, from files: any SegmentSource, into result: inout SegmentIndex,
+        _ isOverdue: () -> Bool
+    ) throws -> Bool {
+        var segments: [Segment] = []
+        var missing = index.missing[layer]
+        for segment in index.segments[layer] {
+            do {
+                let parts = ArchiveObject.all(of: segment, partBytes: configuration.partBytes)
+                for part in parts where stored?.contains(part) != true {
+                    if isOverdue() { return false }
+                    try put(part, contents(of: part, segment, in: files))
+                }
+                segments.append(segment)
+            } catch is DamagedSegment {
+                // A failing disk must not destroy what the bucket has of the segment.
+                let earlier = result.segments[layer].filter { $0.number == segment.number }
+                let times = segment.extent.interval
+                segments += earlier
+                missing.formUnion(earlier.isEmpty ? Intervals(times) : result.missing[layer].clamped(to: times))
+            }
+        }
+        result.segments[layer] = segments
+        result.missing[layer] = missing
+        return true
+    }
+
+    /// Deletes what was already obsolete at the last sweep.
+    private mutating func sweep(_ versions: [ArchiveVersion], needed: Set<ArchiveObject>, _ isOverdue: () -> Bool)
+        throws
+    {
+        guard monotonicNow - obsolete.since >= configuration.deletionDelay else { return }
         for version in obsolete.versions { try objects.delete(version.key) }
         for object in obsolete.objects.subtracting(needed) where !isOverdue() {
             stored?.remove(object)
             try objects.delete(object.key(in: claim.archive))
         }
+        obsolete = Obsolete(
+            versions: Set(versions.dropLast()).subtracting(obsolete.versions),
+            objects: stored?.subtracting(needed) ?? [])
     }
 
     /// - Returns: the versions of the archive.
@@ -111,22 +136,28 @@ struct ArchiveUploader {
             for object in foreign { try objects.delete(object.key(in: claim.archive)) }
             stored = listed.subtracting(foreign)
         }
-        try claim.advance(to: index, in: directory)
-        guard versions.isEmpty else { return versions }
-        // Retention finds archives by their manifests, also if the first upload never ends.
-        return [try put(ArchiveManifest(index: SegmentIndex(), partBytes: configuration.partBytes), generation: 0)]
+        // A disk that refuses writes needs its upload most. The next start then begins a new archive.
+        try? claim.advance(to: index, in: directory)
+        let empty = ArchiveManifest(index: SegmentIndex(), partBytes: configuration.partBytes)
+        guard let latest = versions.last else {
+            published = empty
+            publishedGeneration = 0
+            // Retention finds archives by their manifests, also if the first upload never ends.
+            return [try put(empty, generation: 0)]
+        }
+        if latest.generation > publishedGeneration {
+            let bytes = try objects.get(latest.key, bytesMax: Int(latest.byteCount))
+            published = (try? ArchiveManifest(bytes ?? [], key: latest.key)) ?? empty
+            if published.partBytes != configuration.partBytes { published = empty }
+            publishedGeneration = latest.generation
+        }
+        return versions
     }
 
-    /// nil if the segment is damaged there, which is then a gap in the archive too.
-    private func contents(of object: ArchiveObject, _ segment: Segment, in files: any SegmentSource) throws -> [UInt8]?
-    {
-        let file: SegmentFile
+    /// - Throws: `DamagedSegment`, whatever the cause.
+    private func contents(of object: ArchiveObject, _ segment: Segment, in files: any SegmentSource) throws -> [UInt8] {
         do {
-            file = try SegmentFile(segment.name, byteCount: segment.fileBytes, in: files)
-        } catch let error as SystemError {
-            throw StoreError(cannot: "read \(directory.path)/\(segment.name)", error)
-        }
-        do {
+            let file = try SegmentFile(segment.name, byteCount: segment.fileBytes, in: files)
             if case .part(_, let offset, let byteCount) = object { return try file.bytes(byteCount, at: offset) }
             var headers: [UInt8] = []
             try file.forEachBatch { batch in
@@ -135,14 +166,15 @@ struct ArchiveUploader {
             }
             return headers
         } catch {
-            files.note(error, reading: segment.name)
-            return nil
+            let wasEvicted = (error as? SystemError).map { StoreError(cannot: "read", $0).reason == .notFound } ?? false
+            if !wasEvicted { files.note(error, reading: segment.name) }
+            throw DamagedSegment()
         }
     }
 
     private mutating func upload(_ file: DetailFile) throws -> ArchiveObject? {
-        guard case .bytes(let bytes)? = try directory.read(file.rawValue, sizeMax: VersionedFile.bytesMax) else {
-            return nil
+        guard case .bytes(let bytes)? = try? directory.read(file.rawValue, sizeMax: VersionedFile.bytesMax) else {
+            return published.details.first { if case .detail(file, _, _) = $0 { true } else { false } }
         }
         let object = ArchiveObject.detail(file, checksum: checksum(bytes.dropLast(4)), byteCount: bytes.count)
         if stored?.contains(object) != true { try put(object, bytes) }
@@ -154,6 +186,7 @@ struct ArchiveUploader {
         stored?.insert(object)
     }
 
+    @discardableResult
     private func put(_ manifest: ArchiveManifest, generation: UInt64) throws -> ArchiveVersion {
         let bytes = manifest.bytes
         let version = ArchiveVersion(

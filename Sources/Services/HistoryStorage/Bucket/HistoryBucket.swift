@@ -13,6 +13,8 @@ package final class HistoryBucket: HistoryArchives {
         let objects: any ObjectStore
         package var uploadsPayload = false
         package var cacheBytes = 0
+        /// The memory for the indexes, names and coverage of archives, by the size of their objects.
+        var openBytesMax = 8 << 20
         package var uploadInterval = Duration.seconds(60)
         /// The last part of each growing segment is uploaded repeatedly, and larger parts need fewer requests.
         var partBytes = 1 << 20
@@ -47,10 +49,10 @@ package final class HistoryBucket: HistoryArchives {
     private let downloads: Downloads
     private let openArchives: OpenArchives
     private let work: Mutex<Work>
-    private let status: Mutex<(archive: UInt64, uploads: StorageHealth?)>
+    private let status: Mutex<(archive: UInt64, uploads: StorageHealth)>
     private let listing = Mutex<Listing?>(nil)
 
-    /// An upload holds on to the segments that are replaced meanwhile, so a long one starts over with the current ones.
+    /// An upload holds on to the segments that are replaced meanwhile, so a long one continues in another pass.
     private static let passMax: Int64 = 30_000_000_000
     /// What the loss of a disk may cost.
     private static let lagMax: Int64 = 300_000_000_000
@@ -66,9 +68,9 @@ package final class HistoryBucket: HistoryArchives {
         self.now = now
         let cache = ObjectCache(directory, bytesMax: configuration.cacheBytes)
         downloads = Downloads(configuration.objects, cache: cache, damage: DamageLog(logger))
-        openArchives = OpenArchives(downloads, logger: logger)
+        openArchives = OpenArchives(downloads, bytesMax: configuration.openBytesMax, logger: logger)
         let uploader = ArchiveUploader(configuration, directory: directory, claim: claim, logger: logger)
-        status = Mutex((uploader.claim.archive, nil))
+        status = Mutex((uploader.claim.archive, .unknown))
         work = Mutex(Work(uploader: uploader))
     }
 
@@ -78,7 +80,7 @@ package final class HistoryBucket: HistoryArchives {
     package var failedReadCount: Int { downloads.failedCount.load(ordering: .relaxed) }
     package var isReadable: Bool { downloads.failure.withLock { $0 == nil } }
 
-    package var health: StorageHealth? {
+    package var health: StorageHealth {
         downloads.failure.withLock { $0.map(StorageHealth.failing) } ?? status.withLock { $0.uploads }
     }
 
@@ -157,7 +159,7 @@ package final class HistoryBucket: HistoryArchives {
         guard let reader = store.disk as? SegmentReader else { fatalError("BUG: a bucket without a directory") }
         let start = monotonicNow
         work.hasTriedUpload = true
-        if try work.uploader.upload(reader, catalog: catalog, isOverdue: passLimit()) != nil {
+        if try work.uploader.upload(reader, catalog: catalog, isOverdue: passLimit()) {
             work.lastComplete = start
             return true
         }
@@ -179,7 +181,7 @@ package final class HistoryBucket: HistoryArchives {
     }
 
     private func report(_ health: StorageHealth) {
-        let hadFailed = status.withLock { exchange(&$0.uploads, with: health) }?.error != nil
+        let hadFailed = status.withLock { exchange(&$0.uploads, with: health) }.error != nil
         if let error = health.error, !hadFailed {
             logger.error("Failed to upload the history; it continues on disk", metadata: ["error": "\(error)"])
         } else if health == .working, hadFailed {

@@ -19,10 +19,11 @@ final class OpenArchives: Sendable {
     private let recent = Mutex<[Archive]>([])
 
     /// In memory they take a few times as much. The latest archive stays whatever its size.
-    private static let bytesMax = 8 << 20
+    private let bytesMax: Int
     private static let storeBytes = 16 << 10
 
-    init(_ downloads: Downloads, logger: Logger) {
+    init(_ downloads: Downloads, bytesMax: Int, logger: Logger) {
+        self.bytesMax = bytesMax
         self.downloads = downloads
         self.logger = logger
     }
@@ -33,7 +34,7 @@ final class OpenArchives: Sendable {
         recent.withLock { recent in
             recent.removeAll { $0.version.archive == version.archive }
             var bytes = recent.reduce(archive.byteCount) { $0 + $1.byteCount }
-            while bytes > OpenArchives.bytesMax, !recent.isEmpty { bytes -= recent.removeFirst().byteCount }
+            while bytes > bytesMax, !recent.isEmpty { bytes -= recent.removeFirst().byteCount }
             recent.append(archive)
         }
         return archive.store

@@ -25,7 +25,7 @@ struct CellsRequest: HistoryRequest {
     var contentVersion: Int { scan.definition.protocolVersion }
 
     func respond(_ context: ScanContext) throws -> Scanned<CellExcerpt> {
-        let retained = context.store.retainedTotals
+        let retained = context.ownStore.retainedTotals
         let key = RetainedTotals.Key(ticket.id, selection)
         let totals = try retained.take(key) ?? count(context)
         let excerpt = CellExcerpt(of: totals.result, choice)
@@ -39,7 +39,7 @@ struct CellsRequest: HistoryRequest {
         // A cancelled scan is incomplete.
         for index in all.indices.dropFirst() where !context.isCancelled() {
             let key = RetainedTotals.Key(ticket.following(by: index).id, selection)
-            context.store.retainedTotals.retain(all[index], as: key)
+            context.ownStore.retainedTotals.retain(all[index], as: key)
         }
         return all[0]
     }
