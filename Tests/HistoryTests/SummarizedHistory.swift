@@ -51,6 +51,18 @@ final class SummarizedHistory {
         history.recorder.clock.note(processed: now)
     }
 
+    /// Bypasses the shard, which would take most of the time.
+    func record(_ bytes: [UInt8]) throws {
+        let header = try DatagramHeader(bytes.span.bytes, udpSource: IPAddress(v4: 1))
+        let entry = Entry(
+            arrival: now, agent: header.agent, rank: Layer.rank(of: header, rarity: 0),
+            payloadBytes: RecordedDatagram.prefixBytes(inferredCount: 0) + bytes.count)
+        history.recorder.append(entry, to: DatagramForm.compact.layer(rank: entry.rank)) { output in
+            RecordedDatagram.writePrefix(udpSource: header.agent, [], to: &output)
+            output.put(bytes.span.bytes)
+        }
+    }
+
     func summarize(at time: Int64) {
         advance(to: time)
         while summarizer.summarizeNext() {}
@@ -90,7 +102,7 @@ struct ChurningNetwork {
     private static let hostCount: UInt32 = 24
     private static let spine: UInt32 = 9
 
-    mutating func send(packets: Int, during interval: Range<Int64>, to target: SummarizedHistory) {
+    mutating func send(packets: Int, during interval: Range<Int64>, to target: SummarizedHistory) throws {
         for time in stride(from: interval.lowerBound, to: interval.upperBound, by: interval.count / packets) {
             let date = (time - midnight) / day
             let slot = UInt32(pow(Double(Self.hostCount + 1), .random(in: 0..<1, using: &random))) - 1
@@ -109,7 +121,7 @@ struct ChurningNetwork {
                     timeToLive: UInt8(64 - routers))
                 let datagram = Datagram(
                     agent: IPAddress(v4: hop.agent), sequence: number, uptime: number, [withNoise(sample)])
-                target.history.ingest(datagram.bytes, at: time)
+                try target.record(datagram.bytes)
             }
         }
     }

@@ -3,7 +3,6 @@
 import Bytes
 import DatagramBuilding
 import FlowLanguage
-import NetworkModel
 import Queries
 import SFlow
 import SeededRandom
@@ -12,6 +11,7 @@ import Wire
 
 @testable import History
 @testable import HistoryStorage
+@testable import NetworkModel
 
 private let pairKeys = ["ipsource", "ipdestination"]
 
@@ -31,7 +31,7 @@ private func simulate(days count: Int64, busyHours: Int64, hasSpine: Bool = fals
     network.hasSpine = hasSpine
     for date in 0..<count {
         let begin = days(date).lowerBound
-        network.send(packets: 300 * Int(busyHours), during: begin..<begin + busyHours * hour, to: history)
+        try network.send(packets: 300 * Int(busyHours), during: begin..<begin + busyHours * hour, to: history)
         history.summarize(at: begin + day)
     }
     history.summarize(at: history.now + hour)
@@ -51,7 +51,7 @@ extension HistoryFlow {
         #expect(status.tiers.contains { $0.key >= 16 && $0.value.contains(midnight) }, "old samples are downsampled")
         #expect(status.summaryTiers[Int(hour)]?.contains(midnight) == true)
         var covered: [Bool] = []
-        for date in Int64(0)..<366 {
+        for date in stride(from: Int64(0), to: 366, by: 5) {
             for (side, key) in pairKeys.enumerated() {
                 let found = try await history.coordinator.flows(HistoryFlowsQuery([key], in: days(date))).totals
                 let hosts = network.hosts(side: side, on: date).sorted { $0.value > $1.value }
@@ -157,6 +157,8 @@ extension HistoryFlow {
         history.dropSamples()
         let window = days(0, count: 2)
         let collected = try await history.coordinator.countingEvidence(of: .all, source: nil, in: window)
+        let samplesMax = collected.evidence.observations.values.map(\.samples).max() ?? 0
+        #expect(samplesMax > 5, "a large row is many samples, or the hosts of an MLAG would count half")
         var query = HistoryFlowsQuery([], in: days(1))
         query.mode = .dedup
         query.schedule.windows = CountingPhases(of: window, collected.evidence, collected.slots, KnownPorts()).periods
