@@ -40,6 +40,8 @@ package struct DirectoryReach {
         for (tier, layer) in Layer.ports.enumerated().dropFirst(2) {
             rates[layer] = rates[layer - 1] * Double(Layer.portSteps[tier - 1]) / Double(Layer.portSteps[tier])
         }
+        // Nor of the usage, which is smaller than the rollups of the same step.
+        rates[Layer.usage] = rates[Layer.ports.lowerBound + 1]
         for tier in SummaryTier.allCases {
             rates[tier.layer] = Double(bytesMax / Summarizer(store).hoursPerDirectory) / Double(tier.period / second)
         }
