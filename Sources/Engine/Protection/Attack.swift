@@ -78,8 +78,9 @@ package struct Attack: Sendable {
     /// When the rate was last above the thresholds.
     package internal(set) var seen: Double
     package internal(set) var ended: Double?
-    package internal(set) var load: Load
-    package internal(set) var peak: Load
+    private(set) var current: RateEstimate
+    /// It falls when a more precise estimate replaces one that was too high.
+    private(set) var highest: RateEstimate
     /// Traffic of the same kind before the attack, which a rule drops as well. nil if unknown.
     package internal(set) var usual: Load?
     /// One for each second, starting before the attack.
@@ -96,6 +97,8 @@ package struct Attack: Sendable {
     var isUnseen = false
     /// See ``FloodKind/omittedUDPPorts``.
     var usesOmittedPorts = false
+    /// Whether an agent has reported that it dropped packets of the attack.
+    var hasDiscardedSamples = false
     var escalation = Escalation()
     /// Since when this process knows that it is real; earlier attacks get their rules first. nil for one that is known
     /// only from the event log, where a user's threshold can put similar events.
@@ -115,15 +118,36 @@ package struct Attack: Sendable {
     private static let momentsMax = 600
     private static let stepsMax = 100
 
-    init(_ key: AttackKey, group: String, thresholds: Thresholds, load: Load, began: Double) {
+    init(_ key: AttackKey, group: String, thresholds: Thresholds, estimate: RateEstimate, began: Double) {
         self.key = key
         self.group = group
         self.thresholds = thresholds
         self.began = began
-        self.load = load
-        peak = load
+        current = estimate
+        highest = estimate
         seen = began
-        reportedExcess = thresholds.excess(of: load)
+        reportedExcess = thresholds.excess(of: estimate.rate)
+    }
+
+    package var load: Load { current.rate }
+    package var peak: Load { highest.rate }
+    /// The relative half-widths of their 95 % confidence intervals; nil if unknown.
+    package var loadError: Double? { current.error }
+    package var peakError: Double? { highest.error }
+
+    /// The current rate as a multiple of the thresholds. The number of sources is an estimate that thresholds do not
+    /// apply to.
+    var excess: Double { thresholds.excess(of: Load(packets: load.packets, bits: load.bits)) }
+
+    /// What the samples cannot show while routers apply a mitigation.
+    package var mitigationWarning: String? {
+        guard action != nil, !hasDiscardedSamples else { return nil }
+        if thresholds.excess(of: load) < 1 {
+            return "the attack may continue unseen if all agents sample behind the filter"
+        }
+        guard escalation.level > 0 else { return nil }
+        return "the escalation may be unnecessary if all agents sample in front of the filter, "
+            + "because none marks packets as discarded"
     }
 
     /// The current action.
@@ -144,8 +168,14 @@ package struct Attack: Sendable {
         steps.append(Step(time: now, action: action))
     }
 
-    mutating func recordProof(of load: Load) {
-        if isUnseen { (isUnseen, peak) = (false, peak.joined(with: load)) }
+    mutating func recordProof(of estimate: RateEstimate) {
+        if isUnseen { (isUnseen, highest) = (false, highest.joined(with: estimate)) }
+    }
+
+    mutating func record(_ estimate: RateEstimate) {
+        current = estimate
+        // The estimate that began the attack lacks the rest of that poll's samples.
+        highest = isReported ? highest.joined(with: estimate) : estimate
     }
 
     mutating func record(routers: Set<String>) {

@@ -13,6 +13,8 @@ extension Detector {
     /// For how long after a proof a host without its own attack counts as attacked. Unit: seconds.
     static let provenSeconds = 5.0
     private static let remainingHostsMax = 4
+    /// The samples for an error of 14 %, and the seconds within which the current rate tries to collect them.
+    private static let rateWindow = (samples: 200.0, shortest: 2.0, longest: 10.0)
 
     /// How long the rate must be below the thresholds: twice as long with each recurrence, up to an hour. Unit:
     /// seconds.
@@ -36,12 +38,15 @@ extension Detector {
             let excess = attack.thresholds.excess(of: attack.peak)
             if !attack.isReported {
                 track.attack?.isReported = true
+                track.attack?.reportedExcess = excess
                 begunCounts[track.key.kind.name, default: 0] += 1
                 events.append(.began(attack))
             } else if isChanged {
                 events.append(.actionChanged(attack))
             }
-            if excess >= 2 * attack.reportedExcess, excess > 0, hasPassed(1, since: attack.began, at: now) {
+            if attack.isReported, excess >= 2 * attack.reportedExcess, excess > 0,
+                hasPassed(1, since: attack.began, at: now)
+            {
                 track.attack?.reportedExcess = excess
                 events.append(.grew(attack))
             }
@@ -50,23 +55,19 @@ extension Detector {
     }
 
     func recordMoment(of track: Track, second: Int) {
-        let rate = track.rate(from: second, until: Double(second + 1))
+        let rate = track.estimate(from: second, until: Double(second + 1)).rate
         track.attack?.record(Attack.Moment(time: Double(second) + phase, packets: rate.packets, bits: rate.bits))
     }
 
     private func measure(_ track: Track, isNewSecond: Bool) {
-        guard let began = track.attack?.began, let seen = track.attack?.seen, var load = track.attack?.load else {
+        guard let began = track.attack?.began, let seen = track.attack?.seen, let load = track.attack?.load else {
             return
         }
         track.attack?.seen = track.witnesses.reduce(seen) { max($0, min(now, $1.calm.start)) }
         let isSettled = hasPassed(Detector.settling, since: began, at: now)
-        let sources = load.sources
-        let recent = track.rate(
-            from: isSettled ? second - 2 : min(Int(began - phase) + 1, second - 1), until: now - phase)
-        load = isSettled || now - began >= 2 ? recent : load.joined(with: recent)
-        load.sources = isNewSecond || sources == 0 ? track.profile.estimatedSourceCount : sources
-        track.attack?.load = load
-        if let peak = track.attack?.peak { track.attack?.peak = peak.joined(with: load) }
+        var estimate = currentRate(of: track, began: began, isSettled: isSettled)
+        estimate.rate.sources = isNewSecond || load.sources == 0 ? track.profile.estimatedSourceCount : load.sources
+        track.attack?.record(estimate)
         if isNewSecond || now - began < 1, track.attack?.usesOmittedPorts == false, isArriving(track),
             track.profile.usesOmittedPorts
         {
@@ -78,6 +79,24 @@ extension Detector {
         if began < now { recordMoment(of: track, second: second - 1) }
         if isSettled { narrow(track) }
         if track.attack?.coversTarget == true { findRemainingHosts(of: track) }
+    }
+
+    private func currentRate(of track: Track, began: Double, isSettled: Bool) -> RateEstimate {
+        let firstWhole = Int(began - phase) + 1
+        let first = min(max(firstWhole, second - window(of: track)), second - 1)
+        let recent = track.estimate(from: first, until: now - phase)
+        guard !isSettled else { return recent }
+        let onsets = track.series.compactMap { $0.onset?.estimate(at: now) }
+        // Only the onsets allow for the time that the first samples were held.
+        let hasFirstSamples = !onsets.isEmpty && Double(first) + phase <= min(began, track.provenSince)
+        return onsets.reduce(hasFirstSamples ? RateEstimate() : recent) { $0.joined(with: $1) }
+    }
+
+    /// The whole seconds over which the rate is measured: more of them if samples are rare even at the peak.
+    private func window(of track: Track) -> Int {
+        let (samples, shortest, longest) = Detector.rateWindow
+        guard let perSecond = track.attack?.highest.samplesPerSecond else { return Int(shortest) }
+        return Int(min(longest, max(shortest, samples / perSecond)))
     }
 
     /// A few hosts that are still attacked must not prolong the mitigation of their whole prefix, if there is room for
@@ -164,7 +183,10 @@ extension Detector {
         track.provenHosts = [:]
         track.remainingHosts = []
         cachedPlan = nil
-        for series in track.series { series.isWitness = false }
+        for series in track.series {
+            series.isWitness = false
+            series.onset = nil
+        }
         if !isMerged {
             track.proven = nil
             if attack.confirmed != nil {
@@ -186,13 +208,7 @@ extension Detector {
             !$0.isAttacked && now - ($0.proven?.time ?? 0) < Detector.provenSeconds && covers(wide.key, $0.key)
         }
         for track in continuing.ordered(by: { $0.key.name < $1.key.name }) {
-            if let load = track.proven?.load { begin(track, load: load, at: now) }
+            if let estimate = track.proven?.estimate { begin(track, estimate: estimate, at: now) }
         }
     }
-}
-
-extension Attack {
-    /// The current rate as a multiple of the thresholds. The number of sources is an estimate that thresholds do not
-    /// apply to.
-    fileprivate var excess: Double { thresholds.excess(of: Load(packets: load.packets, bits: load.bits)) }
 }

@@ -189,7 +189,7 @@ extension Detector {
 
     private func reopen(_ key: AttackKey, load: Load, began: Double, at now: Double) -> Track? {
         guard let track = track(key) else { return nil }
-        if track.attack == nil { open(track, load: load, began: began) }
+        if track.attack == nil { open(track, estimate: RateEstimate(known: load), began: began) }
         track.attack?.seen = now
         track.attack?.isReported = true
         track.attack?.isUnseen = true

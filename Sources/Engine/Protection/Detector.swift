@@ -50,6 +50,8 @@ package final class Detector {
     var cleanups = 0, lastCleanup = -Double.infinity
     /// At least the number of series in all tracks.
     var seriesCount = 0
+    /// The agent of the latest sample, and when samples last came from different ones.
+    private var lastAgent: IPAddress?, lastAgentChange = -Double.infinity
 
     private static let attacksMax = 1000
     /// Without a datagram for this long no attack ends, and after the second time the silence does not count as calm.
@@ -58,6 +60,8 @@ package final class Detector {
     /// A longer time between two polls means that the process was stalled, and that samples are still queued. Unit:
     /// seconds.
     private static let stall = 1.5
+    /// Unit: seconds.
+    private static let agentLifetime = 600.0
 
     package init(_ policy: Policy) {
         (self.policy, index) = (policy, GroupIndex(Policy()))
@@ -66,6 +70,9 @@ package final class Detector {
 
     /// Current attacks, the oldest first.
     package var attacks: [Attack] { attacked.compactMap(\.attack) }
+
+    /// Whether more than one agent has sampled the protected addresses lately.
+    package var hasSeveralAgents: Bool { now - lastAgentChange < Detector.agentLifetime }
 
     package func profile(of key: AttackKey) -> AttackProfile? { tracks[key]?.profile }
 
@@ -83,6 +90,7 @@ package final class Detector {
         (first, self.now) = (first ?? now, now)
         if updateExpectations() { applyPolicy() }
         if !isComplete || elapsed > Detector.stall || now - lastDatagram > Detector.silence.outage { skip(elapsed) }
+        noteAgents(of: samples)
         forEachPrefetched(samples) { count($0, $1) }
         let events = advance(
             canEnd: isComplete && now - lastDatagram < Detector.silence.pause, isNewSecond: isNewSecond)
@@ -91,6 +99,12 @@ package final class Detector {
             cleanUp()
         }
         return events
+    }
+
+    private func noteAgents(of samples: [FloodSample]) {
+        guard let agent = lastAgent ?? samples.first?.agent else { return }
+        if samples.contains(where: { $0.agent != agent }) { lastAgentChange = now }
+        lastAgent = samples.last?.agent ?? agent
     }
 
     // MARK: Counting
@@ -161,7 +175,7 @@ package final class Detector {
             // The sum of several floods is proven before each of them, and its only mitigation may be a blackhole: they
             // get a head start.
             let isDue = track.key.kind != .total || hasPassed(1, since: track.provenSince, at: now)
-            if track.attack?.confirmed == nil, !isCovered, isDue { begin(track, load: proven, at: time) }
+            if track.attack?.confirmed == nil, !isCovered, isDue { begin(track, estimate: proven, at: time) }
             if track.isAttacked, track.attack?.isReported == false {
                 resetEvidence(around: track, from: sample.packet.destination)
             }
@@ -171,7 +185,7 @@ package final class Detector {
 
     /// - Returns: the rate, if this sample completes the proof that it is above the thresholds.
     private func count(_ sample: FloodSample, at time: Double, _ series: Series, of track: Track, _ isExplained: Bool)
-        -> Load?
+        -> RateEstimate?
     {
         let thresholds = track.thresholds
         let isNewSource = thresholds.sources != nil && series.isNew(sample.packet.source, at: time - phase)
@@ -184,13 +198,17 @@ package final class Detector {
         guard track.remainingHosts.isEmpty || !track.remainingHosts.contains(sample.packet.destination) else {
             return nil
         }
-        let proven = series.excess.add(amount, datagram: sample.datagram, at: time, thresholds)
-        if proven != nil {
+        if track.isAttacked { series.onset?.add(amount, at: time) }
+        let onset = series.excess.add(amount, datagram: sample.datagram, at: time, thresholds)
+        let proven = onset.map { $0.estimate(at: $0.latest) }
+        if let onset {
+            if series.onset == nil || !track.isAttacked { series.onset = onset }
             series.isWitness = true
             series.calm.restart(at: time)
         }
         guard track.isAttacked, let level = track.attack?.endLevel else { return proven }
         series.calm.add(amount, at: time, thresholds, level: level)
+        if sample.isDiscarded { track.attack?.hasDiscardedSamples = true }
         // Routers need a moment to install a rule.
         let isMatched = track.attack?.focus.matches(sample.packet) == true
         if let since = track.attack?.escalation.since, isMatched, !sample.isDiscarded,
@@ -213,7 +231,7 @@ package final class Detector {
     }
 
     /// - Parameter time: of the latest sample.
-    func begin(_ track: Track, load: Load, at time: Double) {
+    func begin(_ track: Track, estimate: RateEstimate, at time: Double) {
         guard
             attacked.count < Detector.attacksMax
                 || attacked.count(where: { $0.attack?.confirmed != nil }) < Detector.attacksMax
@@ -226,7 +244,7 @@ package final class Detector {
             series.calm.restart(at: time)
         }
         if track.attack == nil {
-            open(track, load: load, began: now)
+            open(track, estimate: estimate, began: now)
             // The last two seconds may belong to the attack.
             let start = max(second - History.seconds + 2, Int((first ?? now) - phase))
             if start < second - 2 { track.attack?.usual = track.rate(from: start, until: Double(second - 2)) }
@@ -236,9 +254,10 @@ package final class Detector {
         cachedPlan = nil
     }
 
-    func open(_ track: Track, load: Load, began: Double) {
+    func open(_ track: Track, estimate: RateEstimate, began: Double) {
         track.attack = Attack(
-            track.key, group: policy.groups[track.group].name, thresholds: track.thresholds, load: load, began: began)
+            track.key, group: policy.groups[track.group].name, thresholds: track.thresholds, estimate: estimate,
+            began: began)
         attacked.append(track)
         cachedPlan = nil
     }

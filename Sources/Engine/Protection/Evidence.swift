@@ -21,20 +21,19 @@ struct ExcessEvidence {
         }
     }
 
-    /// Times of the earliest and of the latest sample. Unit: seconds.
-    private var start = Double.infinity, latest = -Double.infinity
+    private var onset = Onset()
     private var others = Amount(), largest = Amount(), current = Amount()
 
     /// Agents hold samples back for up to a second, so an interval can contain the packets of one second more. Unit:
     /// seconds.
-    private static let holdTime = 1.0
+    static let holdTime = 1.0
     /// How long the largest datagram alone waits for others. Unit: seconds.
     private static let waitMax = 10.0
 
-    /// - Returns: the mean rate if the excess is proven with this sample. The test then starts afresh.
-    mutating func add(_ amount: Load, datagram: UInt32, at time: Double, _ thresholds: Thresholds) -> Load? {
+    /// - Returns: all samples of the excess, if this one proves it. The test then starts afresh.
+    mutating func add(_ amount: Load, datagram: UInt32, at time: Double, _ thresholds: Thresholds) -> Onset? {
         if !isAlive(thresholds, at: time) { self = ExcessEvidence() }
-        (start, latest) = (min(start, time), max(latest, time))
+        onset.add(amount, at: time)
         let new = Amount(sum: amount, squares: amount.squared)
         if datagram == largest.datagram {
             largest.add(new)
@@ -43,16 +42,16 @@ struct ExcessEvidence {
         if datagram != current.datagram { (others, current) = (counted, Amount(datagram: datagram)) }
         current.add(new)
         if thresholds.excess(of: current.sum) > thresholds.excess(of: largest.sum) { swap(&current, &largest) }
-        guard strength(of: counted, over: latest - start + ExcessEvidence.holdTime, thresholds) >= proof else {
+        guard strength(of: counted, over: seconds + ExcessEvidence.holdTime, thresholds) >= proof else {
             return nil
         }
         defer { self = ExcessEvidence() }
-        return counted.sum.scaled(by: 1 / max(latest - start, 0.1))
+        return onset
     }
 
     /// Whether the mean rate since the first sample is still above the thresholds.
     func isAlive(_ thresholds: Thresholds, at time: Double) -> Bool {
-        time - start <= thresholds.excess(of: counted.sum)
+        time - onset.start <= thresholds.excess(of: counted.sum)
             + min(ExcessEvidence.waitMax, thresholds.excess(of: largest.sum))
     }
 
@@ -60,8 +59,10 @@ struct ExcessEvidence {
     func suggestsExcess(_ thresholds: Thresholds) -> Bool {
         var all = counted
         all.add(largest)
-        return strength(of: all, over: max(latest - start, 0.1), thresholds) >= proof / 3
+        return strength(of: all, over: max(seconds, 0.1), thresholds) >= proof / 3
     }
+
+    private var seconds: Double { onset.latest - onset.start }
 
     private var counted: Amount {
         var amount = others

@@ -37,7 +37,7 @@ final class Track {
     /// Recent samples of the attack.
     var profile = AttackProfile()
     /// When an excess was last proven, and its rate.
-    var proven: (time: Double, load: Load)?
+    var proven: (time: Double, estimate: RateEstimate)?
     /// The first of the latest proofs that followed one another closely.
     var provenSince = 0.0
     /// During an attack on a prefix: when hosts inside it last exceeded their own thresholds.
@@ -86,6 +86,22 @@ final class Track {
     func rate(from first: Int, until end: Double) -> Load {
         series.reduce(Load()) { $0.joined(with: $1.history.rate(from: first, until: end)) }
     }
+
+    /// Like `rate`, but without favoring the vantage point that had most samples by chance: the one with most traffic
+    /// in a longer time counts, unless another is significantly above it.
+    func estimate(from first: Int, until end: Double) -> RateEstimate {
+        let candidates = series.map { series in
+            let longer = series.history.estimate(from: Int(end) - History.seconds + 2, until: end)
+            return (rank: longer.lowerBound.packets, estimate: series.history.estimate(from: first, until: end))
+        }
+        let highest = candidates.map(\.rank).max()
+        let main = candidates.filter { $0.rank == highest }.reduce(RateEstimate()) { $0.joined(with: $1.estimate) }
+        return candidates.reduce(main) { result, other in
+            let certain = other.estimate.rate.scaled(by: other.estimate.certainShare)
+            let isAbove = certain.packets > main.rate.packets || certain.bits > main.rate.bits
+            return isAbove ? result.joined(with: other.estimate) : result
+        }
+    }
 }
 
 extension ObjectSet<Track> {
@@ -100,6 +116,7 @@ final class Series {
     var excess = ExcessEvidence()
     // The following matter only during an attack.
     var isWitness = false
+    var onset: Onset?
     var calm: CalmEvidence
     lazy var mitigation = MitigationEvidence()
     private var sources: Set<IPAddress> = []
@@ -130,7 +147,8 @@ final class MitigationEvidence {
 struct History {
     static let seconds = 16
 
-    private var amounts = InlineArray<16, SIMD3<Float>>(repeating: .zero)
+    /// Packets, bits, sources, and the squares of the samples' packets.
+    private var amounts = InlineArray<16, SIMD4<Float>>(repeating: .zero)
     private var newest = 0
 
     mutating func add(_ amount: Load, at time: Double) {
@@ -142,7 +160,9 @@ struct History {
             }
             newest = second
         }
-        amounts[second % History.seconds] += SIMD3(Float(amount.packets), Float(amount.bits), Float(amount.sources))
+        let packets = Float(amount.packets)
+        amounts[second % History.seconds] += SIMD4(
+            packets, Float(amount.bits), Float(amount.sources), packets * packets)
     }
 
     /// Of the seconds up to the latest sample.
@@ -150,8 +170,10 @@ struct History {
         rate(from: newest - History.seconds + 1, until: Double(newest + 1)).scaled(by: Double(History.seconds))
     }
 
-    func rate(from first: Int, until end: Double) -> Load {
-        var sum = SIMD3<Float>.zero
+    func rate(from first: Int, until end: Double) -> Load { estimate(from: first, until: end).rate }
+
+    func estimate(from first: Int, until end: Double) -> RateEstimate {
+        var sum = SIMD4<Float>.zero
         var second = max(first, newest - History.seconds + 1, 0)
         // The compiler (6.3) would copy the array for each element.
         let amounts = amounts.span
@@ -159,8 +181,7 @@ struct History {
             sum += amounts[second % History.seconds]
             second += 1
         }
-        guard (sum.x + sum.y).isFinite, end > Double(first) else { return Load() }
-        return Load(packets: Double(sum.x), bits: Double(sum.y), sources: Double(sum.z)).scaled(
-            by: 1 / (end - Double(first)))
+        let amount = Load(packets: Double(sum.x), bits: Double(sum.y), sources: Double(sum.z))
+        return RateEstimate(amount: amount, squares: Double(sum.w), seconds: end - Double(first))
     }
 }

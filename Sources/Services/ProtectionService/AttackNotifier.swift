@@ -20,6 +20,9 @@ package final class AttackNotifier: Sendable {
     private let outcomes = Mutex<[String: HookDelivery]>([:])
     private let reported = Mutex<(conditions: [AlertCondition], isComplete: Bool)>(([], false))
 
+    /// That of about 40 samples.
+    private static let notableError = 0.3
+
     /// - Parameters:
     ///   - receivers: those of `--notify`.
     ///   - template: the body for their webhooks; nil for the default.
@@ -66,8 +69,11 @@ package final class AttackNotifier: Sendable {
             var labels = ["target": "\(key.target)", "kind": key.kind.name, "group": attack.group]
             (labels["agent"], labels["dataSource"]) = (place.map { "\($0.agent)" }, place.map { "\($0.source)" })
             var condition = AlertCondition(id: key.name, scope: "\(key.target)", severity: .critical, labels: labels)
-            let rates =
+            var rates =
                 "\(AlertMessage.scaled(attack.peak.packets)) packets/s, \(AlertMessage.scaled(attack.peak.bits))b/s"
+            if let error = attack.peakError, error >= AttackNotifier.notableError {
+                rates += " (sampling error \(Int(100 * error)) %)"
+            }
             condition.summary =
                 "\(key.scope == .outgoing ? "Outgoing \(key.kind.name) flood from" : "\(key.kind.name) flood to") "
                 + "\(key.target): \(rates); mitigation: \(attack.action?.rawValue ?? "none")"

@@ -3,7 +3,9 @@
 internal import ActiveDefinitions
 package import BGP
 package import Bytes
+internal import Definitions
 internal import FlowLanguage
+internal import NetworkTopology
 package import Protection
 
 package struct ProtectionReport: Sendable {
@@ -75,6 +77,8 @@ package struct ProtectionReport: Sendable {
     package fileprivate(set) var isDetecting = false
     /// Why the detection does not see all samples.
     package fileprivate(set) var blindSpot: String?
+    /// Whether the rates at several agents should be added, but no topology says which.
+    package fileprivate(set) var lacksTopology = false
 }
 
 extension Protector {
@@ -99,6 +103,8 @@ extension Protector {
             }
             report.past = detector.past.reversed()
             report.begunCounts = detector.begunCounts
+            let needsTopology = detector.policy.aggregation == .edge && detector.hasSeveralAgents
+            report.lacksTopology = needsTopology && dependencies.definitions.active.topology.isEmpty
             report.stale = staleRoutes.current
             (report.isDetecting, report.blindSpot) = (!detector.policy.groups.allSatisfy(\.prefixes.isEmpty), blindSpot)
             return report

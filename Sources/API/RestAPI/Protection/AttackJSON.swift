@@ -22,6 +22,7 @@ extension JSONWriter {
             }
             json.member("detecting", report.isDetecting)
             if let warning = report.blindSpot { json.member("warning", warning) }
+            if report.lacksTopology { json.member("perAgent", true) }
         }
     }
 
@@ -39,8 +40,8 @@ extension JSONWriter {
         member("began", Int64(attack.began * 1000))
         if let ended = attack.ended { member("ended", Int64(ended * 1000)) }
         member("seen", Int64(attack.seen * 1000))
-        if entry != nil { rates("now", attack.load) }
-        rates("peak", attack.peak)
+        if entry != nil { rates("now", attack.load, error: attack.loadError) }
+        rates("peak", attack.peak, error: attack.peakError)
         if let usual = attack.usual { rates("usual", usual) }
         if let entry { members(of: entry) }
         let thresholds = [
@@ -88,6 +89,7 @@ extension JSONWriter {
     private mutating func members(of entry: ProtectionReport.Entry) {
         member("state", entry.status.state.rawValue)
         if let reason = entry.status.reason { member("reason", reason) }
+        if entry.status.state == .active, let warning = entry.attack.mitigationWarning { member("warning", warning) }
         member("needsApproval", entry.status.needsApproval)
         member("ignored", entry.attack.decision == .ignore)
         list("routers", entry.status.routers.ordered()) { $0.string($1) }
@@ -108,12 +110,13 @@ extension JSONWriter {
         }
     }
 
-    private mutating func rates(_ name: String, _ load: Load) {
+    private mutating func rates(_ name: String, _ load: Load, error: Double? = nil) {
         member(name) { json in
             json.object { json in
                 json.member("packets", load.packets.rounded())
                 json.member("bits", load.bits.rounded())
                 json.member("sources", load.sources.rounded())
+                if let error { json.member("error", (1000 * error).rounded() / 1000) }
             }
         }
     }

@@ -54,7 +54,9 @@ package enum ProtectionRoutes {
                 which a rule drops as well. `moments` have time, packets/s and bits/s for each second. `senders` and \
                 `ports` are the largest. \
                 `actions` is the history of the mitigation. `stale` lists withdrawn mitigations that routers may still \
-                apply, and until when.
+                apply, and until when. `error` is the 95 % sampling error of a rate, and an attack's `warning` says \
+                what the samples cannot show about its mitigation. `perAgent` is true if thresholds apply to each of \
+                several agents separately, because there is no topology.
                 """,
             answer: .json(
                 schema: #"{"type":"object","properties":{"attacks":{"type":"array"},"past":{"type":"array"}}}"#)

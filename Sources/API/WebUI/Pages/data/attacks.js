@@ -3,7 +3,7 @@
 
 import { addressText } from './addresses.js';
 
-/** @typedef {{packets: number, bits: number, sources: number}} Load */
+/** @typedef {{packets: number, bits: number, sources: number, error?: number}} Load */
 /** @typedef {{route?: object, match?: object, then?: object}} Mitigation */
 /**
  * @typedef {{name: string, target: string, kind: string, group: string, scope: string, began: number, seen: number,
@@ -13,7 +13,7 @@ import { addressText } from './addresses.js';
 /**
  * @typedef {PastAttack & {now: Load, state: string, reason?: string, needsApproval: boolean, ignored: boolean, routers:
  *   string[], mitigations: Mitigation[], senders: {address: string, share: number, country?: string, network?:
- *   string}[]}} Attack
+ *   string}[], warning?: string}} Attack
  */
 
 /** @param {PastAttack} attack */

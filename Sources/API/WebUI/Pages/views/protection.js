@@ -32,6 +32,7 @@ import { refresh } from '../components/refresh.js';
 
 /** A wide attack can have dozens of rules. */
 const listedMax = 3;
+const notableError = 0.15;
 let selected = parameter('attack'), isDetecting = false;
 /** @type {import('../components/protection-form.js').Settings} */
 let settings = {};
@@ -55,7 +56,12 @@ const mitigationText = (attack) =>
     attack.actions.at(-1)?.action === 'hook' && 'delegated to the web hook',
     attack.routers.length > 0 && `sent to ${attack.routers.join(', ')}`,
     attack.reason,
+    attack.warning,
   ].filter(Boolean).join('; ');
+
+/** @param {import('../data/attacks.js').Load} load */
+const packetsText = ({ packets, error = 0 }) =>
+  scaled(packets) + (error >= notableError ? ` ±${Math.round(100 * error)} %` : '');
 
 /** The actions in order, with their delay and the routers that were sent them. @param {PastAttack} attack */
 const actionsText = ({ actions, began }) =>
@@ -122,7 +128,7 @@ const attacks = table(byId('attacks'), {
       }, { class: 'link' })),
     viewColumn('State', (attack) => stateOf(attack)[0], (attack) => badge(...stateOf(attack))),
     viewColumn('', undefined, decisions),
-    numberColumn('Packets/s', (attack) => attack.now.packets),
+    { ...numberColumn('Packets/s', (attack) => attack.now.packets), text: (attack) => packetsText(attack.now) },
     numberColumn('Bits/s', (attack) => attack.now.bits),
     numberColumn('Sources, estimated', (attack) => attack.now.sources),
     timeColumn('Start', (attack) => attack.began, trafficURL),
@@ -223,10 +229,14 @@ function showFigures(current) {
   byId('withdraw').hidden = mode === 'watch';
 }
 
-/** @param {{warning?: string, stale: {name: string, neighbors: string[], until: number, reason: string}[]}} report */
-function showWarnings({ warning, stale }) {
+/**
+ * @param {{warning?: string, perAgent?: boolean, stale: {name: string, neighbors: string[], until: number, reason:
+ *   string}[]}} report
+ */
+function showWarnings({ warning, perAgent, stale }) {
   const texts = [
     warning && `Detection is partial: ${warning}.`,
+    perAgent && 'There is no topology, so an attack that is spread over several agents is underestimated or missed.',
     ...stale.slice(0, listedMax).map((one) =>
       `${one.neighbors.join(', ')} may apply ${one.name} until ${dateTime(one.until)}: ${one.reason}.`
     ),
