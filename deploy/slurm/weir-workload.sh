@@ -33,20 +33,41 @@ configure() {
     export SLURM_CONF
     : "${WEIR_URL:?}"
     cluster=${SLURM_CLUSTER_NAME:-slurm}
-    state=${WEIR_STATE_DIR:-/var/tmp/weir-workload-$cluster}
     umask 077
-    mkdir -p "$state"
-    [[ -O $state && ! -L $state ]] || fail "$state is a link or belongs to another user: set WEIR_STATE_DIR"
+    open_state && return
+    echo "cannot use the state directory '$state', so reports are not queued: set WEIR_STATE_DIR" >&2
+    state=$(mktemp -d)
+    trap 'rm -r "$state"' EXIT
+}
+
+# Prints the StateSaveLocation of a configuration on standard input.
+save_location() {
+    sed -En 's/^\s*StateSaveLocation\s*=\s*"?([^"#[:space:]]+).*/\1/Ip' | tail -n 1
+}
+
+# Other users cannot write to Slurm's own state directory, and backup controllers share it.
+open_state() {
+    local parent
+    state=$WEIR_STATE_DIR
+    if [ -z "$state" ]; then
+        parent=$(save_location 2>/dev/null <"${SLURM_CONF:-/etc/slurm/slurm.conf}")
+        # This is a request to slurmctld, which is needed only if an included file has the setting.
+        [ -n "$parent" ] || parent=$(timeout 1 scontrol show config | save_location)
+        [ -n "$parent" ] || return
+        state=$parent/weir-workload
+    fi
+    mkdir -p "$state" && [[ -O $state && -w $state && ! -L $state ]]
 }
 
 # Caches the NodeHostname of each NodeName for a minute, so that a job array does not flood slurmctld with requests.
 refresh_hostnames() {
     flock --wait 1 9 || return 0
     [ -z "$(find "$state/hostnames" -mmin -1 2>/dev/null)" ] || return 0
-    if timeout 1 sinfo --all --noheader --Node --format '%N %n' >"$state/hostnames.new"; then
+    # Unlike sinfo, cat fails if the disk is full.
+    if timeout 1 sinfo --all --noheader --Node --format '%N %n' | cat >"$state/hostnames.new"; then
         mv "$state/hostnames.new" "$state/hostnames"
     else
-        echo "sinfo failed, so the host names may be outdated" >&2
+        echo "cannot store the output of sinfo, so the host names may be outdated" >&2
     fi
 } 9>"$state/hostnames.lock"
 
@@ -70,26 +91,37 @@ job_members() {
         "$(quoted "$SLURM_JOB_ACCOUNT")" "$(quoted "$SLURM_JOB_PARTITION")" "$task"
 }
 
-# Posts standard input, with these options for curl. Fails if the report should be repeated: an invalid one should not.
+# post FILE [CURL_OPTION...] posts standard input. Fails if Weir accepts no reports at the moment.
+# Otherwise it removes the file, unless Weir may accept this report later.
 post() {
-    local status authorization=''
+    local file=$1 status authorization=''
     # The token must not appear in the process list.
     [ -z "$WEIR_TOKEN_FILE" ] || authorization="Authorization: Bearer $(<"$WEIR_TOKEN_FILE")"
     status=$(curl --silent --show-error --fail --header @<(echo "$authorization") --header 'Content-Type: application/json' \
-        --output /dev/null --write-out '%{http_code}' "$@" --data-binary @- "$WEIR_URL/workloads/json")
-    [[ $status == 2* || $status == 400 ]]
+        --output /dev/null --write-out '%{http_code}' "${@:2}" --data-binary @- "$WEIR_URL/workloads/json")
+    case $status in
+    2*) rm -f "$file" ;;
+    400 | 413)
+        echo "discarded ${file##*/}, which Weir or a proxy rejects with status $status" >&2
+        rm -f "$file"
+        ;;
+    # Other reports must go on, because the ends of jobs free the memory.
+    507) echo "no room for ${file##*/} in Weir: raise --workloads-memory" >&2 ;;
+    *) return 1 ;;
+    esac
 }
 
-# Their order does not matter, because Weir does not reopen an assignment with the same start.
+# Their order does not matter, because Weir does not reopen an assignment with the same start. Each attempt moves
+# a report to the back of the queue, so that none can block the others.
 resend() {
     local file body
     flock --nonblock 9 || return 0
-    for file in "$@"; do
+    while read -r _ file; do
         # Another job may have delivered it meanwhile.
         body=$(cat "$file" 2>/dev/null) || continue
-        post <<<"$body" || fail "queued reports remain in $state"
-        rm -f "$file"
-    done
+        touch --no-create "$file"
+        post "$file" <<<"$body" || fail "queued reports remain in $state"
+    done < <(find "$state" -maxdepth 1 -name '*.json' -printf '%T@ %p\n' 2>/dev/null | sort -n | sed -n "1,${resent_max}p")
 } 9>"$state/resend.lock"
 
 report() {
@@ -117,13 +149,12 @@ report() {
     fi
     local file=$state/$now-$SLURM_JOB_ID-$SLURM_SCRIPT_CONTEXT.json
     if $has_room; then
-        echo "$body" >"$file.new" && mv "$file.new" "$file"
+        if echo "$body" >"$file.new"; then mv "$file.new" "$file"; else rm -f "$file.new"; fi
     else
         echo "the queue in $state is full" >&2
     fi
-    post --retry "$retries" --retry-delay 1 --retry-connrefused <<<"$body" || fail "not delivered to $WEIR_URL"
-    rm -f "$file"
-    resend "${queued[@]:0:resent_max}"
+    post "$file" --retry "$retries" --retry-delay 1 --retry-connrefused <<<"$body" || fail "not delivered to $WEIR_URL"
+    [ "${#queued[@]}" = 0 ] || resend
 }
 
 if [ "$1" = --report ]; then

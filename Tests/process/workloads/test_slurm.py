@@ -116,9 +116,10 @@ def test_jobs_share_a_node(directory):
     with replayed(path) as server:
         put(server, "earlier", hosts=["gpu01"], start=START)
         wait_equal("the host's address is learned", lambda: owner(server, address), "earlier", 40)
-        configure(directory, f"WEIR_URL=http://127.0.0.1:{server.http}")
+        configure(directory, f"WEIR_STATE_DIR= WEIR_URL=http://127.0.0.1:{server.http}")
         long = submit("--wrap=sleep infinity")
         wait_until("the long job has started", lambda: intervals(server, f"hpc-{long}"), 30)
+        check("its state is with Slurm's", (directory / f"slurmctld/weir-workload/{long}.running").exists())
         array = submit("--array=6-7%1", "--wrap=true")
         wait_equal("both tasks have ended", lambda: len(ended()), 2, 60)
         [task] = listed(server, f"search={array}_7")
@@ -147,6 +148,40 @@ def test_reports_are_queued_during_an_outage(directory):
         equal("the queue is empty", list(directory.glob("state/*.json")), [])
 
 
+@pytest.mark.parametrize("status", [413, 507])
+def test_rejected_reports_do_not_block_the_queue(directory, status):
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_POST(self):
+            self.send_response(204 if b'"end"' in self.rfile.read(int(self.headers["content-length"])) else status)
+            self.end_headers()
+
+    (directory / "state").mkdir()
+    for number in range(21):
+        path = directory / f"state/{number:02}.json"
+        path.write_text('[{"end":1}]' if number == 20 else "[{}]")
+        os.utime(path, (number, number))
+    with http.server.HTTPServer(("127.0.0.1", 0), Handler) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+
+        def is_delivered():
+            run(directory, "prolog", f"WEIR_URL=http://127.0.0.1:{server.server_port}")
+            return not path.exists()
+
+        wait_until("jobs that are rejected themselves deliver the last report", is_delivered, 30)
+        server.shutdown()
+    equal("only a temporary rejection is retried", (directory / "state/00.json").exists(), status == 507)
+    check("it is logged", "00.json" in (directory / "log").read_text())
+
+
+def test_state_directory_of_another_user(directory):
+    (directory / "state").mkdir()
+    shutil.chown(directory / "state", "nobody")
+    with serving(*LOCAL) as server:
+        run(directory, "prolog", f"WEIR_URL=http://127.0.0.1:{server.http}")
+        equal("the job is reported", intervals(server, "hpc-42"), [(1_700_000_000_000, None)])
+    equal("without that directory", list(directory.glob("state/*")), [])
+
+
 def test_job_is_requeued_after_an_outage(directory):
     with serving(*LOCAL) as server:
         url = f"WEIR_URL=http://127.0.0.1:{server.http}"
@@ -161,9 +196,13 @@ def test_job_is_requeued_after_an_outage(directory):
 def test_full_disk(directory):
     (directory / "state").mkdir()
     (directory / "state/42.running").symlink_to("/dev/full")
+    (directory / "state/hostnames.new").symlink_to("/dev/full")
+    (directory / "state/hostnames").write_text("node1 gpu01\nnode2 gpu02\n")
+    os.utime(directory / "state/hostnames", (0, 0))
     with serving(*LOCAL) as server:
         run(directory, "prolog", f"WEIR_URL=http://127.0.0.1:{server.http}")
         equal("the job is reported", intervals(server, "hpc-42"), [(1_700_000_000_000, None)])
+        equal("with the cached host names", listed(server)[0]["hosts"], ["gpu01", "gpu02"])
 
 
 def test_prolog_and_epilog(directory):
