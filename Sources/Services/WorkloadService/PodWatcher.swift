@@ -43,7 +43,7 @@ package actor PodWatcher {
         var job = Job("workload-pods", every: .seconds(1), .leaderOnly) { try await self.run(on: $0) }
         job.pause = { .seconds($0.error == nil ? 1 : 5) }
         job.onStandby = { await self.endTerm() }
-        job.onStop = { try? await JobClock.machine.withStoreLimit { try await self.storeLastContact() } }
+        job.onStop = { try? await JobClock.machine.withStoreLimit { await self.storeLastContact() } }
         return job
     }
 
@@ -58,7 +58,7 @@ package actor PodWatcher {
                 try await self.apply(events: $0, now: clock.now())
             }
             noteWorkingWatch()
-            try await storeContact(clock.now())
+            await storeContact(clock.now())
             if let overflow {
                 version = nil
                 throw overflow
@@ -114,13 +114,15 @@ package actor PodWatcher {
     /// A former leader must not overwrite its successor's time of contact.
     private func endTerm() { (term, lastContact, outcome) = (nil, nil, nil) }
 
-    private func storeLastContact() async throws {
-        if client != nil, let lastContact { try await storeContact(lastContact) }
+    private func storeLastContact() async {
+        if client != nil, let lastContact { await storeContact(lastContact) }
     }
 
-    private func storeContact(_ time: Int64) async throws {
+    /// A failing store is no failure of this source: the names stay current. With an older time, a successor only ends
+    /// the pods that it has missed earlier.
+    private func storeContact(_ time: Int64) async {
         lastContact = time
-        try await backend.write(PodWatcher.contactKey, Array(String(time).utf8))
+        try? await backend.write(PodWatcher.contactKey, Array(String(time).utf8))
     }
 
     private func list(_ client: PodClient, on clock: JobClock) async throws {
@@ -132,7 +134,7 @@ package actor PodWatcher {
         try await end(Set(open.keys).subtracting(listed.pages.joined().map(\.uid)))
         try await service.update { $0.podsUnknownSince = nil }
         version = listed.version
-        try await storeContact(start)
+        await storeContact(start)
     }
 
     /// These pods have gone unobserved, so their addresses have no known owner after the last contact.

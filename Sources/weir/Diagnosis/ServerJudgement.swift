@@ -11,6 +11,7 @@ package struct ServerJudgement: Sendable {
 
     package func findings() -> [Finding] {
         [nothingArrives, kernelDrops, truncated, receiveErrors].compactMap { $0 } + refusals + cluster
+            + ServerJudgement.jobFindings(before: before, now: now)
     }
 
     private func growth(_ name: String) -> Double { now.figure(name) - before.figure(name) }

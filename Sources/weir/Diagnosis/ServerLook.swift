@@ -45,6 +45,7 @@ package struct ServerLook: Sendable {
     package var agents: [Agent]
     var rejected: [Rejected] = []
     var warnings: [String] = []
+    var jobs: JSONValue?
     var forwarding: [JSONValue] = []
     /// The numbers in `/analyzer/json`; those of its stages as `stage.entry`.
     package var figures: [String: Double] = [:]
@@ -81,6 +82,7 @@ package struct ServerLook: Sendable {
                 source: harmless(device["source"]?.text ?? ""), agent: harmless(device["agent"]?.text ?? ""),
                 reason: device["reason"]?.text ?? "", datagrams: device.number("datagrams"))
         }
+        jobs = analyzer["jobs"]
         forwarding = analyzer["forwarding"]?.list ?? []
         self.warnings = (warnings?.list ?? []).compactMap { $0.text.map { harmless($0, lengthMax: 400) } }
         guard let cluster else { return }

@@ -65,3 +65,15 @@ def test_records():
             '_sflow._udp.lan.example.com. 60 IN TXT "txtvers=1" "sampling=512" "polling=20"'])
     with running("dns", "192.0.2.1") as program:
         equal("an address is refused", program.wait_exit(), 2)
+
+
+def test_failing_services(directory):
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        url = f"http://127.0.0.1:{closed.getsockname()[1]}"
+        (directory / "token").write_text("secret")
+        pods = ["--workloads-kubernetes", "--workloads-kubernetes-url", url, "--workloads-kubernetes-token-file", directory / "token"]
+        with serving("--sflow-port", "0", *pods) as server:
+            server.ask("/notification/noc/json", "PUT", body=json.dumps({"url": url, "heartbeat": 10}))
+            wait_until("a delivery fails", lambda: server.json("/notification/noc/json")["state"].get("lastError"), 30)
+            told("both", doctor(server.http), 1, "job workload-pods fails", "The last notification to noc failed")

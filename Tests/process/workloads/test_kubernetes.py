@@ -221,3 +221,11 @@ def test_missing_permission(directory):
             lambda: server.json("/workloads/json")["status"]["kubernetes"],
             {"error": "the Kubernetes API returned status 403: pods is forbidden"},
         )
+
+
+def test_failing_disk_is_no_failure_of_the_source(directory):
+    (directory / "data/pod-watch.json").mkdir(parents=True)
+    with watching(directory, [pod("web", "10.0.0.1")]) as (api, server):
+        api.events.put(None)
+        wait_equal("a watch has ended", lambda: len(api.versions), 2, 30)
+        equal("the source is up", source_up(server), ["1"])

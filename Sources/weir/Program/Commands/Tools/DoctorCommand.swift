@@ -33,6 +33,8 @@ struct DoctorCommand {
             snmp = try await ask(client, "/snmp/ALL/json")
             // A cluster without workers rejects this request, and is reported for that already.
             unmatched = try? await ask(client, "/topology/unmatched/json")
+            findings += ServerJudgement.serviceFindings(
+                history: try? await ask(client, "/history/json"), destinations: try? await ask(client, "/notification/json"))
         } catch let problem as ServerProblem {
             findings.append(problem.finding)
         }
