@@ -55,6 +55,7 @@ package enum ExportRoutes {
         ) { request in
             let scrape = try FlowScrape(request, agents: try await context.agents(of: request))
             let query = scrape.query(try await scraped.nameOrProblem(of: scrape.definition))
+            await context.warnAboutAccuracy(of: query, scrape.definition, in: request)
             guard let answer = try await context.activeFlows(query, at: context.queries.now) else { return .text("") }
             return request.reporting(
                 query.mode.uncertainty(of: answer.flows), in: .text(scrape.text(answer, showsType: configuration.showsTypes))
@@ -105,6 +106,7 @@ package enum ExportRoutes {
             }
             context.warnIfUnknown(metrics: query.terms.map(\.reference.metric.name), in: request)
             await context.warnAboutFilters(in: request)
+            await context.warnAboutAccuracy(of: query, in: request)
             let labels = PrometheusText.labels([("group", request.parameter("group"))])
             var names: Set<String> = []
             var text = ""

@@ -12,7 +12,7 @@ package enum Question: Sendable {
 
     /// All queries with a single round that a worker supports.
     package static let gathered: [any GatheredQuery.Type] = [
-        ExceededQuery.self,
+        ExceededQuery.self, LAGOverlapQuery.self,
         AgentQuery.self, DataSourceQuery.self, MetricArrivalQuery.self, FlowLocationQuery.self, KeyArrivalQuery.self,
         ShardStatisticsQuery.self,
         PortQuery.self, HostQuery.self, AgentSharingQuery.self, DropQuery.self, TriggeredQuery.self, PollingQuery.self,

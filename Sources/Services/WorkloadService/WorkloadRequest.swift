@@ -90,6 +90,15 @@ package struct WorkloadRequest: Sendable {
         }
     }
 
+    /// Whether another workload has one of the same addresses or prefixes when this one starts.
+    package func takesAddress(in table: WorkloadTable, now: Int64) -> Bool {
+        let time = start ?? now
+        return (addresses ?? []).contains { prefix in
+            guard let other = table.timeline(of: prefix).latest(startingBefore: time + 1) else { return false }
+            return other.name != name && time < other.end ?? .max
+        }
+    }
+
     /// A name has one assignment at a time: the new one ends that in which it starts, and replaces those that start
     /// during it.
     package func apply(to table: inout WorkloadTable, now: Int64) throws {

@@ -269,4 +269,12 @@ def test_best_path_and_origin():
 
         wait_equal("origins", origins, {"198.51.100.7,3", "198.51.101.7,3", "198.51.102.7,7"}, 30)
         equal("and still none for the set", origins(), {"198.51.100.7,3", "198.51.101.7,3", "198.51.102.7,7"})
+
+        def are_stale():
+            paths = ["/activeflows/ALL/origin/json", "/bgp/prefix/peer/json?address=198.51.100.7"]
+            return ["may be stale" in server.get(path).headers.get("warning", "") for path in paths]
+
+        equal("no warnings during the session", are_stale(), [False, False])
+        peer.socket.shutdown(socket.SHUT_RDWR)
         peer.close()
+        wait_equal("warnings after its end", are_stale, [True, True])

@@ -5,7 +5,7 @@ import dataclasses
 import random
 import struct
 
-from weirtest import capture, check, counters_sample, datagram, equal, framed, opaque
+from weirtest import capture, check, counters_sample, datagram, equal, framed, opaque, wait_equal
 from weirtest.switches import frame, problems, replayed
 
 SECONDS, RATE = 200, 100
@@ -94,6 +94,12 @@ def test_samples_and_counters(directory):
         symptoms = [
             symptom for incident in server.json("/incidents/json")["incidents"] for symptom in incident["symptoms"]
         ]
+
+        def is_flagged(address):
+            return "disagree" in server.get(f"/history/flows/{address}/json").headers.get("warning", "")
+
+        flagged = [bool(agent.expected) for agent in AGENTS.values()]
+        wait_equal("the flows of those agents have a warning", lambda: list(map(is_flagged, names)), flagged)
     of = {
         name: [problem for problem in found if problem["location"]["agent"] == address]
         for address, name in names.items()

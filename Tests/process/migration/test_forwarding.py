@@ -199,6 +199,7 @@ def test_loops_end():
             lambda: [state(first, "/forwarding/peer")[name] for name in ("datagrams", "looped")],
             [50, 50],
         )
+        check("flows have a warning", "looped" in first.get("/history/flows/ALL/json").headers["warning"])
         own = state(first, "/forwarding/self")
         check("the server's own port gets nothing", own["datagrams"] == 0 and "loop" in own["error"], own)
         equal("they are rejected", first.analyzer()["stages"]["ingest"]["refused.forwarding_loop"], 50)

@@ -80,6 +80,7 @@ enum FlowRoutes {
         ) { request in
             let query = try activeQuery(request, agents: try await context.agents(of: request))
             context.warnIfUnknown([query.flow], of: .flow, in: request)
+            await context.warnAboutAccuracy(of: query, in: request)
             if context.queries.isFabricWide(query.flow), query.mode != .dedup, context.definitions().topology.isEmpty {
                 request.warnings.add("flow '\(query.flow)' has aggMode edge, which needs a topology; see /topology/json")
             }

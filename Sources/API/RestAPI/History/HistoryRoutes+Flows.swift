@@ -140,6 +140,7 @@ extension HistoryRoutes {
         if query.mode == .edge || query.mode == .core, context.definitions().topology.isEmpty {
             request.warnings.add("aggMode \(query.mode.rawValue) needs a topology; see /topology/json")
         }
+        await context.warnAboutAccuracy(of: query, in: request)
         query.source = request.text("dataSource").map { DataSource($0).map(SourceName.numbered) ?? .named($0) }
         query.count = try request.count ?? query.count
         query.isExact = try request.isSet("exact")

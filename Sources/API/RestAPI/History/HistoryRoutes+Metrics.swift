@@ -87,6 +87,7 @@ extension HistoryRoutes {
                     \(result.resolution / 60_000_000_000) minutes; \(remedy)/history/usage has five-minute rates
                     """)
             }
+            await context.warnAboutAccuracy(of: query, in: request)
             // The series in Prometheus cannot be filtered in the same way.
             guard query.filter == .none else { return (query, result) }
             await context.prometheusHistory?.complete(

@@ -72,6 +72,7 @@ enum MetricRoutes {
             }
             context.warnIfUnknown(metrics: query.terms.map(\.reference.metric.name), in: request)
             await context.warnAboutFilters(in: request)
+            await context.warnAboutAccuracy(of: query, in: request)
             let instant = context.queries.now
             let answers = try await context.queries.metrics(query, at: instant)
             return .json(indent: context.indent) { json in

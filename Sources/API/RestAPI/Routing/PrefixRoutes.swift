@@ -135,6 +135,7 @@ package enum PrefixRoutes {
             self.name = name
             status = await speaker?.status(of: name)
             routes = await speaker?.routes(of: name)
+            request.warnIfStale(neighbor: name, status)
         }
     }
 }

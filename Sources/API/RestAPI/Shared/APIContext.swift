@@ -1,6 +1,7 @@
 // The data that the API's handlers need.
 
 package import AlertService
+package import BGPSpeaker
 package import ClusterLeadership
 package import Definitions
 package import EventLogs
@@ -15,10 +16,17 @@ package import QueryDistribution
 package import ShardEngine
 package import Supervision
 package import Transport
+package import Workloads
 
 package struct APIContext: Sendable {
     package private(set) var queries: QueryCoordinator
     package let events: EventLog
+    /// nil when BGP is disabled.
+    package var speaker: Speaker?
+    package var workloads = CurrentWorkloads()
+    let accuracyChecks = CachedChecks<AccuracyCheck, Bool>()
+    /// Since when the samples of some of these agents have disagreed with their counters; `.max` if they do not.
+    let mismatchStarts = CachedChecks<AgentSelector, Int64>()
     /// Spaces per level in JSON answers.
     package var indent: Int
     /// `<major>.<minor>-<build>`

@@ -25,7 +25,7 @@ package struct WorkloadRoutes: Sendable {
     private static let problems = [
         400: "invalid workload", 503: "the store is not available", 507: "the memory for workloads is full",
     ]
-    private static let addressesMax = 1000, listedBytesMax = 32 << 20
+    private static let addressesMax = 1000, occupantsMax = 16, listedBytesMax = 32 << 20
 
     package init(_ context: APIContext, _ service: WorkloadService, hosts: HostResolver, pods: PodWatcher) {
         self.context = context
@@ -86,7 +86,15 @@ package struct WorkloadRoutes: Sendable {
         let before = try await service.table()
         let term = try await service.update { table in
             let now = context.queries.now.nanoseconds
-            for change in changes { try change.apply(to: &table, now: now) }
+            var takesAddress = false
+            for change in changes {
+                takesAddress = takesAddress || change.takesAddress(in: table, now: now)
+                try change.apply(to: &table, now: now)
+            }
+            guard takesAddress else { return }
+            request.warnings.add(
+                "another workload still has one of these addresses; "
+                    + "its traffic counts for the later one, in all VRFs and at all agents")
         }
         if changes.contains(where: { (1_000_000_000..<10_000_000_000).contains(($0.start ?? 0) / Workload.millisecond) }
         ) {
@@ -217,7 +225,8 @@ package struct WorkloadRoutes: Sendable {
     private var owners: Route {
         Route(
             .get, "/workloads/owners/json", needs: .read, group: Self.group, summary: "Look up the owners of addresses",
-            details: "Weir extension. The workload that the key function `workload:` finds for each address, or null.",
+            details: "Weir extension. The workload that the key function `workload:` finds for each address, or null. "
+                + "`sharedWith` names up to \(Self.occupantsMax) other workloads on its host.",
             queryParameters: [
                 Route.Parameter(
                     "address", "Up to 1000 IP addresses, separated by `,`.", example: "10.0.0.1", isRequired: true),
@@ -234,14 +243,20 @@ package struct WorkloadRoutes: Sendable {
             }
             let table = try await service.table()
             let time = try time("time", of: request) ?? context.queries.now.nanoseconds
+            lazy var occupants = table.occupants(at: time)
             var owners = JSONObject()
             var body = JSONObject()
             for text in texts {
                 guard let address = IPAddress(text) else {
                     throw HTTPProblem.badRequest("address=\(text): expected an IP address")
                 }
-                var owner = table.owner(of: address, at: time)?.summaryJSON
-                if let host = table.host(of: address, at: time) { owner?.set("host", .string(host)) }
+                let workload = table.owner(of: address, at: time)
+                var owner = workload?.summaryJSON
+                if let host = table.host(of: address, at: time) {
+                    owner?.set("host", .string(host))
+                    let others = occupants(host).filter { $0 !== workload }.prefix(Self.occupantsMax)
+                    if !others.isEmpty { owner?.set("sharedWith", .array(others.map { .string($0.name) })) }
+                }
                 owners.set(text, owner.map(JSONValue.object) ?? .null)
             }
             body.set("time", .number(Double(time / Workload.millisecond)))

@@ -17,6 +17,7 @@ internal import Supervision
 internal import Synchronization
 internal import Transport
 internal import WebUI
+internal import WorkloadService
 
 final class PublicServer: Sendable {
     private let access: AccessPolicy
@@ -64,6 +65,8 @@ final class PublicServer: Sendable {
         context.fabricMonitor = control.fabricMonitor
         context.hostDirectory = control.hosts
         context.alerts = control.alerts
+        context.speaker = node.speaker
+        context.workloads = control.workloads.current
         context.changes = { access.audit.changes(in: $0) }
         context.jobs = { control.supervisor.statuses }
         context.scriptsAreHealthy = { applications.isHealthy }

@@ -31,7 +31,7 @@ refresh(byId('counters'), async (signal) => {
     })),
     { metrics, isAggregate: true, flows: { keys: ['reason'], unit: 'frames', dropped: true } },
   );
-  render(byId('counters-note'), 'Sum of all port counters. ', caveats(counters));
+  render(byId('counters-note'), 'Sum of all port counters, of LAGs as well as their members. ', caveats(counters));
 }, { interval: 10_000 });
 
 const reasons = dropReasonTable(byId('reasons')),

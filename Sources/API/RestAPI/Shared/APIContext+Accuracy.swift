@@ -1,0 +1,149 @@
+// Adds warnings to results that follow their query exactly, but probably not its intent. The texts have no numbers,
+// because each different one is logged.
+
+internal import BGP
+internal import BGPSpeaker
+internal import Bytes
+internal import Definitions
+internal import FabricHealth
+package import FlowLanguage
+package import HTTPRouter
+internal import History
+internal import Membership
+internal import Monitors
+internal import NetworkTopology
+package import Queries
+internal import QueryDistribution
+internal import ShardEngine
+internal import WorkloadService
+internal import Workloads
+
+enum AccuracyCheck: Hashable {
+    case lagOverlap(LAGOverlapQuery)
+    case partialTopology(version: UInt64)
+    case sharedHost
+}
+
+extension APIContext {
+    private static let sharedHostWarning =
+        "some workloads share a host, whose traffic counts for the one that started last; see /workloads/owners/json"
+
+    package func warnAboutAccuracy(of query: MetricQuery, in request: RouteRequest) async {
+        let sums = query.terms.filter { $0.statistic == .sum && $0.reference.source == nil }
+        guard !sums.isEmpty else { return }
+        if query.agents == .edge { await warnIfTopologyIsPartial(in: request) }
+        let hasPortCounters = sums.map(\.reference.metric.name).contains {
+            $0.hasPrefix("if") && !names.columns(named: $0).isEmpty
+        }
+        if hasPortCounters {
+            await warnAboutLAGs(LAGOverlapQuery(agents: query.agents, filter: query.filter), in: request)
+        }
+    }
+
+    /// - Parameter definition: that of the query's flow, unless it is among those of users.
+    package func warnAboutAccuracy(
+        of query: ActiveFlowsQuery, _ definition: FlowDefinition? = nil, in request: RouteRequest
+    ) async {
+        guard let definition = definition ?? definitions().flows[query.flow] else { return }
+        let isFabricWide = definition.isFabricWide && query.mode != .dedup
+        let addsEdgePorts = query.mode == .edge || query.mode == .sum && query.agents == .edge
+        if isFabricWide || addsEdgePorts { await warnIfTopologyIsPartial(in: request) }
+        await warnAboutStaleRoutes(for: definition, in: request)
+        await warnAboutSamples(of: query.agents, before: .max, in: request)
+        guard definition.readsWorkloads else { return }
+        let now = queries.now.nanoseconds
+        let isShared = await accuracyChecks.result(for: .sharedHost) {
+            workloads.table.hasSharedHost(in: now..<now + 1)
+        }
+        if isShared == true { request.warnings.add(Self.sharedHostWarning) }
+    }
+
+    func warnAboutAccuracy(of query: HistoryFlowsQuery, in request: RouteRequest) async {
+        let addsEdgePorts = query.mode == .edge || query.mode == .sum && query.agents == .edge
+        if addsEdgePorts { await warnIfTopologyIsPartial(in: request) }
+        await warnAboutStaleRoutes(for: query.definition, in: request)
+        await warnAboutSamples(of: query.agents, before: query.interval.upperBound, in: request)
+        if query.definition.readsWorkloads, workloads.table.hasSharedHost(in: query.interval) {
+            request.warnings.add(Self.sharedHostWarning)
+        }
+    }
+
+    /// By the LAGs that exist now.
+    func warnAboutAccuracy(of query: HistoryMetricsQuery, in request: RouteRequest) async {
+        guard query.terms.contains(where: { $0.aggregation == .sum && $0.ifIndex == nil }) else { return }
+        let overlap = LAGOverlapQuery(agents: query.agents, filter: query.filter.attributes, ports: query.filter.list)
+        await warnAboutLAGs(overlap, in: request)
+    }
+
+    /// Sequence numbers show neither the samples that an agent omits silently, nor every copy from a forwarding loop.
+    private func warnAboutSamples(of agents: AgentSelector, before end: Int64, in request: RouteRequest) async {
+        if forwarding.contains(where: { $0.looped > 0 }) {
+            request.warnings.add("forwarded datagrams have looped, so some samples may count twice; run weir doctor")
+        }
+        guard let fabricMonitor else { return }
+        let start = await mismatchStarts.result(for: agents) {
+            await fabricMonitor.report.problems.filter { $0.distortsSamples(of: agents) }.map(\.start).min() ?? .max
+        }
+        guard let start, start < end else { return }
+        request.warnings.add(
+            "values may be wrong at ports whose samples disagree with their counters; "
+                + "see /fabric/problems/json?kind=sampling_mismatch")
+    }
+
+    private func warnAboutLAGs(_ query: LAGOverlapQuery, in request: RouteRequest) async {
+        let hasOverlap = await accuracyChecks.result(for: .lagOverlap(query)) {
+            try await queries.gather(query, at: queries.now)
+        }
+        guard hasOverlap == true else { return }
+        request.warnings.add(
+            "the sum may count packets twice, at a LAG and at its members; exclude the LAGs by iftype or ifname")
+    }
+
+    private func warnIfTopologyIsPartial(in request: RouteRequest) async {
+        let topology = definitions().topology
+        guard !topology.isEmpty, let counting, let fabricMonitor else { return }
+        let isPartial = await accuracyChecks.result(for: .partialTopology(version: topology.version)) {
+            // A warning is no reason for a standby coordinator to survey the fabric.
+            let survey = await fabricMonitor.report.survey
+            guard survey.portCount > 0 else { return false }
+            return try await TopologyCoverage(configured: counting.roles(), survey).warning != nil
+        }
+        guard isPartial == true else { return }
+        request.warnings.add(
+            "the topology is partial, so a sum over its edge ports may count packets twice; see /fabric/roles/json")
+    }
+
+    private func warnAboutStaleRoutes(for definition: FlowDefinition, in request: RouteRequest) async {
+        guard let speaker, definition.readsRoutes else { return }
+        let set = definitions()
+        let sources = set.names(of: .source).compactMap { set.sources[$0] }
+        for name in Set(sources.flatMap { [$0.neighbor, $0.neighbor6] }.map(set.neighborName)).sorted() {
+            request.warnIfStale(neighbor: name, await speaker.status(of: name))
+        }
+    }
+}
+
+extension FabricProblem {
+    fileprivate func distortsSamples(of agents: AgentSelector) -> Bool {
+        guard kind == .samplingMismatch, let agent = location.agent else { return false }
+        guard case .listed(let addresses, _) = agents else { return true }
+        return addresses.contains(agent)
+    }
+}
+
+extension RouteRequest {
+    func warnIfStale(neighbor: String, _ status: NeighborStatus?) {
+        guard let status, !status.isUp else { return }
+        warnings.add("the BGP session with \(neighbor) is down, so its routes may be stale or missing")
+    }
+}
+
+extension FlowDefinition {
+    private var words: [Substring] { (keys + [filter ?? ""]).flatMap { $0.split { !$0.isLetter } } }
+
+    fileprivate var readsWorkloads: Bool { words.contains("workload") }
+
+    fileprivate var readsRoutes: Bool {
+        words.contains { $0.hasPrefix("bgp") || $0.hasSuffix("sourceprefix") || $0.hasSuffix("destinationprefix") }
+    }
+}
