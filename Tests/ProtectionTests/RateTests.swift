@@ -46,10 +46,14 @@ import Testing
                 let due = pending.prefix { Double($0.time) <= now * 1e9 }
                 pending.removeFirst(due.count)
                 for case .began(let attack) in detector.observe(Array(due), at: now) where attack.key.target.isHost {
+                    let bound = attack.peak.packets * (1.5 + (attack.peakError ?? 0))
+                    #expect(attack.isRateMinimum || bound > Self.flood, "a rate that is much too low must say so")
                     first.append(attack.peak.packets / Self.flood)
                 }
             }
-            peak.append(try #require(detector.attacks.first).peak.packets / Self.flood)
+            let attack = try #require(detector.attacks.first)
+            #expect(attack.peak.packets >= attack.load.packets)
+            peak.append(attack.peak.packets / Self.flood)
         }
         return (first.sorted(), peak.sorted())
     }

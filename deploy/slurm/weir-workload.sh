@@ -36,8 +36,7 @@ configure() {
     umask 077
     open_state && return
     echo "cannot use the state directory '$state', so reports are not queued: set WEIR_STATE_DIR" >&2
-    state=$(mktemp -d)
-    trap 'rm -r "$state"' EXIT
+    state=${scratch:?}
 }
 
 # Prints the StateSaveLocation of a configuration on standard input.
@@ -160,12 +159,16 @@ report() {
 if [ "$1" = --report ]; then
     set -e -o pipefail
     shopt -s nullglob
+    scratch=$2
     report
     exit
 fi
-if ! output=$(timeout --signal KILL 3 bash "$0" --report 2>&1 </dev/null); then
+# Replaces an unusable state directory. The report may be killed, so it cannot clean up itself.
+scratch=$(mktemp -d)
+if ! output=$(timeout --signal KILL 3 bash "$0" --report "$scratch" 2>&1 </dev/null); then
     timeout 1 logger --tag weir-workload -- "Failed to report job $SLURM_JOB_ID to Weir: ${output:-timed out}"
 elif [ -n "$output" ]; then
     timeout 1 logger --tag weir-workload -- "Error while reporting job $SLURM_JOB_ID to Weir: $output"
 fi 2>/dev/null
+rm -rf "$scratch"
 exit 0

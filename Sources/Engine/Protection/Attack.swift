@@ -130,10 +130,13 @@ package struct Attack: Sendable {
     }
 
     package var load: Load { current.rate }
-    package var peak: Load { highest.rate }
+    package var peak: Load { highest.rate.joined(with: load) }
     /// The relative half-widths of their 95 % confidence intervals; nil if unknown.
     package var loadError: Double? { current.error }
-    package var peakError: Double? { highest.error }
+    package var peakError: Double? { peakEstimate.error }
+    /// Whether the attack is so new that its rates may be much higher.
+    package var isRateMinimum: Bool { peakEstimate.isMinimum }
+    private var peakEstimate: RateEstimate { load.packets > highest.rate.packets ? current : highest }
 
     /// The current rate as a multiple of the thresholds. The number of sources is an estimate that thresholds do not
     /// apply to.
@@ -142,7 +145,7 @@ package struct Attack: Sendable {
     /// What the samples cannot show while routers apply a mitigation.
     package var mitigationWarning: String? {
         guard action != nil, !hasDiscardedSamples else { return nil }
-        if thresholds.excess(of: load) < 1 {
+        if excess < 1 {
             return "the attack may continue unseen if all agents sample behind the filter"
         }
         guard escalation.level > 0 else { return nil }
@@ -177,6 +180,9 @@ package struct Attack: Sendable {
         // The estimate that began the attack lacks the rest of that poll's samples.
         highest = isReported ? highest.joined(with: estimate) : estimate
     }
+
+    /// The current rate of a sparsely sampled attack covers too long a time to show a pulse.
+    mutating func record(pulse: RateEstimate) { highest = highest.joined(with: pulse) }
 
     mutating func record(routers: Set<String>) {
         if action != nil { steps[steps.count - 1].routers.formUnion(routers) }

@@ -35,7 +35,7 @@ extension Detector {
         for track in attacked {
             let isChanged = escalate(track, among: try? actions[track.key]?.get())
             guard let attack = track.attack else { continue }
-            let excess = attack.thresholds.excess(of: attack.peak)
+            let excess = attack.thresholds.excess(of: attack.highest.rate)
             if !attack.isReported {
                 track.attack?.isReported = true
                 track.attack?.reportedExcess = excess
@@ -77,7 +77,11 @@ extension Detector {
         }
         guard isNewSecond else { return }
         if began < now { recordMoment(of: track, second: second - 1) }
-        if isSettled { narrow(track) }
+        if isSettled {
+            let pulse = track.estimate(from: second - Int(Detector.rateWindow.shortest), until: Double(second))
+            track.attack?.record(pulse: pulse)
+            narrow(track)
+        }
         if track.attack?.coversTarget == true { findRemainingHosts(of: track) }
     }
 
@@ -88,8 +92,8 @@ extension Detector {
         guard !isSettled else { return recent }
         let onsets = track.series.compactMap { $0.onset?.estimate(at: now) }
         // Only the onsets allow for the time that the first samples were held.
-        let hasFirstSamples = !onsets.isEmpty && Double(first) + phase <= min(began, track.provenSince)
-        return onsets.reduce(hasFirstSamples ? RateEstimate() : recent) { $0.joined(with: $1) }
+        let includesOnset = !onsets.isEmpty && Double(first) + phase <= min(began, track.provenSince)
+        return onsets.reduce(includesOnset ? RateEstimate() : recent) { $0.joined(with: $1) }
     }
 
     /// The whole seconds over which the rate is measured: more of them if samples are rare even at the peak.

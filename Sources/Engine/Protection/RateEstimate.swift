@@ -7,6 +7,8 @@ struct RateEstimate: Sendable {
     private(set) var samples: Double?
     /// The lowest rate that is plausible, given the sampling error and the time for which agents hold samples back.
     private(set) var lowerBound = Load()
+    /// Whether the samples may cover a much shorter time than was assumed, so that the true rate is higher.
+    fileprivate(set) var isMinimum = false
     private var seconds = 1.0
 
     /// The bound is this many standard deviations below the rate.
@@ -78,8 +80,11 @@ struct Onset {
         let seconds = (max(now, latest) - start).roundedToMilliseconds
         let laterShare = 1 - heldPackets / amount.packets
         let later = RateEstimate(amount: amount.scaled(by: laterShare), squares: squares * laterShare, seconds: seconds)
+        // Without later samples, the quotient is infinite.
         let heldSeconds = min(ExcessEvidence.holdTime, heldPackets / (later.rate.packets * later.certainShare))
-        return RateEstimate(amount: amount, squares: squares, seconds: seconds + heldSeconds)
+        var estimate = RateEstimate(amount: amount, squares: squares, seconds: seconds + heldSeconds)
+        estimate.isMinimum = heldSeconds > seconds / 2
+        return estimate
     }
 }
 

@@ -71,6 +71,7 @@ package final class AttackNotifier: Sendable {
             var condition = AlertCondition(id: key.name, scope: "\(key.target)", severity: .critical, labels: labels)
             var rates =
                 "\(AlertMessage.scaled(attack.peak.packets)) packets/s, \(AlertMessage.scaled(attack.peak.bits))b/s"
+            if attack.isRateMinimum { rates += " or more" }
             if let error = attack.peakError, error >= AttackNotifier.notableError {
                 rates += " (sampling error \(Int(100 * error)) %)"
             }

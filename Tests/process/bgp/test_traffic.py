@@ -272,9 +272,10 @@ def test_best_path_and_origin():
 
         def are_stale():
             paths = ["/activeflows/ALL/origin/json", "/bgp/prefix/peer/json?address=198.51.100.7"]
+            paths += ["/metric/ALL/origin/json", "/dump/ALL/origin/json"]
             return ["may be stale" in server.get(path).headers.get("warning", "") for path in paths]
 
-        equal("no warnings during the session", are_stale(), [False, False])
+        equal("no warnings during the session", are_stale(), [False] * 4)
         peer.socket.shutdown(socket.SHUT_RDWR)
         peer.close()
-        wait_equal("warnings after its end", are_stale, [True, True])
+        wait_equal("warnings after its end", are_stale, [True] * 4)

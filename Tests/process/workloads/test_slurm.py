@@ -179,6 +179,8 @@ def test_state_directory_of_another_user(directory):
     with serving(*LOCAL) as server:
         run(directory, "prolog", f"WEIR_URL=http://127.0.0.1:{server.http}")
         equal("the job is reported", intervals(server, "hpc-42"), [(1_700_000_000_000, None)])
+        run(directory, "epilog", f"WEIR_URL=http://127.0.0.1:{server.http}")
+        check("and so is its end", intervals(server, "hpc-42")[0][1])
     equal("without that directory", list(directory.glob("state/*")), [])
 
 

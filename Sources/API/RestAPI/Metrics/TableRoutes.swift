@@ -38,6 +38,7 @@ enum TableRoutes {
                     filter: try context.filter(request), in: context.names)
             }
             context.warnIfUnknown(query.columns, in: request)
+            await context.warnAboutFlows(among: query.columns.listedNames, at: agents, in: request)
             await context.warnAboutFilters(in: request)
             let instant = context.queries.now
             let format = TableFormat(instant: instant, indent: context.indent)
@@ -62,6 +63,7 @@ enum TableRoutes {
                 (try RowQuery.Columns(request.parameter("metrics"), in: context.names), try context.filter(request))
             }
             context.warnIfUnknown(columns, in: request)
+            await context.warnAboutFlows(among: columns.listedNames, at: agents, in: request)
             await context.warnAboutFilters(in: request)
             let metrics: [MetricReference]? = if case .anyOf(let metrics) = columns { metrics } else { nil }
             let objects = TextQuery(agents: agents, filter: filter, form: .objects(of: metrics, indent: context.indent))

@@ -42,6 +42,7 @@ extension JSONWriter {
         member("seen", Int64(attack.seen * 1000))
         if entry != nil { rates("now", attack.load, error: attack.loadError) }
         rates("peak", attack.peak, error: attack.peakError)
+        if attack.isRateMinimum { member("atLeast", true) }
         if let usual = attack.usual { rates("usual", usual) }
         if let entry { members(of: entry) }
         let thresholds = [

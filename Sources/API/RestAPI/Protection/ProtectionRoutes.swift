@@ -56,7 +56,8 @@ package enum ProtectionRoutes {
                 `actions` is the history of the mitigation. `stale` lists withdrawn mitigations that routers may still \
                 apply, and until when. `error` is the 95 % sampling error of a rate, and an attack's `warning` says \
                 what the samples cannot show about its mitigation. `perAgent` is true if thresholds apply to each of \
-                several agents separately, because there is no topology.
+                several agents separately, because there is no topology. `atLeast` is true if an attack is so new \
+                that its rates may be much higher.
                 """,
             answer: .json(
                 schema: #"{"type":"object","properties":{"attacks":{"type":"array"},"past":{"type":"array"}}}"#)

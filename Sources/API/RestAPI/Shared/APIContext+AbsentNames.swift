@@ -24,11 +24,7 @@ extension APIContext {
     }
 
     package func warnIfUnknown(_ columns: RowQuery.Columns, in request: RouteRequest) {
-        switch columns {
-        case .all: break
-        case .anyOf(let metrics): warnIfUnknown(metrics: metrics.map(\.metric.name), in: request)
-        case .table(let columns): warnIfUnknown(metrics: columns.map(\.reference.metric.name), in: request)
-        }
+        warnIfUnknown(metrics: columns.listedNames, in: request)
     }
 
     /// The query string as a row filter, whose names are metrics.
@@ -65,6 +61,16 @@ extension APIContext {
         let known = self.definitions().names(of: kind)
         for name in definitions.prefix(APIContext.namesMax) where !known.contains(name) {
             request.warnings.add("unknown \(kind.noun) '\(name)'\(didYouMean(closest(to: name, among: known)))")
+        }
+    }
+}
+
+extension RowQuery.Columns {
+    var listedNames: [String] {
+        switch self {
+        case .all: []
+        case .anyOf(let metrics): metrics.map(\.metric.name)
+        case .table(let columns): columns.map(\.reference.metric.name)
         }
     }
 }

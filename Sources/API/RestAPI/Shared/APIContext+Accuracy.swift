@@ -22,6 +22,13 @@ enum AccuracyCheck: Hashable {
     case lagOverlap(LAGOverlapQuery)
     case partialTopology(version: UInt64)
     case sharedHost
+    case pastSharedHost(from: Int64, until: Int64)
+
+    /// Rounds by about 1 % of the interval, so that the refreshes of a chart share a check.
+    fileprivate init(sharedHostIn interval: Range<Int64>) {
+        let unit = max(1, Int64(interval.count) / 100)
+        self = .pastSharedHost(from: interval.lowerBound / unit * unit, until: interval.upperBound / unit * unit)
+    }
 }
 
 extension APIContext {
@@ -29,6 +36,7 @@ extension APIContext {
         "some workloads share a host, whose traffic counts for the one that started last; see /workloads/owners/json"
 
     package func warnAboutAccuracy(of query: MetricQuery, in request: RouteRequest) async {
+        await warnAboutFlows(among: query.terms.map(\.reference.metric.name), at: query.agents, in: request)
         let sums = query.terms.filter { $0.statistic == .sum && $0.reference.source == nil }
         guard !sums.isEmpty else { return }
         if query.agents == .edge { await warnIfTopologyIsPartial(in: request) }
@@ -48,8 +56,19 @@ extension APIContext {
         let isFabricWide = definition.isFabricWide && query.mode != .dedup
         let addsEdgePorts = query.mode == .edge || query.mode == .sum && query.agents == .edge
         if isFabricWide || addsEdgePorts { await warnIfTopologyIsPartial(in: request) }
+        await warnAboutFlow(definition, at: query.agents, in: request)
+    }
+
+    func warnAboutFlows(among metrics: [String], at agents: AgentSelector, in request: RouteRequest) async {
+        let flows = definitions().flows
+        for definition in Set(metrics).sorted().compactMap({ flows[$0] }) {
+            await warnAboutFlow(definition, at: agents, in: request)
+        }
+    }
+
+    private func warnAboutFlow(_ definition: FlowDefinition, at agents: AgentSelector, in request: RouteRequest) async {
         await warnAboutStaleRoutes(for: definition, in: request)
-        await warnAboutSamples(of: query.agents, before: .max, in: request)
+        await warnAboutSamples(of: agents, before: .max, in: request)
         guard definition.readsWorkloads else { return }
         let now = queries.now.nanoseconds
         let isShared = await accuracyChecks.result(for: .sharedHost) {
@@ -63,9 +82,11 @@ extension APIContext {
         if addsEdgePorts { await warnIfTopologyIsPartial(in: request) }
         await warnAboutStaleRoutes(for: query.definition, in: request)
         await warnAboutSamples(of: query.agents, before: query.interval.upperBound, in: request)
-        if query.definition.readsWorkloads, workloads.table.hasSharedHost(in: query.interval) {
-            request.warnings.add(Self.sharedHostWarning)
+        guard query.definition.readsWorkloads else { return }
+        let isShared = await accuracyChecks.result(for: AccuracyCheck(sharedHostIn: query.interval)) {
+            workloads.table.hasSharedHost(in: query.interval)
         }
+        if isShared == true { request.warnings.add(Self.sharedHostWarning) }
     }
 
     /// By the LAGs that exist now.
@@ -126,6 +147,8 @@ extension APIContext {
 extension FabricProblem {
     fileprivate func distortsSamples(of agents: AgentSelector) -> Bool {
         guard kind == .samplingMismatch, let agent = location.agent else { return false }
+        // Where the counters are at fault, the samples are right.
+        guard !id.hasSuffix(":counters") else { return false }
         guard case .listed(let addresses, _) = agents else { return true }
         return addresses.contains(agent)
     }

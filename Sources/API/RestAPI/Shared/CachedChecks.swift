@@ -17,13 +17,15 @@ actor CachedChecks<Key: Hashable & Sendable, Value: Sendable> {
 
     /// Clients choose the keys.
     private let entriesMax = 256
+    private let runningMax = 4
     /// A result is reused for a multiple of the time that it took.
-    private let reuse = (factor: 100, limit: Duration.seconds(300))
+    private let reuse = (factor: 100, shortest: Duration.seconds(2), longest: Duration.seconds(300))
     private let waitMax = Duration.milliseconds(100)
 
     /// The latest result: nil until a check has succeeded. Only the request that starts a check waits for it.
     func result(for key: Key, _ check: @escaping @Sendable () async throws -> Value) async -> Value? {
         if let entry = entries[key], entry.isCurrent { return entry.result }
+        guard entries.values.count(where: \.isRunning) < runningMax else { return entries[key]?.result }
         if entries.count >= entriesMax { entries = entries.filter(\.value.isCurrent) }
         guard entries.count < entriesMax else { return nil }
         await JobClock.machine.wait(for: start(key, check), atMost: waitMax)
@@ -36,7 +38,7 @@ actor CachedChecks<Key: Hashable & Sendable, Value: Sendable> {
             let begin = ContinuousClock.now
             // Shards that the check lacks do not make the response partial.
             let result = try? await Completeness.$current.withValue(nil) { try await check() }
-            let lifetime = min(begin.duration(to: .now) * reuse.factor, reuse.limit)
+            let lifetime = min(max(begin.duration(to: .now) * reuse.factor, reuse.shortest), reuse.longest)
             entries[key] = Entry(result: result ?? entries[key]?.result, expiry: .now + lifetime)
         }
     }

@@ -32,7 +32,7 @@ import { refresh } from '../components/refresh.js';
 
 /** A wide attack can have dozens of rules. */
 const listedMax = 3;
-const notableError = 0.15;
+const notableError = 0.3;
 let selected = parameter('attack'), isDetecting = false;
 /** @type {import('../components/protection-form.js').Settings} */
 let settings = {};
