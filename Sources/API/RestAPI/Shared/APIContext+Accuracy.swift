@@ -147,8 +147,6 @@ extension APIContext {
 extension FabricProblem {
     fileprivate func distortsSamples(of agents: AgentSelector) -> Bool {
         guard kind == .samplingMismatch, let agent = location.agent else { return false }
-        // Where the counters are at fault, the samples are right.
-        guard !id.hasSuffix(":counters") else { return false }
         guard case .listed(let addresses, _) = agents else { return true }
         return addresses.contains(agent)
     }
