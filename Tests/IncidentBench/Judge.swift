@@ -33,6 +33,7 @@ struct Judge {
     private(set) var timesToPage: [(seconds: Double, expectation: Expectation)] = []
     /// Whether a deadline of something that has not happened yet is still ahead.
     private(set) var isWaiting = false
+    var firstMessages: [Message] { pages.map(\.first) }
     var pageCount: Int { pages.count }
 
     private let fabric: Fabric

@@ -32,7 +32,7 @@ struct Properties {
 
     private mutating func note(_ kind: Kind, holds: Bool, _ scenario: Scenario, _ judge: Judge) {
         let events = scenario.events.map(scenario.describe).joined(separator: "; ")
-        results.append((kind, holds ? nil : "\(judge.pageCount) pages for \(events)"))
+        results.append((kind, holds ? nil : "\(events): \(judge.firstMessages)"))
     }
 
     /// Unrelated is whatever leaves the fault's cable, switches and traffic as they are.

@@ -103,6 +103,8 @@ package struct AlertRule: Sendable {
     package var groupWait: Int64 = 2_000_000_000
     /// Fewer causes than this that begin together are separate incidents.
     package var groupSizeMin = 1
+    /// The agents at which it may be failing already. Their recovered symptoms wait for the decision.
+    package var undecidedAgents: Set<String> = []
     /// False while data is missing.
     package var isComplete = true
 

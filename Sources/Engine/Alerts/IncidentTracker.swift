@@ -155,6 +155,10 @@ package struct IncidentTracker: Sendable {
         }
         for number in active[position].symptoms.indices
         where active[position].symptoms[number].hold?.contains(now) == false {
+            let symptom = active[position].symptoms[number]
+            guard rules[symptom.rule]?.undecidedAgents.contains(symptom.condition.location.agent ?? "") != true else {
+                continue
+            }
             active[position].symptoms[number].hold = nil
         }
         for number in active[position].symptoms.indices where active[position].symptoms[number].state != .resolved {
@@ -359,69 +363,4 @@ package struct IncidentTracker: Sendable {
     }
 
     func contains(_ id: String) -> Bool { archive.contains(id) || active.contains { $0.id == id } }
-}
-
-extension Incident {
-    private static let outageMargin: Int64 = 300_000_000_000
-
-    fileprivate var hasRoom: Bool { end == nil && symptoms.count < IncidentTracker.conditionsMax }
-
-    /// An incident is notified or not as a whole.
-    fileprivate func accepts(_ condition: AlertCondition, isMuted: Bool) -> Bool {
-        hasRoom && self.isMuted == isMuted && (severity == .info) == (condition.severity == .info)
-    }
-
-    /// An outage that far outlasts the earlier ones is no mere recurrence, and becomes an incident of its own.
-    fileprivate mutating func releaseLastingOutage(at now: Int64) {
-        guard let number = symptoms.lastIndex(where: \.isActiveCause) else { return }
-        let outage = symptoms[number]
-        guard outage.rule.isOutage, outage.state == .failing, let since = outage.condition.since else { return }
-        let related = symptoms.indices.filter {
-            $0 != number && symptoms[$0].condition.subjects.contains(where: outage.condition.subjects.contains)
-        }
-        let earlier = symptoms[..<number].filter { $0.key == outage.key && !$0.condition.isSecondary }
-        guard let longest = earlier.map({ ($0.end ?? now) - ($0.condition.since ?? start) }).max() else { return }
-        guard (now - since - Incident.outageMargin) / 2 > longest else { return }
-        guard !related.contains(where: { symptoms[$0].isActiveCause }) else { return }
-        for other in related { symptoms[other].hold = nil }
-        symptoms.remove(at: number)
-        recovery = Recovery(at: since, because: "it continues as a lasting outage")
-    }
-
-    /// Each occurrence of a cause is listed with its own times, until they take half of the list.
-    fileprivate mutating func add(_ symptom: Symptom) {
-        let isSecondary = symptom.condition.isSecondary
-        let former = symptoms.lastIndex { $0.key == symptom.key && $0.condition.isSecondary == isSecondary }
-        if let former, isSecondary || symptoms.count >= Incident.symptomsListedMax / 2 {
-            symptoms[former] = symptom
-        } else {
-            symptoms.append(symptom)
-            count += 1
-        }
-        assert(!symptoms[0].condition.isSecondary, "BUG: an incident begins with an effect")
-    }
-}
-
-extension AlertCondition {
-    /// Retains its start, its role, and the details that only a query can find.
-    fileprivate mutating func update(from current: AlertCondition) {
-        // A link that was shut down does not become critical because a switch has failed since.
-        if isSecondary || !current.isSecondary, !current.isSeverityAssumed { severity = current.severity }
-        commonCause = current.commonCause ?? commonCause
-        magnitude = current.magnitude ?? magnitude
-        // The far end of a LAG's member is known only while both ends are down.
-        if current.isSecondary == isSecondary, !current.subjects.allSatisfy(subjects.contains) {
-            subjects = current.subjects
-        }
-        if current.location.node != nil || location.node == nil && current.location.agent != nil {
-            location = current.location
-        }
-        peer = current.peer ?? peer
-        lags = current.lags
-        isDormant = current.isDormant
-        if labels.count < current.labels.count { labels = current.labels }
-        guard !current.summary.isEmpty else { return }
-        summary = current.summary
-        value = current.value
-    }
 }

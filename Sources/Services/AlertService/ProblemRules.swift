@@ -26,6 +26,7 @@ extension FabricReport {
                 condition.pollingCycle = agents.map(liveness.pollingCycle).max() ?? 0
                 return condition
             }
+            if kind == .switchSilent { rule.undecidedAgents = Set(liveness.lateSwitches(at: time).map(\.description)) }
             rule.observed = time
             rule.isComplete = isComplete
             // Two or three faults at once without a common switch are a coincidence.

@@ -264,9 +264,11 @@ package actor FabricMonitor: PersistentService {
     }
 
     private func readDropReasons() async {
-        // After a failure, the earlier reasons remain until they expire.
-        guard let ports = try? await FilteringPorts(history: queries.history, report: report).read() else { return }
-        tracker.note(filtering: ports)
+        // Without this evidence, the counters alone decide.
+        let drops = ReportedDrops(history: queries.history, report: report)
+        let filtering = try? await drops.filteringPorts()
+        let latest = try? await drops.latestDrops()
+        tracker.note(filtering: filtering ?? [], latestDrops: latest ?? [:])
     }
 
     // MARK: Coverage

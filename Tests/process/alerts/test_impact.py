@@ -151,4 +151,8 @@ def test_demo_opens_with_its_faults():
     with serving("--demo") as server:
         found = server.json("/incidents/json?severity=warning")["incidents"]
     kinds = [one["kind"] for one in found]
-    check("one incident each", kinds == ["errors", "saturation", "link_down", "silent_loss"], found)
+    check(
+        "one incident each",
+        kinds == ["errors", "saturation", "link_down", "silent_loss"],
+        [one["summary"] for one in found],
+    )

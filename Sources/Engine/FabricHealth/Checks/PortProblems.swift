@@ -1,6 +1,6 @@
 // Turns the faults that agents' ports have now into problems, using the links of the last survey.
 
-internal import Bytes
+package import Bytes
 package import NetworkModel
 internal import ShardEngine
 
@@ -49,6 +49,12 @@ struct PortProblems {
             // The sender's next poll will show it too, or its problem has just ended.
             let agent = survey.inventory.devices[peer.device].agent
             let polled = report.port(end)?.counters.polled ?? 0
+            // A sender that is polled more often has reported it, and already its end.
+            let measuredSince = polled - report.liveness.pollingCycle(survey.inventory.devices[end.device].agent)
+            let episodes = senders.compactMap {
+                report.memory.episode(of: counterpart, at: SwitchPort(agent, $0.ifIndex))
+            }
+            if episodes.contains(where: { $0.lastPoll > measuredSince }) { return }
             let heardSince = report.liveness.contacts[agent].map { max($0.heardSince, $0.excusedUntil) } ?? .min
             let isConfirmed =
                 polled - max(fault.start, heardSince) > 3
@@ -100,7 +106,7 @@ struct PortProblems {
             // It opens no incident, unless a further poll confirms it.
             problem.isSymptom = true
             problem.subjects = []
-            return problem.harmless("only one poll shows them")
+            return problem.harmless("they may be a single burst")
         }
         return report.harmlessReason(of: fault, at: end).map(problem.harmless) ?? problem
     }
@@ -121,6 +127,14 @@ extension FabricReport {
         // Pauses, discards and hash collisions show when that does harm.
         let isTransfer = time - fault.start < FaultEpisode.lifetime
         return isTransfer && survey.carriesRDMA(end) ? "RDMA transfers run at line rate" : nil
+    }
+
+    /// Those with a port whose latest poll was the first to show them.
+    package var agentsWithNewOutputDiscards: [IPAddress] {
+        func hasBegun(at port: PortState) -> Bool {
+            port.faults?.active.contains { $0.kind == .outputDiscards && $0.start == port.counters.polled } == true
+        }
+        return faulty.devices.filter { $0.ports.contains(where: hasBegun) }.map(\.agent)
     }
 
     /// The rate of each port's input discards. Unit: packets per second.

@@ -139,7 +139,8 @@ package struct FabricTracker: Sendable {
     package mutating func note(_ verdicts: [SamplingVerdict], at now: Int64) { report.sampling.note(verdicts, at: now) }
 
     /// They show after the next `update`.
-    package mutating func note(filtering ports: Set<SwitchPort>) {
+    package mutating func note(filtering ports: Set<SwitchPort>, latestDrops: [SwitchPort: Int64]) {
+        report.memory.latestDrops = latestDrops
         for port in ports { report.memory.filtering[port] = report.time }
     }
     package mutating func note(_ findings: JobFindings) { report.jobs = findings }

@@ -164,6 +164,15 @@ package struct Liveness: Sendable {
         }
     }
 
+    /// Those that have just missed a poll, and may be falling silent.
+    package func lateSwitches(at now: Int64) -> [IPAddress] {
+        inventory.switches.compactMap { agent, record in
+            let silence = now - (contacts[agent]?.lastArrival ?? record.lastSeen)
+            let isLate = silence > record.pollingInterval && silence < 2 * silenceLimit(record.pollingInterval)
+            return isLate ? agent : nil
+        }
+    }
+
     func isSilent(_ agent: IPAddress) -> Bool { inventory.switches[agent]?.isSilent ?? false }
 
     package func isReporting(_ agent: IPAddress, at now: Int64) -> Bool {

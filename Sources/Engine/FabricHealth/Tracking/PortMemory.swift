@@ -18,6 +18,7 @@ struct FaultEpisode: Hashable, Sendable {
     static let lifetime = 600 * second
     /// So many bursts within the lifetime are sustained.
     private static let burstsMin = 4
+    private static let burstLength = 3 * second
     private static let worseningFactor = 10.0
 
     init(start: Int64) {
@@ -28,12 +29,16 @@ struct FaultEpisode: Hashable, Sendable {
 
     var lastPoll: Int64 { polls[polls.count - 1] }
 
-    mutating func note(_ fault: PortFault, polled: Int64, recurrenceTime: Int64) {
+    mutating func note(_ fault: PortFault, polled: Int64, latestDrop: Int64?, recurrenceTime: Int64) {
         guard !fault.isFading, polled > lastPoll || share == 0 else { return }
+        // A burst during a poll also shows in the next one.
+        let hasEnded = latestDrop.map { abs($0 - fault.start) <= FaultEpisode.burstLength } ?? false
+        let isSameBurst = fault.kind == .outputDiscards && lastPoll == fault.start && hasEnded
+        let isConfirmed = polled > fault.start && !isSameBurst
         let continues = isSustained && polled - lastPoll <= recurrenceTime
         let earlier = polls.filter { $0 < polled && polled - $0 < FaultEpisode.lifetime }
         polls = Array((earlier + [polled]).suffix(FaultEpisode.burstsMin))
-        isSustained = continues || polled > fault.start || polls.count == FaultEpisode.burstsMin
+        isSustained = continues || isConfirmed || polls.count == FaultEpisode.burstsMin
         let current = fault.value / fault.reference
         // The first poll covers only a part of the fault.
         if earlier.count < 2 {
@@ -63,6 +68,8 @@ struct PortMemory: Sendable {
     private var wrongSpeeds: [SwitchPort: (speed: Float, time: Int64)] = [:]
     /// When an access list last explained the input discards of ports.
     var filtering: [SwitchPort: Int64] = [:]
+    /// The latest drop notifications of the ports whose output discards have just begun.
+    var latestDrops: [SwitchPort: Int64] = [:]
 
     private static let filteringLifetime = 60 * second
     /// Cached counters cannot explain this utilization for two polls in a row.
@@ -85,7 +92,7 @@ struct PortMemory: Sendable {
                 let poll = state.counters
                 for fault in state.faults?.active ?? [] {
                     episodes[Fault(port: port, kind: fault.kind), default: FaultEpisode(start: fault.start)]
-                        .note(fault, polled: poll.polled, recurrenceTime: recurrenceTime)
+                        .note(fault, polled: poll.polled, latestDrop: latestDrops[port], recurrenceTime: recurrenceTime)
                 }
                 loads[port] = formerLoads[port]
                 guard poll.status == .down, poll.polled == poll.statusSince else { continue }

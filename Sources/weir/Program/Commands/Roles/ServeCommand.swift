@@ -125,7 +125,7 @@ struct ServeCommand {
         if settings.dataDir == nil, set.notifications.isEmpty, set.thresholds.isEmpty {
             var gpuJobs = control.gpuJobs.job
             gpuJobs.pause = { _ in .seconds(20) }
-            checks.start([control.fabricMonitor.job, gpuJobs, control.alerts.job])
+            checks.start([control.fabricMonitor.job, control.fabricMonitor.dropReasonsJob, gpuJobs, control.alerts.job])
         }
         await withCheckedContinuation { (finished: CheckedContinuation<Void, Never>) in
             startThread(named: "weir-demo") {

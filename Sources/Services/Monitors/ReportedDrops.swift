@@ -1,0 +1,66 @@
+// What samples and drop notifications add to the discard counters: why and when the packets were dropped.
+
+internal import Bytes
+internal import FabricHealth
+internal import FlowLanguage
+internal import History
+internal import Queries
+internal import QueryDistribution
+internal import ShardEngine
+
+struct ReportedDrops {
+    let history: HistoryCoordinator
+    let report: FabricReport
+
+    private static let policyReasons: Set<Substring> = ["acl", "bgp_flowspec"]
+    /// A full queue counts at the output port.
+    private static let queueReasons: Set<Substring> = ["no_buffer_space", "red"]
+    /// The share of a port's dropped packets that a policy must have denied.
+    private static let shareMin = 0.9
+    /// A few denied packets must not excuse a flood of discards. But the counter may cover only a part of the window.
+    private static let reportedShareMin = 0.1
+    /// Unit: nanoseconds.
+    private static let window: Int64 = 60_000_000_000
+
+    /// The ports whose input discards are intended.
+    func filteringPorts() async throws -> Set<SwitchPort> {
+        let counted = report.inputDiscards
+        var drops: [SwitchPort: (denied: Double, all: Double)] = [:]
+        for isNotification in [true, false] {
+            let rows = try await read(by: "inputifindex", at: counted.keys.map(\.agent), isNotification: isNotification)
+            for (port, reason, flow) in rows where !Self.queueReasons.contains(reason) {
+                drops[port, default: (0, 0)].all += flow.total
+                if Self.policyReasons.contains(reason) { drops[port]?.denied += flow.total }
+            }
+        }
+        let seconds = Double(Self.window) / 1e9
+        let filtering = drops.filter { port, drops in
+            guard let rate = counted[port], drops.denied >= Self.reportedShareMin * seconds * rate else { return false }
+            return drops.denied >= Self.shareMin * drops.all
+        }
+        return Set(filtering.keys)
+    }
+
+    /// The time of the latest notification for each output port.
+    func latestDrops() async throws -> [SwitchPort: Int64] {
+        let rows = try await read(by: "outputifindex", at: report.agentsWithNewOutputDiscards, isNotification: true)
+        return Dictionary(rows.map { ($0.port, $0.flow.lastArrival) }, uniquingKeysWith: max)
+    }
+
+    private func read(by portKey: String, at agents: [IPAddress], isNotification: Bool) async throws
+        -> [(port: SwitchPort, reason: Substring, flow: HistoryFlow)]
+    {
+        guard !agents.isEmpty else { return [] }
+        var query = HistoryFlowsQuery(
+            FlowDefinition(keys: [portKey, "reason"], value: "frames", filter: nil, dropped: isNotification),
+            agents: .listed(addresses: Set(Set(agents).ordered().prefix(QueryLimits.agentsMax)), names: []),
+            interval: max(0, report.time - Self.window)..<report.time + 1)
+        query.mode = .ports
+        query.count = HistoryFlowsQuery.countMax
+        return try await history.flows(query).flows.compactMap { flow in
+            let fields = flow.key.split(separator: ",")
+            guard fields.count == 2, let ifIndex = UInt32(fields[0]), let agent = flow.place?.agent else { return nil }
+            return (SwitchPort(agent, ifIndex), fields[1], flow)
+        }
+    }
+}
