@@ -33,8 +33,8 @@ LAB = {
     "switch-off-names": ("clos", ["critical switch_silent spine1"], {"linksDown": 3}),
     "flap": ("clos", ["critical link_flapping spine2 swp3"], {"transitions": 4}),
     "silent-loss": ("clos", ["critical silent_loss spine1 swp2"], {"lossPercent": 20}),
-    "elephant": (None, ["warning ecmp_imbalance leaf1 swp50"], {}),
-    "ttl63": (None, ["warning ecmp_imbalance leaf1 swp49"], {"utilization": 65, "lowestUtilization": 2}),
+    "elephant": (None, ["info ecmp_imbalance leaf1 swp50"], {}),
+    "ttl63": (None, ["info ecmp_imbalance leaf1 swp49"], {"utilization": 65, "lowestUtilization": 2}),
     "standby-rstp": ("clos", [], {}),
     "standby-bond": ("bonded", [], {}),
     "overload": (
@@ -108,7 +108,7 @@ def test_flood():
 
 def test_standby_members():
     with replayed(input_file("devices/standby.pcap")) as server:
-        equal("only the uneven LAG", verdicts(problems(server)), ["warning lag_imbalance leaf1 swp3"])
+        equal("only the uneven LAG", verdicts(problems(server)), ["info lag_imbalance leaf1 swp3"])
         equal("the others have one member", list(groups(server)), [("leaf1", "102")])
 
 
@@ -117,7 +117,7 @@ def test_optics():
         equal(
             "neither the spare module nor the breakout",
             verdicts(problems(server)),
-            ["critical optical_power leaf1 swp4", "critical optical_power leaf1 swp5"],
+            ["warning optical_power leaf1 swp4", "warning optical_power leaf1 swp5"],
         )
 
 

@@ -13,7 +13,7 @@ from weirtest.clusters import clustered
 from weirtest.faults import simulate_faults
 from weirtest.switches import Network, frame, mac, replayed
 
-FAULTS = "saturation:start=30:duration=30,switch-silent:start=80:duration=30,dark-lane:start=125,discards:start=125"
+FAULTS = "saturation:start=30:duration=30,switch-silent:start=80:duration=30,dark-lane:start=160,discards:start=160"
 
 
 def during(fault):
@@ -127,7 +127,7 @@ def test_simulated_faults(directory):
     path = directory / "faults.pcap"
     faults = {
         one["kind"]: one
-        for one in simulate_faults(path, "--duration", 150, "--polling", 5, "--lag", 2, "--fault", FAULTS)
+        for one in simulate_faults(path, "--duration", 185, "--polling", 5, "--lag", 2, "--fault", FAULTS)
     }
     with replayed(path) as server:
         spike = check_spike(server, faults["saturation"])

@@ -138,7 +138,7 @@ def is_it_the_network(console, spike):
 def is_this_cable_bad(console, dark, lane):
     console.open()
     console.click("#problems a", dark.port, leads_to="link.html")
-    console.wait_text("#verdict .bad", dark.port, f"lane {lane}")
+    console.wait_text("#verdict .warn", dark.port, f"lane {lane}")
     equal("the dark lane is first", console.rows("#lanes")[0][:3], [dark.port, lane, "\N{MINUS SIGN}30.0 dBm, low"])
     members = {row[0] for row in console.rows("#ports")}
     check("both ends with their members", len(members) == 4 and {dark.port, dark.peer} <= members, members)
