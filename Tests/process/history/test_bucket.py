@@ -19,7 +19,7 @@ from weirtest.links import Link
 
 from history.test_cluster import COUNTS, sending, wait_settled
 from history.test_directory import send, storage_is_up
-from history.test_flows import START, packet, replayed, totals
+from history.test_flows import START, incompressible, packet, replayed, totals
 from history.test_ports import polls
 
 PREFIX = urllib.parse.quote("site 1/a+b&c=d:é'~")
@@ -105,8 +105,11 @@ def test_another_server_reads_the_archive(bucket, directory):
     foreign = f"/{PREFIX}/manifests/0-[1-1001]"
     equal("another program writes to the bucket", bucket.request("PUT", foreign), {200})
     hours, agent = 3, "2001:db8::1"
-    datagrams = [(20 * n, "10.0.0.1", datagram(agent, n + 1, packet(n + 1, n % 5))) for n in range(180 * hours)]
+    datagrams = [(20 * n, "10.0.0.1", datagram(agent, n + 1, packet(n + 1, 10 + n % 5))) for n in range(180 * hours)]
     datagrams += polls(3600 * hours, 2, "10.0.0.2")
+    # Segments of several parts.
+    sample = incompressible(1000)
+    datagrams += [(3 * n, "10.0.0.3", datagram("10.0.0.3", n + 1, sample(n + 1))) for n in range(1200 * hours)]
     path = capture(directory / "a.pcap", sorted(datagrams, key=lambda one: one[0]))
     queries = [
         f"/history/{route}&from={START}&to={START + 3_500_000 * hours}"
@@ -116,11 +119,12 @@ def test_another_server_reads_the_archive(bucket, directory):
             "flows/ALL/json?keys=ipsource&step=1h&basedOn=summaries",
             "metric/ALL/ifinoctets/json?step=1h",
             "metric/ALL/sum:ifinoctets/json?step=5m",
+            "usage/ALL/json?n=10",
         ]
     ]
     with replayed(path, *options(bucket.port, directory / "first")) as server:
         expected = [server.json(query) for query in queries]
-        check("there is data", all(one.get("flows") or one["series"] for one in expected), expected)
+        check("there is data", all(one.get("flows") or one.get("rows") or one["series"] for one in expected), expected)
         check("also from summaries", "summaries" in expected[2]["basedOn"], expected[2])
         server.terminate(30)
     file = directory / "credentials"
