@@ -76,10 +76,14 @@ def test_rules_follow_the_network(directory):
         wait_equal("the rules are stored", (data / "counting-0.json").exists, True)
 
 
-def test_random_networks():
+# The single seeds have an MLAG with one unsampled switch, hairpins at a firewall, or hypervisors with agents.
+@pytest.mark.parametrize(("first", "count"), [(0, 40), (20053, 1), (20128, 1), (20133, 1), (20446, 1), (20596, 1)])
+def test_random_networks(first, count):
     judge = pathlib.Path(__file__).parents[2] / "Networks" / "judge.py"
-    result = subprocess.run([sys.executable, judge, weir(), "0", "40"], capture_output=True, text=True, check=False)
-    check("40 seeds meet all criteria", result.returncode == 0, result.stdout + result.stderr)
+    result = subprocess.run(
+        [sys.executable, judge, weir(), str(first), str(count)], capture_output=True, text=True, check=False
+    )
+    check("the seeds meet all criteria", result.returncode == 0, result.stdout + result.stderr)
 
 
 def test_lost_datagrams():

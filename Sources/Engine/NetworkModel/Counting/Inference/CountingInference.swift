@@ -169,6 +169,7 @@ struct CountingInference {
             all += sighting.volume.packets
             if traits[sighting.port].isInner { late[sighting.stream] += sighting.volume.packets }
         }
+        allowForUnsampledBorders(late: late)
         let lateShare = late.reduce(0, +) / max(1, all)
         guard lateShare > Self.lateShareMin else { return }
         for index in ofHosts where !verdicts[index].isCounted && !recurrence[index].isMatched {
@@ -178,6 +179,19 @@ struct CountingInference {
             let isBehindSwitch =
                 late[sighting.stream] > RareHosts.incidentalShare * traffic.streams[sighting.stream].volume.packets
             verdicts[index] = verdicts[index].uncertain(byAtLeast: isBehindSwitch ? 1 : lateShare)
+        }
+    }
+
+    /// A switch without sampling may also connect a border router.
+    /// - Parameter late: by stream, the packets of hosts that are first sampled there.
+    private mutating func allowForUnsampledBorders(late: [Double]) {
+        let lateStreams = late.indices.filter {
+            late[$0] > Self.representativeShare * traffic.streams[$0].volume.packets
+        }
+        let ports = Set(lateStreams.map { traffic.streams[$0].port }.filter { traits[$0].neighbor == nil })
+        for (index, sighting) in traffic.sightings.enumerated() where ports.contains(sighting.port) {
+            guard !isNearby(sighting), !verdicts[index].isCounted, !recurrence[index].isMatched else { continue }
+            verdicts[index] = .probablyRepeated
         }
     }
 

@@ -156,10 +156,18 @@ struct PathJudge {
         return stop.position.depth == entry.position.depth && hasOtherFrames && !stop.flows.isMatched
     }
 
+    /// The hosts' first router sends what no sampled output does, so it may be the other switch of their MLAG.
+    private func followsUnsampledSwitch(_ stop: PathStop) -> Bool {
+        let port = traits[stop.port]
+        let isAfterFirstRouter = stop.position.routersPassed == 1 && stop.position.tunnelTTL == nil
+        return isAfterFirstRouter && port.isTrunk && port.isUnfed && port.neighbor == nil
+    }
+
     private func verdict(atInnerPort stop: PathStop, after entry: PathStop) -> CountingVerdict {
         // The frames that a switch samples after rewriting them are those that the next one receives.
         let isRewritten = traffic.sampling(at: entry.port) == .forwarded && !entry.position.isInitial && !isFar(entry)
         if isRewritten, isParallelRouter(stop, entry), !stop.sharesSourceMAC { return .probablyFirst }
+        if followsUnsampledSwitch(stop), !stop.flows.isMatched { return .probablyRepeated }
         if isAttachment(entry) || stop.flows.isMatched { return repeated(stop) }
         let entersAtBorder = isFar(entry) && !traits[entry.port].isInner
         let isSameLAG = agent(stop) == agent(entry) && stop.position.depth == entry.position.depth && isFar(entry)
