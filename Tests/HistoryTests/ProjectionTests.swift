@@ -210,6 +210,10 @@ private struct HistoryPair {
             #expect(result.isTruncated, "\(value)")
             #expect(largest.key == "1" && largest.samples == 640, "\(value)")
         }
+        var withoutPartitions = HistoryFlowsQuery(keys: "tcpsourceport", mode: .max)
+        withoutPartitions.needsOther = false
+        let other = try #require(try await history.flows(withoutPartitions).other)
+        #expect(other.error == nil, "the rest lacks the discarded flows")
         // All samples are of one port, so every mode has the same totals.
         for (mode, step) in [(.max, nil), (.max, 500 * second), (.avg, nil), (.sum, nil)]
             as [(HistoryFlowsQuery.Mode, Int64?)]

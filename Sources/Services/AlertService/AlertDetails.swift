@@ -69,6 +69,7 @@ struct AlertDetails: Sendable {
         let definition = FlowDefinition(keys: AlertDetails.flowKeys, value: "bytes", filter: filter, dropped: false)
         var query = HistoryFlowsQuery(definition, agents: AgentSelector(listing: [agent]), interval: start..<end)
         query.count = 3
+        query.needsOther = false
         return ((try? await queries.history.flows(query))?.flows ?? []).compactMap { flow in
             let keys = flow.key.split(separator: ",", omittingEmptySubsequences: false).map(String.init)
             guard keys.count == 5, let rate = flow.rate else { return nil }

@@ -64,7 +64,9 @@ actor MemoryLimit {
         // A query must not cost live data: evict only if the limit is still reached without the scans.
         let scans = pool.history?.service.scans
         let isFull = isReached
-        let awaitsScans = isFull && scans?.suspend() == true
+        let hasScans = isFull && scans?.suspend() == true
+        let hadResults = isFull && pool.history?.service.store.releaseScanResults() == true
+        let awaitsScans = hasScans || hadResults
         defer { if !awaitsScans { scans?.resume() } }
         if isFull, !awaitsScans {
             pool.room.admit(0)

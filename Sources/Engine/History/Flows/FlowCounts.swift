@@ -42,12 +42,16 @@ struct FlowCounts {
 
     /// - Parameter cells: of the first scan.
     /// - Returns: the flows to which the points belong.
-    mutating func rank(_ cells: FlowCells, isExact: Bool) async throws -> FlowRanking {
+    mutating func rank(_ cells: FlowCells, isExact: Bool, needsOther: Bool) async throws -> FlowRanking {
         let first = FlowRanking(cells, mode: mode, count: count)
-        let needsAllKeys = isExact || function == .rate && !mode.isAdditive
+        let needsAllKeys = isExact || needsOther && function == .rate && !mode.isAdditive
         let hasManyKeys =
             mode.isAdditive || (first.top.count + first.rest.count) * Self.cellsPerKeyMax > cells.index.count
-        if cells.isTruncated, needsAllKeys, hasManyKeys, let complete = try await rankByPartitions() { return complete }
+        if cells.isTruncated, needsAllKeys, hasManyKeys,
+            let complete = try await rankByPartitions(maySubdivide: isExact)
+        {
+            return complete
+        }
         try await countPoints(of: first, hasAllKeys: !cells.isTruncated)
         return first
     }
@@ -55,14 +59,14 @@ struct FlowCounts {
     // MARK: Partitions
 
     /// nil if even the smallest partition has too many keys, or a worker's release has no partitions.
-    private mutating func rankByPartitions() async throws -> FlowRanking? {
+    private mutating func rankByPartitions(maySubdivide: Bool) async throws -> FlowRanking? {
         var pending = KeyPartition.all.parts ?? []
         var candidates = FlowCells(function)
         var rests: [FlowCounts] = []
         while let partition = pending.popLast() {
             guard let cells = try await cells(of: partition) else { return nil }
             if cells.isTruncated {
-                guard let parts = partition.parts else { return nil }
+                guard maySubdivide, let parts = partition.parts else { return nil }
                 pending += parts
                 continue
             }
@@ -72,6 +76,7 @@ struct FlowCounts {
             rests.append(try await rest(of: ranking))
         }
         let ranking = FlowRanking(candidates, mode: mode, count: count)
+        // A rest that is not listed has the samples of all partitions, and the candidates have only some.
         try await countPoints(of: ranking, hasAllKeys: !restHasAll)
         for rest in rests { add(rest, at: ranking.top.count * steps.count) }
         return ranking
@@ -92,7 +97,7 @@ struct FlowCounts {
 
     /// What the final scan cannot count of a partition's remaining flows.
     private func rest(of ranking: FlowRanking) async throws -> FlowCounts {
-        var counts = self
+        var counts = FlowCounts(scan, mode: mode, function: function, steps: steps, count: count, plan)
         if listsRest {
             try await counts.countPoints(of: ranking.withoutTop, hasAllKeys: true)
         } else if function == .rate {

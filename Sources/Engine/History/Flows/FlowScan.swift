@@ -37,9 +37,11 @@ struct FlowScan: Sendable {
         FlowCells
     >] {
         let countMax = min(max(context.ownStore.bytesMax / 2048, 1 << 14), FlowCells.countMax)
-        let flows = try scans.map { scan in
+        // The companions together get the memory of two scans.
+        let companionCountMax = 2 * countMax / max(2, scans.count - 1)
+        let flows = try scans.enumerated().map { index, scan in
             let compiled = try scan.compiled(for: context)
-            let cells = FlowCells(compiled.valueFunction, countMax: countMax)
+            let cells = FlowCells(compiled.valueFunction, countMax: index == 0 ? countMax : companionCountMax)
             let counter = FlowCounter(scan, selection, cells: cells, series: nil)
             return CountedFlow(scan: scan, compiled: compiled, counter: counter)
         }

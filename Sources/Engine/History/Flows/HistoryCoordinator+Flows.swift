@@ -111,7 +111,7 @@ private struct FlowQueryRun {
         if let finer = refined(plan, after: cells) { return try await result(finer) }
         let combinable = plan.combinable(in: steps.interval)
         var counts = FlowCounts(scan, mode: mode, function: function, steps: steps, count: query.count, plan)
-        let ranking = try await counts.rank(cells, isExact: query.isExact)
+        let ranking = try await counts.rank(cells, isExact: query.isExact, needsOther: query.needsOther)
         let points = counts.points
         let combined = counts.combinablePoints
         report.merge(counts.report)

@@ -45,6 +45,8 @@ package struct HistoryFlowsQuery: Sendable {
     /// The limit of `count`.
     package var countMax = HistoryFlowsQuery.countMax
 
+    /// False saves the further scans that keep `other` exact with very many keys.
+    package var needsOther = true
     /// Set for queries that share a scan, which must end at the same present.
     var ticket: ScanTicket?
     var past: Range<Int64>?

@@ -27,12 +27,14 @@ extension [CountedFlow] {
         let scan = DatagramScan(selection, context, for: inputs.contains(where: \.readsPayload) ? .payload : .frames)
         let all = map { SampleEvaluators($0, selection, context) }
         let search = commonAddresses.map(AddressSearch.init)
+        let needsNotifications = allSatisfy(\.scan.definition.dropped)
         var records = FlowLayoutSet()
         for one in inputs { records.formUnion(one.records) }
 
         var unprojected: [SampleEvaluators]?
         let consumer = HistorySnapshot.FrameConsumer(records: records) { entries, sampleCount, reader, part in
-            if try search?.mayOccurInHeaders(of: reader) == false {
+            let lacksNotifications = try needsNotifications && !reader.hasNotifications()
+            if try lacksNotifications || search?.mayOccurInHeaders(of: reader) == false {
                 scan.skip(entries, of: part)
                 return true
             }

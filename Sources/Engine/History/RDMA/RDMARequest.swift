@@ -38,7 +38,7 @@ package struct RDMASamples: Sendable {
 
 extension HistoryCoordinator {
     private static let bytesPerSample = 200
-    private static let otherTrafficFactor = 32
+    private static let otherTrafficFactor = 16
 
     /// - Parameter bytesMax: a coarser tier is read if the interval has more bytes of RDMA samples.
     package func rdmaSamples(in interval: Range<Int64>, bytesMax: Int = .max) async throws -> RDMASamples {
@@ -49,10 +49,10 @@ extension HistoryCoordinator {
             let plan = try await plan(survey, isExact: false, costMax: costMax)
             var all: [RDMASample] = []
             var report = try await plan.scan(RDMARequest.init(selection:)) { all += $0 }
-            // Other traffic costs only the workers' time, so it should not thin the jobs' samples.
+            // Other traffic costs only the workers' time, so it should not cause downsampling.
             let bytes = all.count * Self.bytesPerSample
             let levels = Layer.ranks.dropFirst().count { bytes * Layer.oneIn(level: $0, rarity: 0) <= costMax }
-            if let finer = plan.refined(by: levels, costMax: Self.otherTrafficFactor * costMax) {
+            if !all.isEmpty, let finer = plan.refined(by: levels, costMax: Self.otherTrafficFactor * costMax) {
                 all = []
                 report = try await finer.scan(RDMARequest.init(selection:)) { all += $0 }
             }

@@ -36,8 +36,8 @@ struct CellsRequest: HistoryRequest {
 
     private func count(_ context: ScanContext) throws -> Scanned<FlowCells> {
         let all = try FlowScan.totals(of: [scan] + ticket.companions, selection, context)
-        // A cancelled scan is incomplete.
-        for index in all.indices.dropFirst() where !context.isCancelled() {
+        // A cancelled scan is incomplete, and a truncated companion has more room in a scan of its own.
+        for index in all.indices.dropFirst() where !context.isCancelled() && !all[index].result.isTruncated {
             let key = RetainedTotals.Key(ticket.following(by: index).id, selection)
             context.ownStore.retainedTotals.retain(all[index], as: key)
         }

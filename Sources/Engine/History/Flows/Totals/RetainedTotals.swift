@@ -28,6 +28,14 @@ final class RetainedTotals: Sendable {
         }
     }
 
+    /// - Returns: whether there were any.
+    func removeAll() -> Bool {
+        entries.withLock { entries in
+            defer { entries = [] }
+            return !entries.isEmpty
+        }
+    }
+
     func retain(_ totals: Scanned<FlowCells>, as key: Key) {
         entries.withLock { entries in
             entries = entries.suffix(Self.entriesMax - 1) + [(key, totals)]
@@ -38,4 +46,10 @@ final class RetainedTotals: Sendable {
             _ = self?.take(key)
         }
     }
+}
+
+extension HistoryStore {
+    /// For the memory limit.
+    /// - Returns: whether any memory was released.
+    package func releaseScanResults() -> Bool { retainedTotals.removeAll() }
 }

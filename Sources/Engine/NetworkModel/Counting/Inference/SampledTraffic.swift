@@ -196,11 +196,18 @@ struct SampledTraffic {
         rows.removeAll { [repeatsIngress, streams] in repeatsIngress[streams[$0.stream].port] }
     }
 
+    /// A port's other packets show in which directions it samples. Without any, it is like its agent's other ports.
     private mutating func halveHairpins() {
-        let sampledOnEgress = Set(rows.filter { repeatsIngress[streams[$0.stream].port] }.map(output))
-        for index in rows.indices where sampledOnEgress.contains(output(of: rows[index])) {
+        let repeated = rows.filter { repeatsIngress[streams[$0.stream].port] }
+        let agents = Set(repeated.map { agent(of: $0) })
+        func isHairpin(_ row: Row) -> Bool { ports[streams[row.stream].port].inlet.isHairpin(output: row.output) }
+        let used = Set(rows.filter { agents.contains(agent(of: $0)) && !isHairpin($0) }.map(output))
+        let withoutEgress = used.subtracting(repeated.map(output))
+        for index in rows.indices where agents.contains(agent(of: rows[index])) && isHairpin(rows[index]) {
             let port = streams[rows[index].stream].port
-            guard ports[port].inlet.isHairpin(output: rows[index].output) else { continue }
+            let forwarded = Inlet(port: UInt64(rows[index].output), sampling: .forwarded)
+            let lacksIngress = indexOfPort[Port(agent: ports[port].agent, inlet: forwarded)].map { !repeatsIngress[$0] }
+            guard lacksIngress != true, !withoutEgress.contains(output(of: rows[index])) else { continue }
             doubledHairpins.insert(port)
             rows[index].amount.packets /= 2
         }
