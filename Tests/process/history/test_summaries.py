@@ -1,5 +1,5 @@
-"""Summaries through the routes, and the pins of incidents. With SUMMARY_DAYS=31, `test_accuracy` has the size for which
-the manual states its figures."""
+"""Summaries through the routes, and the pins of incidents. With SUMMARY_DAYS=31, `test_accuracy` has 5,000 hosts and
+the default directory."""
 
 import collections
 import itertools
