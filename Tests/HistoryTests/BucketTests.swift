@@ -60,6 +60,15 @@ extension BucketProcess {
         #expect(try await reader.read(0..<150, needsPayload: true) == (0, true))
     }
 
+    @Test func theFinalUploadReplacesLostObjects() async throws {
+        let owner = try BucketProcess(objects)
+        owner.record(0..<100)
+        owner.upload()
+        for key in objects.keys where key.split(separator: ".").contains("segment") { try objects.delete(key) }
+        #expect(owner.bucket.synchronize(owner.history.store, isFinal: true))
+        #expect(try await BucketProcess(objects).read(0..<100) == (100, false))
+    }
+
     @Test func aRestoredBackupDeletesNothingNewer() async throws {
         let original = try BucketProcess(objects)
         original.record(0..<50)

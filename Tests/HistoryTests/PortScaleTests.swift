@@ -151,7 +151,7 @@ private func moved(slots: Int, ports: UInt32, rate: (UInt32, Int) -> Float = noi
         slot.add(SlotRates(start: origin, input: 1_000, output: 0, seconds: 300, isCoarse: false))
         slot.add(SlotRates(start: origin, input: 0, output: 0, seconds: 160, isCoarse: false))
         var sum = UsageSum(interval, recorded: Intervals(interval))
-        try sum.merge([slot])
+        try sum.merge(PartialUsageSum(slots: [slot]))
         let figures = sum.figures(of: interval)
         #expect(figures.input.peak == 8_000 && figures.input.bytes == 300_000 && figures.coverage < 0.8)
     }

@@ -24,6 +24,12 @@ extension ServerJudgement {
                     "The history is not being persisted: \(error).",
                     advice: "Free or repair the disk before a restart, which loses what is only in memory."))
         }
+        if let error = message(history?["bucketError"]) {
+            findings.append(
+                .fault(
+                    "The history bucket fails: \(error).",
+                    advice: "Check its address, credentials and quota. Remove no worker until it has recovered."))
+        }
         for destination in destinations?.object?.members ?? [] {
             guard let error = message(destination.value["state"]?["lastError"]) else { continue }
             let name = harmless(destination.name)

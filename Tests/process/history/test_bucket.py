@@ -12,6 +12,7 @@ from typing import ClassVar
 
 import pytest
 from deployment.test_kubernetes import tool
+from server.test_doctor import doctor
 from weirtest import capture, check, datagram, equal, running, serving, wait_equal, wait_until
 from weirtest.buckets import ACCESS_KEY, SECRET_KEY, seaweedfs
 from weirtest.clusters import clustered
@@ -132,6 +133,7 @@ def test_another_server_reads_the_archive(bucket, directory):
     arguments = [*options(bucket.port, directory / "second"), "--history-bucket-credentials-file", file]
     with serving("--sflow-port", "0", *arguments) as server:
         wait_until("a wrong key is reported", lambda: "403 SignatureDoesNotMatch" in bucket_error(server))
+        check("also by weir doctor", "The history bucket fails" in doctor(server.http)[1])
         check("and leaves a gap", server.json(queries[0])["gaps"])
         file.write_text(file.read_text().replace("wrong", SECRET_KEY))
         wait_equal("the file is reloaded", lambda: bucket_error(server), "", 30)

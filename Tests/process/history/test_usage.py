@@ -62,6 +62,24 @@ def test_usage(directory):
             equal(query, usage(query).status, 400)
 
 
+def test_sum_across_a_restart(directory):
+    """Neither recording covers half of the second slot."""
+
+    def recording(start, end):
+        for time in range(start, end, 20):
+            sample = counters_sample(time // 20 + 1, 0, 1, generic_interface(1, speed=10**9, in_octets=time * 10**6))
+            yield HOUR + time, "10.0.0.1", datagram("10.0.0.1", time // 20 + 1, sample, uptime=1000 * time + 1)
+
+    options = ["--history-dir", directory / "history"]
+    with replayed(capture(directory / "a.pcap", recording(0, 460)), *options) as server:
+        server.terminate(30)
+    with replayed(capture(directory / "b.pcap", recording(460, 1000)), *options) as server:
+        for start, end in [(0, 900), (300, 600)]:
+            interval = f"from={START + 1000 * (HOUR + start)}&to={START + 1000 * (HOUR + end)}"
+            [row] = server.json(f"/history/usage/ALL/json?sum=true&{interval}")["rows"]
+            equal(interval, (row["ports"], row["in"]["mean"]), pytest.approx((1, 8e6), rel=1e-3))
+
+
 def test_statistics_of_a_rate(directory):
     subprocess.run([weir(), "simulate", f"--write={directory}/a.pcap", "--duration=21"], check=True)
     with replayed(directory / "a.pcap") as server:

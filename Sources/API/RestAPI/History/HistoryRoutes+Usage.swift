@@ -74,6 +74,7 @@ extension HistoryRoutes {
             ).filter(
                 of: query.agents)
             let result = try await context.queries.history.usage(query)
+            await context.warnAboutAccuracy(of: query, in: request)
             if result.rows.contains(where: { $0.total.coverage > 0 && $0.total.input.p95 == nil }) {
                 request.warnings.add("p95 and peak are null where the history has too few five-minute rates")
             }

@@ -96,6 +96,12 @@ extension APIContext {
         await warnAboutLAGs(overlap, in: request)
     }
 
+    func warnAboutAccuracy(of query: UsageQuery, in request: RouteRequest) async {
+        guard query.isSum else { return }
+        let overlap = LAGOverlapQuery(agents: query.agents, filter: query.filter.attributes, ports: query.filter.list)
+        await warnAboutLAGs(overlap, in: request)
+    }
+
     /// Sequence numbers show neither the samples that an agent omits silently, nor every copy from a forwarding loop.
     private func warnAboutSamples(of agents: AgentSelector, before end: Int64, in request: RouteRequest) async {
         if forwarding.contains(where: { $0.looped > 0 }) {

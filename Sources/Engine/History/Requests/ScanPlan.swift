@@ -105,6 +105,8 @@ struct ScanPlan: Sendable {
     /// it up.
     private static func byPreference(_ holdings: [[RecordedInterval]]) -> [(host: Int, holding: RecordedInterval)] {
         var all = holdings.enumerated().flatMap { host, holdings in holdings.map { (host: host, holding: $0) } }
+        // The sort is stable: of two original holdings of a shard, the earlier one has the beginning.
+        all = all.ordered { $0.holding.interval.lowerBound < $1.holding.interval.lowerBound }
         let starts = all.reduce(into: Intervals()) { if $1.holding.isOriginal { $0.insert($1.holding.interval) } }
         for index in all.indices where all[index].holding.isOriginal {
             let own = all[index].holding.interval

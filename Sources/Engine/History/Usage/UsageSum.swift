@@ -1,5 +1,6 @@
 // The usage of several ports together. Their rates are added slot by slot, and the percentile is taken of that sum.
 
+internal import Bytes
 internal import Wire
 
 /// One slot of all ports. Merging gives the same result in any order.
@@ -42,24 +43,32 @@ struct SlotSum: Sendable {
     /// - Parameters:
     ///   - recorded: the seconds of the slot that were read.
     ///   - share: of those.
-    fileprivate func rates(start: Int64, recorded: Double, share: Double) -> SlotRates {
+    fileprivate func rates(start: Int64, recorded: Double, share: Double, portCount: Int) -> SlotRates {
         if majorCount > 0 {
             return SlotRates(
                 start: start, input: Float(inputRate.value), output: Float(outputRate.value), seconds: recorded * share,
                 isCoarse: isCoarse)
         }
-        // This counts for the mean, but is no five-minute rate.
-        let known = min(recorded, PortHour.slotSeconds / 2)
+        // A restart or a move may have divided each port's slot into several short parts.
+        let known = min(recorded, portSeconds / Double(max(1, min(portCount, partCount))))
         return SlotRates(
             start: start, input: Float(inputBytes.value / known), output: Float(outputBytes.value / known),
             seconds: known * share, isCoarse: isCoarse)
     }
 }
 
+/// What one host has of a sum.
+struct PartialUsageSum: Sendable {
+    var slots: [SlotSum]
+    /// By shard: the number of ports that have covered only a short part of some slot.
+    var briefPorts: [UInt64: UInt64] = [:]
+}
+
 struct UsageSum {
     private let recorded: Intervals
     private let slots: Steps
     private var sums: [SlotSum]
+    private var briefPorts: [UInt64: UInt64] = [:]
     /// The largest number of ports at one time.
     private(set) var portCount = 0
 
@@ -69,11 +78,12 @@ struct UsageSum {
         sums = Array(repeating: SlotSum(), count: slots.count)
     }
 
-    mutating func merge(_ other: [SlotSum]) throws {
-        guard other.count == sums.count else { throw HistoryError.invalidResponse }
-        for slot in sums.indices { sums[slot].merge(other[slot]) }
+    mutating func merge(_ other: PartialUsageSum) throws {
+        guard other.slots.count == sums.count else { throw HistoryError.invalidResponse }
+        for slot in sums.indices { sums[slot].merge(other.slots[slot]) }
+        briefPorts.merge(other.briefPorts, uniquingKeysWith: max)
         portCount = sums.reduce(0) { max($0, $1.majorCount) }
-        if portCount == 0 { portCount = sums.reduce(0) { max($0, $1.partCount) } }
+        if portCount == 0 { portCount = Int(clamping: briefPorts.values.reduce(0, &+)) }
     }
 
     /// - Parameter part: of the interval.
@@ -84,10 +94,12 @@ struct UsageSum {
         slots.forEach(overlapping: part) { slot, _ in
             let sum = sums[slot]
             let times = recorded.clamped(to: slots[slot])
-            guard sum.partCount > 0, times.overlaps(part) else { return }
+            guard sum.portSeconds > 0, times.overlaps(part) else { return }
             let share = Double(times.clamped(to: part).duration) / Double(times.duration)
             tally.add(
-                sum.rates(start: slots[slot].lowerBound, recorded: Double(times.duration) / 1e9, share: share), of: part
+                sum.rates(
+                    start: slots[slot].lowerBound, recorded: Double(times.duration) / 1e9, share: share,
+                    portCount: portCount), of: part
             )
             portSeconds += sum.portSeconds * share
             bytes.input += sum.inputBytes.value * share
@@ -110,14 +122,22 @@ struct UsageSumRequest: HistoryRequest {
     static let number: UInt8 = 73
     static let protocolVersion = 6
 
-    func respond(_ context: ScanContext) -> Scanned<[SlotSum]> {
+    func respond(_ context: ScanContext) -> Scanned<PartialUsageSum> {
         let slots = PortHour.slots(overlapping: scan.steps.interval)
-        var sums = Array(repeating: SlotSum(), count: slots.count)
+        var sum = PartialUsageSum(slots: Array(repeating: SlotSum(), count: slots.count))
+        var brief: Set<PortID> = []
         var report = ScanReport()
-        report.unreadable = scan.run(context) { _, hour, times, _ in
-            hour.forEachSlot(during: times) { sums[slots.index(of: $0.start)].add($0) }
+        report.unreadable = scan.run(context) { port, hour, times, _ in
+            hour.forEachSlot(during: times) { slot in
+                sum.slots[slots.index(of: slot.start)].add(slot)
+                if !slot.isMostOfSlot { brief.insert(port) }
+            }
         }
-        return Scanned(report: report, result: sums)
+        for port in brief {
+            let shard = Selection.shard(of: port.agent, count: scan.selection.times.count)
+            sum.briefPorts[UInt64(shard), default: 0] += 1
+        }
+        return Scanned(report: report, result: sum)
     }
 }
 
@@ -126,6 +146,17 @@ struct UsageSumRequest: HistoryRequest {
 extension UsageSumRequest {
     func encode(into writer: inout WireWriter) { writer.write(scan) }
     init(from reader: inout WireReader) throws(WireError) { self.init(scan: try reader.value()) }
+}
+
+extension PartialUsageSum: WireCodable {
+    func encode(into writer: inout WireWriter) {
+        writer.write(slots)
+        writer.write(briefPorts)
+    }
+
+    init(from reader: inout WireReader) throws(WireError) {
+        self.init(slots: try reader.value(), briefPorts: try reader.value())
+    }
 }
 
 extension SlotSum: WireCodable {

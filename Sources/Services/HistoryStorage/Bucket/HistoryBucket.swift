@@ -111,12 +111,14 @@ package final class HistoryBucket: HistoryArchives {
     // MARK: Writing
 
     /// Uploads what the store has on disk, and deletes what has expired. Blocks.
+    /// - Parameter isFinal: whether the disk may disappear afterwards, so that lost objects cannot wait for the audit.
     /// - Returns: whether the archive is up to date.
     @discardableResult
-    func synchronize(_ store: HistoryStore) -> Bool {
+    func synchronize(_ store: HistoryStore, isFinal: Bool = false) -> Bool {
         work.withLock { work in
             defer { status.withLock { [archive = work.uploader.claim.archive] in $0.archive = archive } }
             if monotonicNow - work.lastAudit > HistoryBucket.auditInterval { audit(&work) }
+            if isFinal { work.uploader.forgetListing() }
             if !downloads.cache.hasRoom(for: 0) { downloads.cache.removeAll() }
             do {
                 let catalog = try probe()

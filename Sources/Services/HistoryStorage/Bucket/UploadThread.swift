@@ -21,7 +21,7 @@ final class UploadThread: Sendable {
                 served += waiters.withLock { exchange(&$0, with: []) }
                 let start = ContinuousClock.now
                 let isNeeded = start >= due || !served.isEmpty || !bucket.isReadable
-                if isNeeded, bucket.synchronize(store) {
+                if isNeeded, bucket.synchronize(store, isFinal: !served.isEmpty) {
                     due = start + interval
                     for waiter in exchange(&served, with: []) { waiter.signal() }
                 }
