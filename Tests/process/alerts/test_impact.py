@@ -58,6 +58,19 @@ def test_switches_without_power(directory):
     check("with few updates", len(messages) <= 5, len(messages))
 
 
+@pytest.mark.parametrize("packets_per_second, severity", [(1, "warning"), (10_000, "critical")])
+def test_only_a_switch_with_traffic_is_cut_off(directory, packets_per_second, severity):
+    network = Network()
+    for host in range(1, 9):
+        network.receive("a", 1, frame(host, 20, ttl=60), times=range(0, 80, 10))
+    for seconds in range(0, 200, 20):
+        network.poll(seconds, "a", 1, sent=packets_per_second * min(seconds, 90), status=3 if seconds < 100 else 1)
+        for port in (2, 3):
+            network.poll(seconds, "a", port)
+    with replayed(network.write(directory / "standby.pcap")) as server:
+        equal("the severity", [one["severity"] for one in problems(server) if one["kind"] == "link_down"], [severity])
+
+
 def test_recurring_overload_after_a_cut(directory):
     def overload(end, seconds):
         return end == ("leaf1", 3) and seconds >= 600 and seconds % 160 < 60

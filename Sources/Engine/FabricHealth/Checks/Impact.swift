@@ -26,6 +26,8 @@ struct Impact {
     private static let simultaneousMin = 4
     /// A switch is cut off if it forwards less than this share of what its failed port carried.
     private static let cutOffShare: Float = 0.1
+    /// Less may be only the control traffic of a standby link. Unit: bits per second.
+    private static let forwardingRateMin: Float = 100e3
     private static let namesMax = 3
 
     init(_ report: FabricReport) { self.report = report }
@@ -89,6 +91,7 @@ struct Impact {
     }
 
     private func isCutOff(_ device: Int, without load: PortMemory.Load) -> Bool {
+        guard load.rate >= Impact.forwardingRateMin else { return false }
         let rates = inventory.devices[device].ports.filter { $0.counters.status == .up }.map(\.counters.outputRate)
         let hasLinks = report.survey.linksOfSwitch[inventory.devices[device].agent]?.isEmpty == false
         return !hasLinks && rates.count > 1 && rates.reduce(0, +) < Impact.cutOffShare * load.rate
