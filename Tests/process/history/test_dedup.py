@@ -231,6 +231,9 @@ def untidy_networks():
             net.send(
                 "sprayed", 30, *across(host, routed(source, destination, 1, sender=10 * leaf + host), f"leaf{leaf}")
             )
+    # Without other hosts, nothing shows that the second leaf is not behind the first.
+    for leaf in (1, 3):
+        net.send("unclear", 90, *across(1, routed("10.1.0.1", "10.2.0.1", 1, sender=10 * leaf + 1), f"leaf{leaf}"))
     for number in range(300):
         # A spoofed source is sampled at one point only.
         for hop in range(3):
@@ -257,7 +260,7 @@ def test_untidy_networks(directory):
         for case, truth in net.truth.items():
             found, unknown = total(server, net.agents_of(case), "value=frames")
             figure(case, f"{found / truth:.2f} of the truth, {unknown} unknown")
-            if case == "sprayed":
+            if case == "unclear":
                 check(f"{case}: the share is reported", unknown > 0.3, unknown)
                 check(
                     f"{case}: the truth is within the bounds",
@@ -267,7 +270,7 @@ def test_untidy_networks(directory):
             else:
                 # Where two points have the same packets and TTL, either may count them, with its own sampling error.
                 near(case, found, truth, 0.15 if case in ("bridges", "bridged-flood") else 0.01)
-        unclear = server.get(f"/activeflows/{net.agents_of('sprayed')}/pairs/json?aggMode=dedup")
+        unclear = server.get(f"/activeflows/{net.agents_of('unclear')}/pairs/json?aggMode=dedup")
         check("a large share is a warning", "unknown role" in unclear.headers.get("warning", ""), unclear.headers)
         expected = state(server)
     with clustered(workers=3, options=defining(directory, flows={"pairs": PAIRS})) as cluster:

@@ -38,12 +38,12 @@ def test_totals(browser, directory):
         check("traffic that enters at six ports of two switches", abs(mean - truth) < 0.03 * truth, (mean, truth))
         check("is no lower bound", "≥" not in "".join(rates) and "port" not in note, (rates, note))
 
-        rates, note = explore(console, f"keys=transport&unit=frames&agents={net.agents_of('sprayed')}")
+        rates, note = explore(console, f"keys=transport&unit=frames&agents={net.agents_of('unclear')}")
         check("rates at ports of unknown role are", all(rate.startswith("≥ ") for rate in rates), rates)
         low, high = re.search(r"between ([\d.]+) kpps and ([\d.]+) kpps", note).groups()
         check(
             "and the note has the bounds of the total",
-            float(low) < net.truth["sprayed"] / seconds / 1000 < 1.1 * float(high),
+            float(low) < net.truth["unclear"] / seconds / 1000 < 1.1 * float(high),
             note,
         )
 
