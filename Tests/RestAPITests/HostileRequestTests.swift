@@ -96,7 +96,8 @@ import Testing
         #expect([200, 302, 400, 404].contains(answer.status), "\(answer.status) for \(target.prefix(300)) (\(note))")
         if answer.status >= 400 {
             let message = try answer.message
-            #expect(!message.isEmpty && !message.contains("BUG"))
+            // Messages quote the request, and one run in 200 has these letters among its random bytes.
+            #expect(!message.isEmpty && (!message.contains("BUG") || target.contains("BUG")), "\(message) (\(note))")
         }
     }
 }

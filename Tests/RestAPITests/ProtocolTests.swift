@@ -16,7 +16,7 @@ import Testing
         "/topology/nodes/json", "/topology/unmatched/json",
         "/topology/links/json", "/topology/ports/EDGE/json", "/topology/status/json", "/topology/unknown/json",
         "/topology/locate/json?address=10.0.0.1", "/topology/hosts/ALL/json", "/topology/tree/json", "/triggered/ALL/json",
-        "/datasource/10.0.0.1/1/json",
+        "/datasource/10.0.0.1/1/json", "/agents/totals/json",
         "/app/prometheus/scripts/export.js/flows/ALL/txt?metric=m&key=ipsource&value=bytes",
         "/app/prometheus/scripts/export.js/statistics/all/ALL/load_one/txt",
         "/app/prometheus/scripts/export.js/dump/ALL/load_one/txt", "/app/prometheus/scripts/export.js/analyzer/txt",
