@@ -123,7 +123,7 @@ def test_lost_share(directory):
             response = server.get(path + between(start, FAULT, SECONDS - 1))
             result = response.json
             check(f"{stream} lacks {share}", abs(result["lostShare"] - share) <= share / 5, result)
-            equal("the warning", "lower bounds" in response.headers.get("warning", ""), share > 0)
+            equal("the warning", "lower bounds" in " ".join(response.headers.get_all("warning", [])), share > 0)
             equal("the gaps", [gap["cause"] for gap in result["agentGaps"]], causes)
             equal("unknown is not zero", result["other"]["points"][0], None if causes else 0)
         interval = f"{between(start, FAULT, SECONDS - 1)}&baselineFrom={start}"
