@@ -210,7 +210,9 @@ class Run:
         """Runs the Swift tests that the options of `swift test` select. Counts single tests, not the run."""
         environment = {"NO_COLOR": "1"}
         if computes:
-            outcome = self.sessions.run([*SWIFT_TESTS, "--no-parallel", *options], 1200, environment, low_priority=True)
+            command = [*SWIFT_TESTS, "--no-parallel", *options]
+            # At their priority, they may have to wait for all process tests.
+            outcome = self.sessions.run(command, PYTEST_SECONDS, environment, low_priority=True)
         else:
             environment["SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH"] = str(WAITING_TESTS_AT_ONCE)
             with sessions.locked(self.slot):

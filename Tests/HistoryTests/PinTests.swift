@@ -194,7 +194,8 @@ private struct PinnedTraffic {
         func restored(format: Int, droppingLast count: Int = 0) throws -> HistoryMetadata {
             var writer = WireWriter()
             metadata.encode(into: &writer)
-            var reader = WireReader(Array(writer.bytes.dropLast(count + metadata.summaries.wireBytes.count)))
+            let addedByFormat4 = metadata.summaries.wireBytes + metadata.usageUntil.wireBytes
+            var reader = WireReader(Array(writer.bytes.dropLast(count + addedByFormat4.count)))
             let restored = try HistoryMetadata(from: &reader, format: format)
             try reader.finish()
             return restored

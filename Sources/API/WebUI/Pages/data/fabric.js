@@ -66,10 +66,16 @@ export async function linksAt(ports, servers, signal) {
   return [...found.values()];
 }
 
-/** All links of a small fabric, or else those at some ports. @param {Location[]} ports @param {AbortSignal} signal */
-export async function linksAround(ports, signal) {
+/**
+ * All links of a small fabric, or else those at some ports and switches.
+ * @param {Location[]} ports @param {AbortSignal} signal @param {string[]} agents
+ */
+export async function linksAround(ports, signal, agents = []) {
   const { total } = await linkPage({ limit: 0 }, signal);
-  return total <= linksMax ? (await linkPage({}, signal)).links : linksAt(ports, false, signal);
+  if (total <= linksMax) return (await linkPage({}, signal)).links;
+  const links = await linksAt(ports, false, signal);
+  if (agents.length > 0) links.push(...(await linkPage({ agent: agents }, signal)).links);
+  return [...new Map(links.map((link) => [link.name, link])).values()];
 }
 
 /**

@@ -181,7 +181,9 @@ function showPath() {
     const ports = steps.flatMap((step) =>
       [step.input, step.output].flatMap((port) => port?.link && at(step, port) || [])
     );
-    const known = await linksAround(ports, signal);
+    // The links of the outer switches show the paths that were not taken.
+    const outer = [...hops.slice(0, 1), ...hops.slice(-1)].map((hop) => hop.agent);
+    const known = await linksAround(ports, signal, outer);
     hopTable.show(steps);
     draw(drawing, hops, known);
     reloadProblems();
