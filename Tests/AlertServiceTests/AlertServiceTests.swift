@@ -23,8 +23,8 @@ import Testing
         }
         let expected = ["busy", "switch_silent", "busy"].flatMap { ["firing \($0)", "resolved \($0)"] }
         #expect(environment.received == expected)
-        // Each change is stored before and after its delivery, and nothing in between.
-        #expect(environment.with { $0.writes } <= 2 * expected.count)
+        // Each change is stored before and after its delivery. Otherwise only the switch's recovery is.
+        #expect(environment.with { $0.writes } <= 2 * expected.count + 1)
     }
 
     @Test func aDurationDoesNotRunOutWhilePollsAreMissing() async throws {
@@ -122,8 +122,10 @@ import Testing
             #expect(await server.alerts.open.map(\.state) == [.unknown, .failing])
             load(10)
             try await server.pass(seconds: 60, step: 5)
+            #expect(environment.received.dropFirst(2) == ["resolved busy"], "the switch might still reboot again")
+            try await server.pass(seconds: 120, step: 5)
         }
-        #expect(environment.received.dropFirst(2) == ["resolved switch_silent", "resolved busy"])
+        #expect(environment.received.dropFirst(3) == ["resolved switch_silent"])
     }
 
     @Test func aStartWithTheClockAYearAheadResolvesNothing() async throws {
