@@ -42,7 +42,7 @@ TYPED = [
     "Tests/skips.py",
     "cluster/measure.py",
     "cluster/day.py",
-    "cluster/scale.py",
+    "cluster/scale_trial.py",
     "k8s/testbed-tee.py",
     "Tests/benchmark.py",
     "deploy/sbom.py",

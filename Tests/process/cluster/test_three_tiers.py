@@ -1,4 +1,4 @@
-"""The results of cluster/scale.py at 1,088 switches. Its times and its memory depend on the machine."""
+"""The results of cluster/scale_trial.py at 1,088 switches. Its times and its memory depend on the machine."""
 
 import runpy
 
@@ -7,7 +7,7 @@ from weirtest import *
 
 
 def test_results_are_correct():
-    scale = runpy.run_path(str(ROOT / "cluster/scale.py"))
+    scale = runpy.run_path(str(ROOT / "cluster/scale_trial.py"))
     with scale["trial"](scale["Options"](pods=16, rate=100_000, polling=10, seconds=30)) as trial:
         equal("switches", trial.fabric["switches"], 1088)
 

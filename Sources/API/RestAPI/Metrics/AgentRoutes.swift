@@ -10,7 +10,9 @@ internal import SFlow
 internal import ShardEngine
 
 enum AgentRoutes {
-    static func routes(_ context: APIContext) -> [Route] { [agents(context), AgentList.totals(context), dataSources(context), dataSource(context)] }
+    static func routes(_ context: APIContext) -> [Route] {
+        [agents(context), AgentList.totals(context), dataSources(context), dataSource(context)]
+    }
 
     private static func agents(_ context: APIContext) -> Route {
         Route(

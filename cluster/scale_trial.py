@@ -1,6 +1,6 @@
 """Runs a cluster on loopback against a simulated three-tier fabric, and prints its accuracy and its costs.
 
-    PYTHONPATH=Tests/process WEIR=$(bash deploy/build.sh) python3 cluster/scale.py --pods 16
+    PYTHONPATH=Tests/process WEIR=$(bash deploy/build.sh) python3 cluster/scale_trial.py --pods 16
 
 Each pod adds 68 switches with 64 ports: 16 pods are 1,088 switches, 148 are 10,064, and 232 have a million ports.
 """
