@@ -26,7 +26,7 @@ package struct CountingRules: Equatable, Sendable {
 
         package init() {}
 
-        /// Whether the port takes two samples of such packets, which cannot be told apart. Each then counts half.
+        /// Whether the port takes two samples of such packets, which look identical. Each then counts half.
         package func isSampledTwice(at inlet: Inlet, output: UInt32) -> Bool {
             inlet.isHairpin(output: output) && doubledHairpins.contains(inlet.port)
         }
