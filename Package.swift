@@ -127,6 +127,7 @@ let package = Package(
         module("Protocols/Simulator", ["Bytes", "Capture"], pure + busy),
         module("Protocols/Transport", ["CNghttp2", "COpenSSL", "CZlib", nioCore, nioPosix, nioHTTP1, logging], pure),
 
+        module("Engine/Labels", ["Bytes", "Wire"], pure),
         module("Engine/Workloads", ["Bytes", "Wire"], pure + busy),
         module("Engine/FloodSampling", ["Bytes", "Packets", "SFlow", "Wire"], pure + busy),
         module("Engine/FlowLanguage", ["BGP", "Bytes", "Packets", "SFlow", "Workloads"], pure + busy),

@@ -1,0 +1,83 @@
+// The labels of all devices, ports and addresses. Versions share their structure, so a copy costs nothing, and the
+// difference between two is found in proportion to its size.
+
+package import Bytes
+
+package struct LabelTable: Equatable, Sendable {
+    package struct AccessPort: Equatable, Sendable {
+        let agent: IPAddress
+        let ifIndex: UInt32
+
+        package init(agent: IPAddress, ifIndex: UInt32) {
+            self.agent = agent
+            self.ifIndex = ifIndex
+        }
+    }
+
+    package var devices = PersistentDictionary<IPAddress, DeviceLabels>()
+    /// The current address of a switch by its former ones, under which the history has its samples.
+    package var successors = PersistentDictionary<IPAddress, IPAddress>()
+    package var hosts = PersistentDictionary<IPAddress, AccessPort>()
+    package var prefixes = PrefixLabels()
+
+    package init() {}
+
+    package func device(_ agent: IPAddress) -> DeviceLabels? {
+        devices[agent] ?? successors[agent].flatMap { devices[$0] }
+    }
+
+    package func label(_ name: String, of agent: IPAddress, port ifIndex: UInt32?) -> String? {
+        guard let device = device(agent) else { return nil }
+        return ifIndex.flatMap(device.ownLabels)?[name] ?? device.labels[name]
+    }
+
+    package func labels(of agent: IPAddress, port ifIndex: UInt32? = nil) -> LabelSet {
+        guard let device = device(agent) else { return [:] }
+        return ifIndex.flatMap(device.ownLabels)?.inheriting(device.labels) ?? device.labels
+    }
+
+    /// That of the agent with this address, or else of the host's access port, or else of a prefix.
+    package func label(_ name: String, ofAddress address: IPAddress) -> String? {
+        if let value = devices[address]?.labels[name] { return value }
+        if let port = hosts[address], let value = label(name, of: port.agent, port: port.ifIndex) { return value }
+        return prefixes.label(name, of: address)
+    }
+
+    package func labels(ofAddress address: IPAddress) -> LabelSet {
+        let ofPort = hosts[address].map { labels(of: $0.agent, port: $0.ifIndex) } ?? [:]
+        return (devices[address]?.labels ?? [:]).inheriting(ofPort).inheriting(prefixes.labels(of: address))
+    }
+
+    /// How often each value occurs among the selected objects, by the name of its label.
+    package func counts(matching selector: LabelSelector) -> [String: [String: LabelCounts]] {
+        var counts: [String: [String: LabelCounts]] = [:]
+        func add(_ labels: LabelSet, _ amount: LabelCounts) {
+            guard selector.matches(labels) else { return }
+            for (name, value) in labels { counts[name, default: [:]][value, default: LabelCounts()].add(amount) }
+        }
+        for device in devices.values {
+            add(device.labels, LabelCounts(switches: 1))
+            for (own, count) in zip(device.portSets, device.portCounts) {
+                add(own.inheriting(device.labels), LabelCounts(ports: count))
+            }
+        }
+        for entry in prefixes.all { add(entry.labels, LabelCounts(prefixes: 1)) }
+        return counts
+    }
+}
+
+package struct LabelCounts: Equatable, Sendable {
+    package private(set) var switches: Int, ports: Int, prefixes: Int
+
+    package init(switches: Int = 0, ports: Int = 0, prefixes: Int = 0) {
+        self.switches = switches
+        self.ports = ports
+        self.prefixes = prefixes
+    }
+
+    package mutating func add(_ other: LabelCounts) {
+        switches += other.switches
+        ports += other.ports
+        prefixes += other.prefixes
+    }
+}
