@@ -90,6 +90,8 @@ package struct FabricSurvey: Sendable {
     var lossWindows: Lookup<Endpoint, [LossWindow]> { Lookup(value: windows) }
     var checkedDirectionCount: Int { checks.reduce(0) { $0 + $1.windows.directions.count } }
 
+    func lastLoss(towards receiver: Endpoint) -> Int64? { losses[inventory.location(receiver)]?.lastLoss }
+
     private func windows(towards receiver: Endpoint) -> [LossWindow]? {
         guard let sender = links.peer(of: receiver) else { return nil }
         let first = min(sender, receiver)

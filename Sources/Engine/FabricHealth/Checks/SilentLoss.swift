@@ -28,6 +28,8 @@ struct LossHistory: Sendable {
     private var shown: LossWindow?
     /// Longer windows contain a loss after it has ended, so then only those count that begin after `shown`.
     private var hasRecovered = false
+    /// When packets were last lost. The proof of a recovery comes minutes later.
+    private(set) var lastLoss: Int64?
 
     /// How long a loss that was shown stays a problem while the counters suggest but do not prove it.
     private static let hold = 600 * second
@@ -47,15 +49,23 @@ struct LossHistory: Sendable {
     mutating func update(_ windows: [LossWindow], at now: Int64) -> LossWindow? {
         let current = hasRecovered ? windows.filter { $0.start >= shown?.end ?? .min } : windows
         if let loss = current.loss {
+            noteLastLoss(in: current, share: loss.lost / loss.sent)
             shown = loss
             hasRecovered = false
             return loss
         }
         guard let shown, !hasRecovered else { return nil }
         let share = shown.lost / shown.sent
+        noteLastLoss(in: windows, share: share)
         if now - shown.end < LossHistory.hold, windows[0].lost > share / 2 * windows[0].sent { return shown }
         hasRecovered = windows.showsRecovery(from: share)
         return nil
+    }
+
+    private mutating func noteLastLoss(in windows: [LossWindow], share: Double) {
+        guard let slot = windows.first(where: { $0.lost > share / 2 * $0.sent })?.lastLossySlot else { return }
+        // A long slot that contains the known time only repeats it less precisely.
+        if slot.lowerBound >= lastLoss ?? .min { lastLoss = slot.upperBound }
     }
 }
 

@@ -18,6 +18,8 @@ package struct LossWindow: Sendable {
     /// Whether the difference grows with the traffic throughout the window. A burst between two polls shifts it only
     /// once.
     package let isSustained: Bool
+    /// The last slot that lost packets, since a window shows a loss long after its end. nil if there is none.
+    package let lastLossySlot: Range<Int64>?
 
     /// Unit: slots.
     package static let lengths = [6, 10], count = lengths.count * PacketSeries.levelCount
@@ -64,6 +66,25 @@ package struct LossWindow: Sendable {
         // A window with a partial slot begins with the series, so it would report a later loss as older and smaller
         // than it is.
         isSustained = (thirds / lost).min() >= 0.1 && lost.magnitude > (missing > 0 ? 8 : 2) * (highest - lowest)
+        let first = start
+        lastLossySlot = LossWindow.lastLossyIndex(in: slots, share: lost / sent).map { index in
+            let begin = first + Int64(index) * slotLength
+            return begin..<begin + slotLength
+        }
+    }
+
+    /// The times of the polls move packets between neighboring slots, so no slot can be judged alone. The loss in
+    /// excess of half its mean share accumulates while it lasts and falls afterwards: its peak is the end.
+    private static func lastLossyIndex(in slots: ArraySlice<(sent: Double, received: Double)>, share: Double) -> Int? {
+        guard share > 0 else { return nil }
+        var excess = 0.0
+        var peak = 0.0
+        var last: Int?
+        for (index, slot) in slots.enumerated() {
+            excess += slot.sent - slot.received - share / 2 * slot.sent
+            if excess > peak { (peak, last) = (excess, index) }
+        }
+        return last
     }
 }
 
@@ -91,6 +112,7 @@ extension LossWindow {
         lost = Double(compact.lost)
         detectable = Double(compact.detectable)
         isSustained = false
+        lastLossySlot = nil
     }
 }
 
