@@ -11,9 +11,6 @@ static const unsigned char address_js[] = {
 static const unsigned char agents_html[] = {
 #embed "../WebUI/Pages/agents.html"
 };
-static const unsigned char alerts_html[] = {
-#embed "../WebUI/Pages/alerts.html"
-};
 static const unsigned char api_html[] = {
 #embed "../WebUI/Pages/api.html"
 };
@@ -56,6 +53,15 @@ static const unsigned char components_columns_js[] = {
 static const unsigned char components_csv_js[] = {
 #embed "../WebUI/Pages/components/csv.js"
 };
+static const unsigned char components_current_verdict_js[] = {
+#embed "../WebUI/Pages/components/current-verdict.js"
+};
+static const unsigned char components_definition_editor_js[] = {
+#embed "../WebUI/Pages/components/definition-editor.js"
+};
+static const unsigned char components_destination_form_js[] = {
+#embed "../WebUI/Pages/components/destination-form.js"
+};
 static const unsigned char components_drop_tables_js[] = {
 #embed "../WebUI/Pages/components/drop-tables.js"
 };
@@ -86,11 +92,26 @@ static const unsigned char components_job_charts_js[] = {
 static const unsigned char components_job_verdict_js[] = {
 #embed "../WebUI/Pages/components/job-verdict.js"
 };
+static const unsigned char components_link_details_js[] = {
+#embed "../WebUI/Pages/components/link-details.js"
+};
+static const unsigned char components_link_diagnosis_js[] = {
+#embed "../WebUI/Pages/components/link-diagnosis.js"
+};
 static const unsigned char components_mentions_js[] = {
 #embed "../WebUI/Pages/components/mentions.js"
 };
+static const unsigned char components_mute_form_js[] = {
+#embed "../WebUI/Pages/components/mute-form.js"
+};
+static const unsigned char components_naming_forms_js[] = {
+#embed "../WebUI/Pages/components/naming-forms.js"
+};
 static const unsigned char components_navigation_js[] = {
 #embed "../WebUI/Pages/components/navigation.js"
+};
+static const unsigned char components_pager_js[] = {
+#embed "../WebUI/Pages/components/pager.js"
 };
 static const unsigned char components_path_verdict_js[] = {
 #embed "../WebUI/Pages/components/path-verdict.js"
@@ -119,14 +140,14 @@ static const unsigned char components_saved_views_js[] = {
 static const unsigned char components_search_field_js[] = {
 #embed "../WebUI/Pages/components/search-field.js"
 };
+static const unsigned char components_setup_panels_js[] = {
+#embed "../WebUI/Pages/components/setup-panels.js"
+};
 static const unsigned char components_spans_js[] = {
 #embed "../WebUI/Pages/components/spans.js"
 };
 static const unsigned char components_text_filter_js[] = {
 #embed "../WebUI/Pages/components/text-filter.js"
-};
-static const unsigned char components_pager_js[] = {
-#embed "../WebUI/Pages/components/pager.js"
 };
 static const unsigned char components_time_control_js[] = {
 #embed "../WebUI/Pages/components/time-control.js"
@@ -158,6 +179,9 @@ static const unsigned char data_flow_language_js[] = {
 static const unsigned char data_flows_js[] = {
 #embed "../WebUI/Pages/data/flows.js"
 };
+static const unsigned char data_form_text_js[] = {
+#embed "../WebUI/Pages/data/form-text.js"
+};
 static const unsigned char data_history_js[] = {
 #embed "../WebUI/Pages/data/history.js"
 };
@@ -181,6 +205,9 @@ static const unsigned char data_names_js[] = {
 };
 static const unsigned char data_neighbors_js[] = {
 #embed "../WebUI/Pages/data/neighbors.js"
+};
+static const unsigned char data_past_tense_js[] = {
+#embed "../WebUI/Pages/data/past-tense.js"
 };
 static const unsigned char data_search_js[] = {
 #embed "../WebUI/Pages/data/search.js"
@@ -212,12 +239,6 @@ static const unsigned char drops_html[] = {
 static const unsigned char ecmp_html[] = {
 #embed "../WebUI/Pages/ecmp.html"
 };
-static const unsigned char event_log_js[] = {
-#embed "../WebUI/Pages/event-log.js"
-};
-static const unsigned char events_html[] = {
-#embed "../WebUI/Pages/events.html"
-};
 static const unsigned char explorer_js[] = {
 #embed "../WebUI/Pages/explorer.js"
 };
@@ -245,6 +266,9 @@ static const unsigned char icon_svg[] = {
 static const unsigned char incident_html[] = {
 #embed "../WebUI/Pages/incident.html"
 };
+static const unsigned char incidents_html[] = {
+#embed "../WebUI/Pages/incidents.html"
+};
 static const unsigned char index_html[] = {
 #embed "../WebUI/Pages/index.html"
 };
@@ -253,9 +277,6 @@ static const unsigned char job_html[] = {
 };
 static const unsigned char jobs_html[] = {
 #embed "../WebUI/Pages/jobs.html"
-};
-static const unsigned char link_html[] = {
-#embed "../WebUI/Pages/link.html"
 };
 static const unsigned char login_html[] = {
 #embed "../WebUI/Pages/login.html"
@@ -284,8 +305,8 @@ static const unsigned char scale_js[] = {
 static const unsigned char server_js[] = {
 #embed "../WebUI/Pages/server.js"
 };
-static const unsigned char setup_html[] = {
-#embed "../WebUI/Pages/setup.html"
+static const unsigned char settings_html[] = {
+#embed "../WebUI/Pages/settings.html"
 };
 static const unsigned char shard_map_js[] = {
 #embed "../WebUI/Pages/shard-map.js"
@@ -299,14 +320,8 @@ static const unsigned char switch_html[] = {
 static const unsigned char table_js[] = {
 #embed "../WebUI/Pages/table.js"
 };
-static const unsigned char timeline_html[] = {
-#embed "../WebUI/Pages/timeline.html"
-};
 static const unsigned char topology_html[] = {
 #embed "../WebUI/Pages/topology.html"
-};
-static const unsigned char views_alerts_js[] = {
-#embed "../WebUI/Pages/views/alerts.js"
 };
 static const unsigned char views_applications_js[] = {
 #embed "../WebUI/Pages/views/applications.js"
@@ -323,9 +338,6 @@ static const unsigned char views_drops_js[] = {
 static const unsigned char views_ecmp_js[] = {
 #embed "../WebUI/Pages/views/ecmp.js"
 };
-static const unsigned char views_events_js[] = {
-#embed "../WebUI/Pages/views/events.js"
-};
 static const unsigned char views_flows_js[] = {
 #embed "../WebUI/Pages/views/flows.js"
 };
@@ -338,14 +350,14 @@ static const unsigned char views_host_js[] = {
 static const unsigned char views_incident_js[] = {
 #embed "../WebUI/Pages/views/incident.js"
 };
+static const unsigned char views_incidents_js[] = {
+#embed "../WebUI/Pages/views/incidents.js"
+};
 static const unsigned char views_job_js[] = {
 #embed "../WebUI/Pages/views/job.js"
 };
 static const unsigned char views_jobs_js[] = {
 #embed "../WebUI/Pages/views/jobs.js"
-};
-static const unsigned char views_link_js[] = {
-#embed "../WebUI/Pages/views/link.js"
 };
 static const unsigned char views_metrics_js[] = {
 #embed "../WebUI/Pages/views/metrics.js"
@@ -365,14 +377,11 @@ static const unsigned char views_protection_js[] = {
 static const unsigned char views_routing_js[] = {
 #embed "../WebUI/Pages/views/routing.js"
 };
-static const unsigned char views_setup_js[] = {
-#embed "../WebUI/Pages/views/setup.js"
+static const unsigned char views_settings_js[] = {
+#embed "../WebUI/Pages/views/settings.js"
 };
 static const unsigned char views_switch_js[] = {
 #embed "../WebUI/Pages/views/switch.js"
-};
-static const unsigned char views_timeline_js[] = {
-#embed "../WebUI/Pages/views/timeline.js"
 };
 static const unsigned char views_topology_js[] = {
 #embed "../WebUI/Pages/views/topology.js"
@@ -436,7 +445,6 @@ static const unsigned char widgets_sunburst_css[] = {
 static const struct cpages_file files[] = {
     FILE_OF("address.js", address_js),
     FILE_OF("agents.html", agents_html),
-    FILE_OF("alerts.html", alerts_html),
     FILE_OF("api.html", api_html),
     FILE_OF("applications.html", applications_html),
     FILE_OF("audit.html", audit_html),
@@ -451,6 +459,9 @@ static const struct cpages_file files[] = {
     FILE_OF("components/collector-notice.js", components_collector_notice_js),
     FILE_OF("components/columns.js", components_columns_js),
     FILE_OF("components/csv.js", components_csv_js),
+    FILE_OF("components/current-verdict.js", components_current_verdict_js),
+    FILE_OF("components/definition-editor.js", components_definition_editor_js),
+    FILE_OF("components/destination-form.js", components_destination_form_js),
     FILE_OF("components/drop-tables.js", components_drop_tables_js),
     FILE_OF("components/elements.js", components_elements_js),
     FILE_OF("components/explanation.js", components_explanation_js),
@@ -461,8 +472,13 @@ static const struct cpages_file files[] = {
     FILE_OF("components/incident-table.js", components_incident_table_js),
     FILE_OF("components/job-charts.js", components_job_charts_js),
     FILE_OF("components/job-verdict.js", components_job_verdict_js),
+    FILE_OF("components/link-details.js", components_link_details_js),
+    FILE_OF("components/link-diagnosis.js", components_link_diagnosis_js),
     FILE_OF("components/mentions.js", components_mentions_js),
+    FILE_OF("components/mute-form.js", components_mute_form_js),
+    FILE_OF("components/naming-forms.js", components_naming_forms_js),
     FILE_OF("components/navigation.js", components_navigation_js),
+    FILE_OF("components/pager.js", components_pager_js),
     FILE_OF("components/path-verdict.js", components_path_verdict_js),
     FILE_OF("components/permissions.js", components_permissions_js),
     FILE_OF("components/problem-table.js", components_problem_table_js),
@@ -472,9 +488,9 @@ static const struct cpages_file files[] = {
     FILE_OF("components/sankey.js", components_sankey_js),
     FILE_OF("components/saved-views.js", components_saved_views_js),
     FILE_OF("components/search-field.js", components_search_field_js),
+    FILE_OF("components/setup-panels.js", components_setup_panels_js),
     FILE_OF("components/spans.js", components_spans_js),
     FILE_OF("components/text-filter.js", components_text_filter_js),
-    FILE_OF("components/pager.js", components_pager_js),
     FILE_OF("components/time-control.js", components_time_control_js),
     FILE_OF("components/topology-editor.js", components_topology_editor_js),
     FILE_OF("data/addresses.js", data_addresses_js),
@@ -485,6 +501,7 @@ static const struct cpages_file files[] = {
     FILE_OF("data/fabric.js", data_fabric_js),
     FILE_OF("data/flow-language.js", data_flow_language_js),
     FILE_OF("data/flows.js", data_flows_js),
+    FILE_OF("data/form-text.js", data_form_text_js),
     FILE_OF("data/history.js", data_history_js),
     FILE_OF("data/hosts.js", data_hosts_js),
     FILE_OF("data/incidents.js", data_incidents_js),
@@ -493,6 +510,7 @@ static const struct cpages_file files[] = {
     FILE_OF("data/live-flows.js", data_live_flows_js),
     FILE_OF("data/names.js", data_names_js),
     FILE_OF("data/neighbors.js", data_neighbors_js),
+    FILE_OF("data/past-tense.js", data_past_tense_js),
     FILE_OF("data/search.js", data_search_js),
     FILE_OF("data/services.js", data_services_js),
     FILE_OF("data/switch-commands.js", data_switch_commands_js),
@@ -503,8 +521,6 @@ static const struct cpages_file files[] = {
     FILE_OF("dom.js", dom_js),
     FILE_OF("drops.html", drops_html),
     FILE_OF("ecmp.html", ecmp_html),
-    FILE_OF("event-log.js", event_log_js),
-    FILE_OF("events.html", events_html),
     FILE_OF("explorer.js", explorer_js),
     FILE_OF("fabric-layout.js", fabric_layout_js),
     FILE_OF("flows.html", flows_html),
@@ -514,10 +530,10 @@ static const struct cpages_file files[] = {
     FILE_OF("host.html", host_html),
     FILE_OF("icon.svg", icon_svg),
     FILE_OF("incident.html", incident_html),
+    FILE_OF("incidents.html", incidents_html),
     FILE_OF("index.html", index_html),
     FILE_OF("job.html", job_html),
     FILE_OF("jobs.html", jobs_html),
-    FILE_OF("link.html", link_html),
     FILE_OF("login.html", login_html),
     FILE_OF("login.js", login_js),
     FILE_OF("metrics.html", metrics_html),
@@ -527,36 +543,32 @@ static const struct cpages_file files[] = {
     FILE_OF("routing.html", routing_html),
     FILE_OF("scale.js", scale_js),
     FILE_OF("server.js", server_js),
-    FILE_OF("setup.html", setup_html),
+    FILE_OF("settings.html", settings_html),
     FILE_OF("shard-map.js", shard_map_js),
     FILE_OF("style.css", style_css),
     FILE_OF("switch.html", switch_html),
     FILE_OF("table.js", table_js),
-    FILE_OF("timeline.html", timeline_html),
     FILE_OF("topology.html", topology_html),
-    FILE_OF("views/alerts.js", views_alerts_js),
     FILE_OF("views/applications.js", views_applications_js),
     FILE_OF("views/audit.js", views_audit_js),
     FILE_OF("views/devices.js", views_devices_js),
     FILE_OF("views/drops.js", views_drops_js),
     FILE_OF("views/ecmp.js", views_ecmp_js),
-    FILE_OF("views/events.js", views_events_js),
     FILE_OF("views/flows.js", views_flows_js),
     FILE_OF("views/health.js", views_health_js),
     FILE_OF("views/host.js", views_host_js),
     FILE_OF("views/incident.js", views_incident_js),
+    FILE_OF("views/incidents.js", views_incidents_js),
     FILE_OF("views/job.js", views_job_js),
     FILE_OF("views/jobs.js", views_jobs_js),
-    FILE_OF("views/link.js", views_link_js),
     FILE_OF("views/metrics.js", views_metrics_js),
     FILE_OF("views/overview.js", views_overview_js),
     FILE_OF("views/path.js", views_path_js),
     FILE_OF("views/port.js", views_port_js),
     FILE_OF("views/protection.js", views_protection_js),
     FILE_OF("views/routing.js", views_routing_js),
-    FILE_OF("views/setup.js", views_setup_js),
+    FILE_OF("views/settings.js", views_settings_js),
     FILE_OF("views/switch.js", views_switch_js),
-    FILE_OF("views/timeline.js", views_timeline_js),
     FILE_OF("views/topology.js", views_topology_js),
     FILE_OF("libraries.txt", libraries_txt),
     FILE_OF("inc/DataTables/images/details_close.png", widgets_DataTables_images_details_close_png),

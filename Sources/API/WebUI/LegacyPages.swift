@@ -1,5 +1,5 @@
-// The `/html` forms of routes, which sFlow-RT served up to version 2. They lead to the console page that shows the
-// same.
+// Former addresses: the `/html` forms of routes, which sFlow-RT served up to version 2, and pages of earlier releases.
+// They lead to the console page that shows the same.
 
 internal import HTTPRouter
 internal import Transport
@@ -22,12 +22,29 @@ enum LegacyPages {
             page("/metric/{agents}/{metrics}/html", "metrics", query: metricQuery),
             page("/table/{agents}/{metrics}/html", "metrics", query: metricQuery),
             page("/dump/{agents}/{metrics}/html", "metrics", query: metricQuery),
-            page("/threshold/html", "events"),
-            page("/threshold/{name}/html", "events") { [("threshold", $0.parameter("name"))] },
-            page("/events/html", "events") { [("threshold", $0.values("thresholdID").first)] },
+            page("/threshold/html", "settings"),
+            page("/threshold/{name}/html", "incidents") { [("threshold", $0.parameter("name"))] },
+            page("/events/html", "incidents") { [("events", "true"), ("threshold", $0.values("thresholdID").first)] },
             page("/topology/html", "topology"), page("/apps/html", "applications"),
             page("/scripts/html", "applications"),
         ]
+    }
+
+    /// Bookmarks and saved views name pages that have been merged into others. nil for any other file.
+    static func redirect(_ request: RouteRequest) -> HTTPResponse? {
+        let target: (page: String, parameter: String?)
+        switch request.parameter("file") {
+        // With `above`, it is a link of "Alert on this".
+        case "alerts.html": target = (request.values("above").isEmpty ? "incidents" : "settings", nil)
+        case "events.html": target = ("incidents", "events=true")
+        case "timeline.html": target = ("incidents", "changes=true")
+        case "link.html": target = ("port", nil)
+        case "setup.html": target = ("health", nil)
+        default: return nil
+        }
+        let query = [target.parameter, request.http.query].compactMap(\.self).joined(separator: "&")
+        let location = "\(target.page).html" + (query.isEmpty ? "" : "?\(query)")
+        return HTTPResponse(status: 302, headers: ["location": location, "cache-control": "no-cache"])
     }
 
     private static let parameters = [

@@ -38,7 +38,7 @@ package final class SettingKeys: Sendable {
         help: "Share the sFlow port with other processes of the same user that also set this; the kernel distributes agents among them")
     package let sflowExternalAddress = SettingKey<String?>(
         "sflow.external.address", .optional(.hostAddress), default: nil, for: [.serve, .coordinator],
-        help: "Address to which agents send sFlow behind NAT or a Kubernetes service, for the Setup page")
+        help: "Address to which agents send sFlow behind NAT or a Kubernetes service, for the Health page")
     package let sflowExternalPort = SettingKey<Int?>(
         "sflow.external.port", .optional(.port), default: nil, for: [.serve, .coordinator],
         help: "UDP port to which agents send sFlow behind NAT or a Kubernetes service; 0 if it is not known")

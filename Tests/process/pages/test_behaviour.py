@@ -99,7 +99,7 @@ def test_time_range(outage):
     port, begin = f"{truth['node']} {truth['port']}", int(truth["begin"])
     ends = (port, f"{truth['peer']} {truth['peerPort']}")
     console.open()
-    console.wait_text("#problems", "No problems found", "48 ports")
+    console.wait_text("#verdict", "No problems found", "48 ports")
     outages = [row for row in console.rows("#incidents") if "down" in row[1]]
     check("the outage is listed once", len(outages) == 1 and any(end in outages[0][1] for end in ends), outages)
     check(
@@ -245,14 +245,12 @@ def test_without_the_history(browser):
 def test_a_mail_destination(browser):
     with serving("--sflow-port", "0", "--http-hostname", "127.0.0.1", **QUIET) as server, mail_server() as mailbox:
         console = Console(browser.page(), f"http://127.0.0.1:{server.http}/")
-        console.open("alerts.html")
-        console.page.value("document.forms.create.format.value = 'email'")
-        console.page.value("document.forms.create.dispatchEvent(new Event('change'))")
-        console.page.type("[name=url]", mailbox.definition["url"])
-        console.page.type("[name=sender]", mailbox.definition["from"])
-        console.page.type("[name=recipients]", ",".join(RECIPIENTS))
-        console.click("[name=tls]")
-        console.click("button", "Create alert")
+        console.open("settings.html")
+        console.click("#new-alert")
+        mail = mailbox.definition
+        console.save(format="email", url=mail["url"], sender=mail["from"], recipients="old@example.com", tls=False)
+        console.click("#destinations button", "Edit")
+        console.save(recipients=",".join(RECIPIENTS))
         console.wait_text("#rules", "ifoututilization", "email")
         console.click("button.test")
         console.wait_text("#test-result", "email accepted")
@@ -262,9 +260,9 @@ def test_a_mail_destination(browser):
 def test_an_alert_fires_and_is_audited(browser):
     with serving("--sflow-port", "0", "--http-hostname", "127.0.0.1", **QUIET) as server, hooks() as receiver:
         console = Console(browser.page(), f"http://127.0.0.1:{server.http}/")
-        console.open("alerts.html")
-        console.page.type("[name=url]", receiver.url("slack"))
-        console.click("button", "Create alert")
+        console.open("settings.html")
+        console.click("#new-alert")
+        console.save(url=receiver.url("slack"))
         console.wait_text("#rules", "ifinutilization", "ifoututilization")
         console.wait_text("#destinations", "nothing sent yet")
         sequences = itertools.count(1)
@@ -285,14 +283,14 @@ def test_an_alert_fires_and_is_audited(browser):
             return receiver.received.get("slack")
 
         check("Slack is notified", "leaf7 swp2" in json.dumps(wait_until("a notification", overload, 60)))
-        console.click("#firing a", "leaf7 swp2", leads_to="incident.html")
+        console.open("incidents.html")
+        console.click("#incidents a", "leaf7 swp2", leads_to="incident.html")
         equal("the alert opens its incident, with the port's traffic", console.rows("#flows")[0][0], "10.0.0.1")
         console.wait_text("#notifications tbody tr", "slack", "firing")
 
-        console.open("events.html")
-        console.click("#thresholds button", "ifoututilization-80")
-        console.page.type("#define [name=value]", "85")
-        console.click("#define button.main")
+        console.open("settings.html")
+        console.click("#rules button", "Edit", row="ifoututilization-80")
+        console.save(value=85)
         wait_equal(
             "editing a threshold retains its destination",
             lambda: [server.json("/threshold/ifoututilization-80/json").get(name) for name in ("value", "notify")],
@@ -303,6 +301,6 @@ def test_an_alert_fires_and_is_audited(browser):
         console.wait_text("#entries tbody tr", "PUT /threshold/ifoututilization-80/json", '"value":80', '"value":85')
 
         receiver.statuses["slack"] = 403
-        console.open("alerts.html")
+        console.open("settings.html")
         console.click("button.test")
         console.wait_text("#test-result", "failed", "403")

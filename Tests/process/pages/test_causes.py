@@ -35,25 +35,26 @@ def copied(console, label):
 
 def what_happened(console, down, silent):
     console.open()
-    console.click("nav a", "Timeline", leads_to="timeline.html")
-    equal("the last day", console.parameter("from"), "-1d")
-    console.wait_text("#entries tbody tr", "critical", down.port, "down", "ended after 2 min")
-    console.wait_text("#entries tbody tr", silent["node"], "stopped sending", "ended after")
-    console.wait_text("#entries tbody tr", "Changed notification noc")
+    console.click("nav a", "Incidents", leads_to="incidents.html")
+    equal("the last day", console.text(".time [aria-pressed=true]"), "24 h")
+    console.wait_text("#incidents tbody tr", "critical", down.port, "was down", "ended after 2 min")
+    console.wait_text("#incidents tbody tr", silent["node"], "stopped sending", "ended after")
+    console.click("#changes")
+    console.wait_text("#incidents tbody tr", "Changed notification noc")
     done(console, "What happened last night")
-    console.click(".chart-tools a", "Alert on this", leads_to="alerts.html")
+    console.click(".chart-tools a", "Alert on this", leads_to="settings.html")
     equal(
         "the fabric's total suggests no threshold for one port",
         console.page.value("document.querySelector('[name=value]').value"),
         "",
     )
-    console.open(f"link.html?agent={silent['agent']}&ifindex=1&from={int(silent['begin']) - 60_000}&to={silent['end']}")
+    console.open(f"port.html?agent={silent['agent']}&ifindex=1&from={int(silent['begin']) - 60_000}&to={silent['end']}")
     equal(
         "a port of a silent switch was not simply up",
         (console.rows("#status-table")[0][1], console.text("#verdict .good")),
         ("partly unknown", ""),
     )
-    console.open("timeline.html")
+    console.open("incidents.html")
     console.search(down.port, leads_to="port.html")
     check(
         "the repaired port mentions its outage",
@@ -62,10 +63,10 @@ def what_happened(console, down, silent):
     )
     console.page.wait(
         "which each chart marks",
-        "[...document.querySelectorAll('canvas')].every(chart => /marked: .* is down/.test(chart.ariaLabel))",
+        "[...document.querySelectorAll('canvas')].every(chart => /marked: .* was down/.test(chart.ariaLabel))",
     )
-    console.click("#incidents a", "is down", leads_to="incident.html")
-    console.click("#symptoms a", "is down", leads_to="link.html")
+    console.click("#incidents a", "was down", leads_to="incident.html")
+    console.click("#symptoms a", "was down", leads_to="port.html")
     console.wait_text("#verdict", "was down", "no problem now")
     equal(
         "only one member was down",
@@ -98,8 +99,8 @@ def what_caused_the_spike(console, spike):
 
 def who_is_affected(console, full):
     console.open()
-    console.click("nav a", "Timeline", leads_to="timeline.html")
-    console.click("#entries a", full.port, leads_to="incident.html")
+    console.click("nav a", "Incidents", leads_to="incidents.html")
+    console.click("#incidents a", full.port, leads_to="incident.html")
     console.wait_text("#symptoms tbody tr", "cause", full.port)
     equal("the affected traffic", set(pairs(console, "#flows")[:3]), set(full.pairs))
     ticket = copied(console, "Copy for ticket")
@@ -137,15 +138,15 @@ def is_it_the_network(console, spike):
 
 def is_this_cable_bad(console, dark, lane):
     console.open()
-    console.click("#problems a", dark.port, leads_to="link.html")
+    console.click("#incidents td[data-title=Location] a", dark.port, leads_to="port.html")
     console.wait_text("#verdict .warn", dark.port, f"lane {lane}")
-    equal("the dark lane is first", console.rows("#lanes")[0][:3], [dark.port, lane, "\N{MINUS SIGN}30.0 dBm, low"])
+    equal("the dark lane is first", console.rows("#lanes")[0][:3], [dark.port, lane, "no light"])
     members = {row[0] for row in console.rows("#ports")}
     check("both ends with their members", len(members) == 4 and {dark.port, dark.peer} <= members, members)
     check(
         "the LAG is named by them",
-        dark.port.split()[1] in console.text("#title") and "10000" not in console.text("#title"),
-        console.text("#title"),
+        dark.port.split()[1] in console.text("#link-name") and "10000" not in console.text("#link-name"),
+        console.text("#link-name"),
     )
     done(console, "Is this cable bad")
 
@@ -153,7 +154,6 @@ def is_this_cable_bad(console, dark, lane):
 def can_i_trust_it(console):
     console.open()
     console.click("nav a", "System", leads_to="health.html")
-    console.click("nav a", "Setup", leads_to="setup.html")
     console.wait_text("#coverage", "32 of 32 transit ports")
     console.wait_text("#sampling", "Samples and counters agree")
     done(console, "Can I trust these numbers")
@@ -202,7 +202,7 @@ def workloads(console, server, spike):
 def shared_view(console, browser, server):
     console.open("flows.html?keys=service&filter=host1&from=-1h")
     console.click("#saved-views")
-    console.wait_text("dialog", "No views")
+    console.wait_text("dialog", "Nothing is saved")
     console.page.type("[name=view]", "<b>host1</b> / services")
     console.click("dialog button", "Save")
     console.wait_text("dialog tbody", "<b>host1</b> / services")
@@ -256,13 +256,9 @@ def test_silent_switch_and_readers(browser, directory):
             not re.search("Acknowledge|Alert on this", console.text("main")),
             console.text("main"),
         )
-        console.open("alerts.html")
-        console.wait_text("#create", "require the role write")
-        equal(
-            "and cannot fill in the form",
-            console.page.value("document.querySelectorAll('#create :is(input, select, button):enabled').length"),
-            0,
-        )
+        console.open("settings.html")
+        console.wait_text("#access", "require the role write")
+        check("and no form", not re.search("New |Maintenance", console.text("main")), console.text("main"))
 
 
 def test_why_is_nothing_arriving(browser):
@@ -271,7 +267,7 @@ def test_why_is_nothing_arriving(browser):
         console = console_of(browser, server)
         console.open()
         console.wait_text("#stage", "allow list", "127.0.0.1")
-        console.click("#stage a", "Setup", leads_to="setup.html")
+        console.click("#stage a", "Health", leads_to="health.html")
         console.wait_text("#diagnosis", "--sflow-allow")
         equal("the rejected source", console.rows("#rejected"), [["127.0.0.1", "10.9.0.7", "source not allowed", "1"]])
         console.click("#platforms button", "Junos")
@@ -283,7 +279,7 @@ def test_why_is_nothing_arriving(browser):
 
 
 def create_alert(console, value):
-    console.click(".chart-tools a", "Alert on this", leads_to="alerts.html")
+    console.click(".chart-tools a", "Alert on this", leads_to="settings.html")
     # The threshold has the focus.
     console.page.command("Input.insertText", {"text": value})
     console.click("button", "Create alert")

@@ -21,7 +21,7 @@ def test_network_is_the_suspect(browser, directory):
         [job] = jobs_of(server, next(truth for truth in truths if truth["name"] == fault["job"]))
         console, origin = console_of(browser, server), f"{fault['node']} {fault['port']}"
         console.open()
-        console.wait_text("#problems .origin", origin)
+        console.wait_text("#incidents", "pauses start", origin)
         console.click("nav a", "Jobs", leads_to="jobs.html")
         equal("the slowed job is first", [row[1] for row in console.rows("#jobs")], ["slowed", "running", "running"])
         equal("inference has no step", [row[2] for row in console.rows("#jobs")].count("–"), 1)
@@ -58,7 +58,8 @@ def test_not_the_network_on_a_phone(browser, directory):
         console = console_of(browser, server)
         console.page.look(390)
         console.open()
-        console.click("#problems a", "has stopped exchanging data", leads_to="job.html")
+        console.click("#incidents a", "has stopped exchanging data", leads_to="incident.html")
+        console.click("#figures a", leads_to="job.html")
         console.wait_text("#verdict", "Stalled", "GPUs are still busy", "no cause in the network", "Checked")
         equal("the job fits", console.page.value("document.documentElement.scrollWidth <= 390"), True)
         hosts = next(truth for truth in truths if truth["name"] != fault["job"])["hosts"].split(",")

@@ -78,8 +78,8 @@ def names_are_text(server, browser, base):
                         ("html/switch.html?agent=192.0.2.1", "#ports"), ("html/switch.html?agent=192.0.2.1", "#metrics"),
                         ("html/port.html?agent=192.0.2.1&ifindex=1", "#title"), ("html/host.html?address=192.0.2.1", "#subtitle"),
                         ("html/path.html?source=10.0.0.1", "#hops"), ("html/path.html?source=10.0.0.1", "#fabric"),
-                        ("html/link.html?agent=192.0.2.1&ifindex=1", "#ports"),
-                        ("html/topology.html", "#links"), ("html/topology.html", "#fabric"), ("html/events.html", "#events"),
+                        ("html/port.html?agent=192.0.2.1&ifindex=1", "#ports"),
+                        ("html/topology.html", "#links"), ("html/topology.html", "#fabric"), ("html/incidents.html?events=true", "#incidents"),
                         ("html/agents.html?agent=" + urllib.request.quote(SCRIPT), "#stage, #title")]:
         page.go(base + path)
         page.wait(f"{path} {place}: the names are shown", f"""[...document.querySelectorAll('{place}')].some(e => e.textContent.includes("<script>")

@@ -26,8 +26,8 @@ def test_incidents(browser):
         threshold(server, "noc")
         with Switch(server.sflow) as switch:
             switch.fast = {2}
-            console.open("alerts.html")
-            console.wait_text("#durability", "--data-dir")
+            console.open("incidents.html")
+            console.wait_text("#caveats", "--data-dir")
             console.wait_text("#incidents tbody tr", "leaf7 swp2", "failing")
             console.click("#incidents button", "Acknowledge")
             console.wait_text("#incidents tbody tr", "acknowledged")
@@ -41,6 +41,8 @@ def test_incidents(browser):
                 (mute["ports"], mute["kinds"], "end" in mute),
                 (["10.9.0.7 2"], ["threshold"], True),
             )
+            console.open("settings.html")
+            console.wait_text("#durability", "--data-dir")
             console.wait_text("#mutes tbody tr", "threshold")
             screenshot(console, "list")
             console.click("#mutes button", "Delete")
@@ -56,17 +58,14 @@ def test_incidents(browser):
         screenshot(console, "silent-switch")
         console.click("#incidents button", "Close", row="swp2")
         console.confirm("Close")
-        console.wait_text("#incidents tbody tr", "swp2", "resolved")
+        console.wait_text("#incidents tbody tr", "swp2", "ended after")
         console.click("#stage button", "Retire")
         console.confirm("Retire")
         console.wait_text("#stage", "Unknown agent")
 
-        console.open("alerts.html")
-        console.page.value("""for (const [name, value] of [['destination', ''], ['format', 'json']]) {
-            Object.assign(document.querySelector(`[name=${name}]`), {value}).dispatchEvent(new Event('change', {bubbles: true})); }""")
-        console.page.type("[name=url]", receiver.url("watchdog"))
-        console.page.type("[name=heartbeat]", "60")
-        console.click("button", "Create alert")
+        console.open("settings.html")
+        console.click("#new-destination")
+        console.save(format="json", url=receiver.url("watchdog"), heartbeat=60)
         equal(
             "the heartbeat",
             wait_until("the destination", lambda: server.json("/notification/json").get("json"))["heartbeat"],

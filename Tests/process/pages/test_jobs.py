@@ -76,9 +76,9 @@ def show_my_topology(console, server, wiring):
 
 def is_anything_wrong(console, down, blackhole):
     console.open()
-    top = console.page.value("document.querySelector('#problems tbody tr').getBoundingClientRect().bottom")
+    top = console.page.value("document.querySelector('#incidents tbody tr').getBoundingClientRect().bottom")
     check("problems are on the first screen", top < 300, top)
-    problems = console.rows("#problems")
+    problems = console.rows("#incidents")
     check(
         "the link that is down",
         any(row[0] == "critical" and down.port in row[1] and "down" in row[1] for row in problems),
@@ -124,7 +124,7 @@ def who_fills_the_link(console, full):
 
 def ten_minutes_ago(console, past):
     console.open()
-    check("it is not a current problem", past.port + " has an output utilization" not in console.text("#problems"))
+    check("it is not a current problem", f"{past.port} has " not in console.text("#findings"))
     # The chart has 15 minutes, and its axis takes the first 5 % of the width.
     console.drag("#chart canvas", 0.30, 0.45)
     start, end = int(console.parameter("from")), int(console.parameter("to"))
@@ -206,8 +206,9 @@ def where_are_drops(console, blackhole):
 def notify_slack(console, server):
     with hooks() as receiver:
         console.open()
-        console.click("nav a", "Alerts", leads_to="alerts.html")
-        console.click("[name=url]")
+        console.click("nav a", "Settings", leads_to="settings.html")
+        console.click("#new-alert")
+        console.page.wait("the URL has the focus", "document.activeElement.name === 'url'")
         console.page.command("Input.insertText", {"text": receiver.url("slack")})
         console.click("button", "Create alert")
         wait_until("both directions have a rule", lambda: len(server.json("/threshold/json")) == 2)
@@ -247,7 +248,7 @@ def responsiveness(console, spine):
         "topology.html",
         "ecmp.html",
         "agents.html",
-        "timeline.html",
+        "incidents.html",
         f"switch.html?agent={spine}",
     ]:
         console.open(path)

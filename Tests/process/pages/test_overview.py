@@ -13,15 +13,11 @@ pytestmark = pytest.mark.timeout(280 + 2 * int(os.environ.get("PAGE_SECONDS", "0
 
 PAGES = [f"html/{page}" for page in [
     "index.html", "flows.html", "metrics.html", "host.html?address=10.1.1.1", "path.html?source=10.1.1.1&destination=10.1.2.1", "topology.html",
-    "agents.html", "switch.html?agent=leaf1", "port.html?agent=10.0.1.1&ifindex=1", "ecmp.html", "drops.html", "alerts.html", "events.html",
+    "agents.html", "switch.html?agent=leaf1", "port.html?agent=10.0.1.1&ifindex=1", "ecmp.html", "drops.html", "settings.html", "incidents.html?changes=true&events=true",
     "routing.html", "protection.html", "health.html", "applications.html", "cluster.html", "audit.html",
-    "timeline.html", "link.html?agent=10.0.1.1&ifindex=49", "setup.html"]] + ["api/"]
+    "port.html?agent=10.0.1.1&ifindex=49"]] + ["api/"]
 PAGE_BYTES_MAX = 300_000
 LOOKS = [(1280, False), (1280, True), (390, False), (390, True)]
-
-
-def rows(place):
-    return f"document.querySelectorAll('{place} tbody tr').length"
 
 
 def every_page(server, browser, base):
@@ -111,13 +107,16 @@ def explore_flows(server, browser, base):
         console.click(f"[data-preset={preset}]", leads_to="")
         check(f"the preset {preset}", expected.lower() in console.text("#flows").lower(), console.text("#flows")[:500])
 
-    page.type("#save [name=name]", "saved")
+    console.click("#saved-views")
+    console.wait_text("dialog tbody tr", "pairs", "flow definition")
+    console.fill(definition=True, view="saved")
     page.press("Enter", 13)
     wait_until("a saved query is a definition with flows", lambda: server.ask("/activeflows/ALL/saved/json").json)
-    console.click("#definitions button", "Delete", row="saved")
+    console.click("#view-dialog button", "Delete", row="saved")
     check("deleting asks first", "saved" in server.json("/flow/json"))
     console.confirm("Delete")
     wait_until("it is deleted", lambda: "saved" not in server.json("/flow/json"))
+    console.click("#view-dialog button", "Close")
     page.type("[name=filter]", "ipsource=")
     page.press("Enter", 13)
     console.wait_text("#results .failure", "expected a value")
@@ -128,19 +127,15 @@ def explore_flows(server, browser, base):
 
 def set_a_threshold(server, browser, base):
     page = browser.page()
-    page.go(base + "html/events.html")
-    for field, text in [("name", "flow-seen"), ("metric", "pairs"), ("value", "1000")]:
-        page.type(f"#define [name={field}]", text)
-    page.click("#define button.main")
-    page.wait("it is in the table", "document.getElementById('thresholds').textContent.includes('flow-seen')")
-    check("the server has it", server.json("/threshold/flow-seen/json")["value"] == 1000)
-    page.wait("its event appears", "[...document.querySelectorAll('#events tbody tr')].some(r => r.textContent.includes('flow-seen') && r.textContent.includes('pairs'))", 20)
-    check("its event appears", True)
-    page.go(base + "html/events.html?threshold=flow-seen")
-    page.wait("the log is of one threshold", f"{rows('#events')} > 0 && document.getElementById('only').value === 'flow-seen'")
-    check("and only of that", page.value("[...document.querySelectorAll('#events tbody tr')].every(r => r.textContent.includes('flow-seen'))"))
     console = Console(page, base)
-    console.click("#events tbody a", leads_to="flows.html")
+    console.open("settings.html")
+    console.click("#new-alert")
+    console.save(preset="custom", name="flow-seen", metric="pairs", value=1000, addsDestination=False)
+    check("the server has it", server.json("/threshold/flow-seen/json")["value"] == 1000)
+    console.click("#rules a", "Events", row="flow-seen", leads_to="incidents.html")
+    console.wait_text("#incidents tbody tr", "flow-seen", "pairs")
+    check("and only of that", page.value("[...document.querySelectorAll('#incidents tbody tr')].every(r => r.textContent.includes('flow-seen'))"))
+    console.click("#incidents tbody a", leads_to="flows.html")
     moments = [event["timestamp"] for event in server.json("/events/json?thresholdID=flow-seen&maxEvents=10000")]
     check("an event opens at its moment", (int(console.parameter("from")) + int(console.parameter("to"))) // 2 in moments)
     equal("the console is silent", page.console, [])
@@ -168,7 +163,7 @@ def edit_the_topology(server, browser, base):
     page.value("document.querySelector('svg.fabric a[href*=ifindex]').focus()")
     page.press("Enter", 13)
     page.wait("a link leads to its page", "['leaf1 swp49', 'spine1 swp1'].every(end => document.querySelector('main').innerText.includes(end))"
-              " && location.pathname.endsWith('link.html')")
+              " && location.pathname.endsWith('port.html')")
     equal("the console is silent", page.console, [])
     page.close()
 

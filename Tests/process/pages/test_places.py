@@ -75,12 +75,10 @@ def now(page: Page, base: str) -> None:
         text == SOURCE and address.endswith(f"host.html?address={SOURCE}"),
         (text, address),
     )
-    page.go(base + "html/events.html")
-    page.wait("an event names its port", f"{texts('#events tbody td:nth-child(3)')}.includes('spine2 swp52')")
-    check(
-        "an event leads to its threshold",
-        any("events.html?threshold=out" in address for _, address in page.value(links("#events"))),
-    )
+    page.go(base + "html/incidents.html?events=true")
+    page.wait("an event names its port", f"{texts('#incidents tbody td:nth-child(3)')}.includes('spine2 swp52')")
+    page.go(base + "html/settings.html")
+    page.wait("a threshold leads to its events", "document.querySelector('#rules a[href$=\"threshold=out\"]') !== null")
 
 
 def from_a_port_to_its_flows(page: Page, base: str) -> None:

@@ -71,5 +71,7 @@ def test_behind_a_node_port(browser):
         for advice in setup["findings"][0]["advice"], doctor(server):
             check("the advice has the outer port", "send to UDP port 30343 " in advice, advice)
         console = Console(browser.page(), f"http://127.0.0.1:{server.http}/")
-        console.page.go(f"{console.base}html/setup.html")
+        console.page.go(f"{console.base}html/health.html")
         console.wait_text("#commands", "192.0.2.7", "30343")
+        console.wait_text("#diagnosis code", "tcpdump")
+        check("commands have no backticks", "`" not in console.text("#diagnosis"))

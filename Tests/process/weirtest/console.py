@@ -56,6 +56,23 @@ class Console:
         if leads_to is not None:
             self.settle(leads_to)
 
+    def fill(self, **values):
+        """Sets fields of the open dialog, as the keyboard would."""
+        self.page.wait("a dialog is open", "document.querySelector('dialog[open]') !== null")
+        self.page.value(f"""for (const [name, value] of Object.entries({json.dumps(values)})) {{
+            const field = document.querySelector(`dialog[open] [name=${{name}}]`);
+            if (!field.checkVisibility() || field.matches(':disabled')) throw new Error(`${{name}} is not editable`);
+            field[field.type === 'checkbox' ? 'checked' : 'value'] = value;
+            field.dispatchEvent(new Event('change', {{bubbles: true}}));
+        }}""")
+
+    def save(self, **values):
+        """Fills in and submits the open dialog of Settings."""
+        self.fill(**values)
+        self.click("dialog[open] button.main")
+        self.page.wait("the dialog is saved", "!document.querySelector('dialog[open]')", 30)
+        self.settle()
+
     def confirm(self, action):
         self.click("dialog[open] button.danger", action)
 

@@ -108,7 +108,7 @@ private struct DefinitionResource: Sendable {
                 + " Unquoted member names and single-quoted strings are accepted, and the content type is ignored. A probable "
                 + "misspelling is rejected with a suggestion; other unknown members and references to undefined names are "
                 + "reported in a `Warning` header.",
-            queryParameters: kind == .neighbor ? [DefinitionResource.keep] : [], requestSchema: kind.schema, answer: .nothing
+            queryParameters: putParameters, requestSchema: kind.schema, answer: .nothing
         ) { request in
             let name = request.parameter("name"), definition = try await definition(in: request)
             if let neighbor = definition.value as? NeighborDefinition, request.text("keep") == "true",
@@ -147,6 +147,17 @@ private struct DefinitionResource: Sendable {
         }
     }
 
+    private var putParameters: [Route.Parameter] {
+        switch kind {
+        case .neighbor: [DefinitionResource.keep]
+        case .notification: [DefinitionResource.keepSecrets]
+        default: []
+        }
+    }
+
+    private static let keepSecrets = Route.Parameter(
+        "keepSecrets", "With `true`, a body without `url` retains the stored URL, and the key or password unless it has one.",
+        example: "true")
     private static let keep = Route.Parameter(
         "keep", "`true` keeps an existing neighbor that has this address under another name; intended for scripts.", example: "true")
 
@@ -212,13 +223,14 @@ private struct DefinitionResource: Sendable {
             let text = body.getBytes(at: body.readerIndex, length: body.readableBytes) ?? []
             let current = service.active
             let name = kind.isOnlyOne ? "" : request.parameter("name")
+            let edited = kind == .notification && request.text("keepSecrets") == "true" ? current.notifications[name] : nil
             let read = { @Sendable [kind, responseWarnings = request.warnings] in
                 if text.count > DefinitionRoutes.quickBytes {
                     try current.checkLists(of: kind, named: name, listedCount: RelaxedJSON.listedCount(text))
                 }
                 var warnings: [DefinitionWarning] = []
                 let json = try RelaxedJSON.parse(text, sizeMax: bytesMax, warn: responseWarnings.add)
-                return (try Definition(kind, json: json, &warnings), warnings)
+                return (try Definition(kind, json: edited?.addingSecrets(to: json) ?? json, &warnings), warnings)
             }
             // Parsing a long request takes up to a second, so do not block other requests.
             return try text.count > DefinitionRoutes.quickBytes ? await onFileThread(read) : read()

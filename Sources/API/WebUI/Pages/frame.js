@@ -18,7 +18,7 @@ const header = make('header', {class: 'site'},
   make('a', {class: 'brand', href: new URL('html/index.html', base).href},
     make('img', {src: new URL('html/icon.svg', base).href, alt: '', width: 20, height: 20}), 'Weir'),
   taskMenu, searchField(), health, account);
-const views = make('button', {type: 'button', id: 'saved-views', class: 'end', onclick: async () => (await import('./components/saved-views.js')).showViews()}, 'Views');
+const views = make('button', {type: 'button', id: 'saved-views', class: 'end', onclick: async () => (await import('./components/saved-views.js')).showViews()}, 'Saved');
 const toolbar = make('div', {class: 'toolbar'}, pageMenu, views, 'timed' in document.body.dataset && timeControl());
 
 document.body.prepend(make('a', {class: 'skip', href: '#main'}, 'Skip to content'), header, toolbar, attackBanner(), warnings, partial);

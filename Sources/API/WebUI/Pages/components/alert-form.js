@@ -1,11 +1,27 @@
 // @ts-check
-// Creates an alert from a preset: its thresholds, and its destination if that is new.
+// The one form for thresholds: from a preset, from a chart's "Alert on this", or for any metric.
 
-import { segment } from '../server.js';
-import { get, send } from '../data/api.js';
+import { duration, plain } from '../format.js';
+import { get } from '../data/api.js';
+import { filterText, listText, parseFilter, scopeFilter } from '../data/form-text.js';
+import { pageURL } from '../data/urls.js';
 import { viewPresets } from '../data/view-alerts.js';
 import { change } from './actions.js';
-import { byId, element, formById, render } from './elements.js';
+import { sentenceColumn, viewColumn, wide } from './columns.js';
+import {
+  addDefinition,
+  definitionSection,
+  offer,
+  putDefinition,
+  suggest,
+  suggestLabels,
+  toggle,
+} from './definition-editor.js';
+import { destinationFields } from './destination-form.js';
+import { byId, element, formById, link, render } from './elements.js';
+import { severityBadge } from './problem-table.js';
+
+/** @typedef {import('./definition-editor.js').Body} Body */
 
 /** @type {Record<string, import('../data/view-alerts.js').Preset>} */
 let presets = {
@@ -13,59 +29,11 @@ let presets = {
   errors: { title: 'Port errors', metrics: ['ifinerrors', 'ifouterrors'], value: 1, unit: 'per second' },
   discards: { title: 'Port discards', metrics: ['ifindiscards', 'ifoutdiscards'], value: 100, unit: 'per second' },
   cpu: { title: 'CPU utilization', metrics: ['cpu_utilization'], value: 90, unit: '%' },
-  none: { title: 'Only fabric problems or attacks', metrics: [] },
-};
-
-/** @type {Record<string, {title: string, label: string, hint: string, hasHeartbeat?: boolean}>} */
-const formats = {
-  slack: { title: 'Slack', label: 'Incoming webhook URL', hint: "from Slack's app settings" },
-  teams: { title: 'Microsoft Teams', label: 'Workflow URL', hint: 'of a webhook workflow in Teams' },
-  email: { title: 'E-mail', label: 'Mail server', hint: 'smtp://HOST:587 or smtps://HOST:465' },
-  pagerduty: { title: 'PagerDuty', label: 'Events API v2 URL', hint: 'of your service region; ends in /v2/enqueue' },
-  alertmanager: { title: 'Alertmanager', label: 'URL', hint: 'with its port, usually 9093', hasHeartbeat: true },
-  json: { title: 'Webhook', label: 'URL', hint: 'receives JSON by POST', hasHeartbeat: true },
-  syslog: { title: 'Syslog', label: 'URL', hint: 'udp://HOST:514, tcp://… or tls://…', hasHeartbeat: true },
+  custom: { title: 'Another metric or flow definition', metrics: [] },
 };
 
 /** Seconds below the threshold before an alert is resolved, so that it does not flap. */
 const resolveAfter = 60;
-
-/** @param {string} wanted @param {string[]} taken */
-function unusedName(wanted, taken) {
-  let name = wanted;
-  for (let number = 2; taken.includes(name); number += 1) name = `${wanted}-${number}`;
-  return name;
-}
-
-/** @param {Record<string, HTMLInputElement>} fields */
-function mailMembers({ sender, recipients, user, password, tls }) {
-  return {
-    from: sender.value,
-    to: recipients.value,
-    user: user.value.trim(),
-    password: password.value,
-    tls: tls.checked,
-  };
-}
-
-/** @param {Record<string, HTMLInputElement>} fields @returns {Promise<string>} its name */
-async function createDestination(fields) {
-  const { format, url, routingKey, problems, attacks, heartbeat } = fields;
-  const name = unusedName(format.value, Object.keys(await get('notification/json')));
-  await send(`notification/${segment(name)}/json`, {
-    method: 'PUT',
-    body: {
-      format: format.value,
-      url: url.value.trim(),
-      key: format.value === 'pagerduty' ? routingKey.value.trim() : undefined,
-      ...(format.value === 'email' ? mailMembers(fields) : {}),
-      problems: problems.checked ? 'warning' : undefined,
-      attacks: attacks.checked,
-      heartbeat: formats[format.value].hasHeartbeat && heartbeat.value ? Number(heartbeat.value) : undefined,
-    },
-  });
-  return name;
-}
 
 /**
  * An equal definition is reused; none is overwritten.
@@ -78,108 +46,159 @@ async function createFlow(wanted, body) {
   if (all[wanted] && Object.keys(body).every((member) => (all[wanted][member] || undefined) === body[member])) {
     return wanted;
   }
-  const name = unusedName(wanted, Object.keys(all));
-  await send(`flow/${segment(name)}/json`, { method: 'PUT', body });
-  return name;
+  return addDefinition('flow', '', wanted, body);
 }
 
 /**
- * An equal rule gains the destination; no rule is overwritten.
- * @param {Record<string, any>} rule
- * @param {string} destination
+ * An equal rule gains the destinations; no rule is overwritten.
+ * @param {string} name may be empty
+ * @param {Body} rule
  */
-async function createRule(rule, destination) {
-  const all = await get('threshold/json'), wanted = `${rule.metric}-${rule.value}`, existing = all[wanted];
-  const isEqual = existing &&
-    ['metric', 'value', 'duration', 'filter', 'byFlow'].every((member) =>
-      JSON.stringify(existing[member] || 0) === JSON.stringify(rule[member] || 0)
-    );
-  const body = isEqual
-    ? { ...existing, notify: [...new Set([...existing.notify ?? [], destination])] }
-    : { ...rule, timeout: resolveAfter, notify: [destination] };
-  await send(`threshold/${segment(isEqual ? wanted : unusedName(wanted, Object.keys(all)))}/json`, {
-    method: 'PUT',
-    body,
-  });
+async function createRule(name, rule) {
+  const wanted = name || `${rule.metric}-${rule.value}`, existing = (await get('threshold/json'))[wanted];
+  /** @param {Body} body */
+  const condition = ({ metric, value, duration, filter, byFlow, aggMode, timeout, severity = 'warning' }) =>
+    JSON.stringify([metric, value, duration, filter, byFlow, aggMode, timeout, severity].map((member) => member || 0));
+  if (!existing || condition(existing) !== condition(rule)) return addDefinition('threshold', name, wanted, rule);
+  const notify = [...new Set([...existing.notify ?? [], ...rule.notify])];
+  return putDefinition('threshold', wanted, { ...existing, notify });
 }
 
-/** @param {() => void} reload @returns {(names: string[]) => void} offers the existing destinations */
-export function alertForm(reload) {
-  const [form, fields] = formById('create');
-  /** @param {string} name @param {Record<string, {title: string}>} choices */
-  const offer = (name, choices) =>
-    fields[name].replaceChildren(
-      ...Object.entries(choices).map(([value, { title }]) => element('option', { value }, title)),
-    );
-  /** Hidden fields are disabled, so that they are not validated. @param {string} id @param {boolean} isShown */
-  const toggle = (id, isShown) => Object.assign(byId(id), { hidden: !isShown, disabled: !isShown });
-  let offered = '';
+const [form, fields] = formById('create');
+const destination = destinationFields('create');
+const notified = () => new FormData(form).getAll('notify').map(String);
 
-  function adapt() {
-    const preset = presets[fields.preset.value], format = formats[fields.format.value];
-    if (preset.metrics.length === 0) fields.destination.value = '';
-    toggle('condition', preset.metrics.length > 0);
-    toggle('new-destination', fields.destination.value === '');
-    toggle('key', fields.format.value === 'pagerduty');
-    toggle('mail', fields.format.value === 'email');
-    toggle('heartbeat-field', format.hasHeartbeat ?? false);
-    render(byId('unit'), preset.unit);
-    render(byId('preset-note'), preset.note);
-    render(byId('url-label'), format.label);
-    fields.url.placeholder = format.hint;
-  }
+/** @param {string} value @param {boolean} checked */
+const destinationBox = (value, checked) =>
+  element('label', { class: 'check' }, element('input', { type: 'checkbox', name: 'notify', value, checked }), value);
 
-  offer('preset', presets);
-  offer('format', formats);
-  fields.value.value = String(presets.utilization.value);
-  fields.preset.addEventListener('change', () => {
-    const { value, metrics } = presets[fields.preset.value];
-    fields.value.value = String(value ?? '');
-    fields.problems.checked = fields.attacks.checked = metrics.length === 0;
-  });
-  form.addEventListener('change', adapt);
-  form.addEventListener('submit', (event) => {
-    event.preventDefault();
-    render(byId('created'));
-    change(async () => {
-      const destination = fields.destination.value || await createDestination(fields);
-      fields.url.value = fields.routingKey.value = fields.password.value = '';
-      const { metrics, flow, threshold, factor = 1 } = presets[fields.preset.value];
-      const rule = {
-        ...threshold,
-        value: Number((factor * Number(fields.value.value)).toPrecision(12)),
-        duration: Number(fields.duration.value),
-      };
-      for (const metric of metrics) {
-        await createRule({ metric: flow ? await createFlow(metric, flow) : metric, ...rule }, destination);
-      }
-      render(byId('created'), `Created. Use Test to check that ${destination} receives notifications.`);
-    }, reload);
-  });
+function adapt() {
+  const { unit, note } = presets[fields.preset.value];
+  toggle(fields.custom, fields.preset.value === 'custom');
+  toggle(fields.destination, fields.addsDestination.checked);
+  fields.alerting.disabled = notified().length === 0 && !fields.addsDestination.checked;
+  render(byId('unit'), unit && `(${unit})`);
+  render(byId('preset-note'), note);
+}
+
+function applyPreset() {
+  fields.value.value = String(presets[fields.preset.value].value ?? '');
+}
+
+/** @param {Body} body @param {boolean} isNew */
+async function fill(body, isNew) {
+  const names = Object.keys(await get('notification/json'));
+  const chosen = isNew ? names.slice(0, 1) : body.notify ?? [];
+  byId('notify').replaceChildren(
+    ...[...new Set([...names, ...chosen])].map((name) => destinationBox(name, chosen.includes(name))),
+  );
+  fields.addsDestination.checked = isNew && names.length === 0;
+  destination.fill({});
+  for (const name of ['metric', 'value', 'duration', 'timeout']) fields[name].value = body[name] ?? '';
+  fields.severity.value = body.severity ?? 'warning';
+  fields.filter.value = filterText(body.filter);
+  fields.byFlow.checked = Boolean(body.byFlow);
+  offer(fields.preset, presets);
+  toggle(fields.presets, isNew);
+  if (isNew) applyPreset();
+  else fields.preset.value = 'custom';
   adapt();
+}
+
+const read = () => ({
+  metric: fields.metric.value.trim(),
+  value: Number(fields.value.value),
+  filter: parseFilter(fields.filter.value),
+  byFlow: fields.byFlow.checked || undefined,
+  duration: Number(fields.duration.value) || undefined,
+  timeout: Number(fields.timeout.value) || undefined,
+  severity: fields.severity.value,
+  notify: notified(),
+});
+
+/** Creates the new destination, if the form has one. @param {Body} rule @returns {Promise<Body>} */
+async function withDestination(rule) {
+  if (!fields.addsDestination.checked) return rule;
+  const name = await addDefinition('notification', '', fields.format.value, destination.read());
+  // If the rule is refused, the next attempt must not create the destination again.
+  fields.addsDestination.checked = false;
+  byId('notify').append(destinationBox(name, true));
+  adapt();
+  return { ...rule, notify: notified() };
+}
+
+/** @param {string} name @param {Body} body */
+async function create(name, body) {
+  const entered = await withDestination(body);
+  if (fields.preset.value === 'custom') return createRule(name, entered);
+  const { metrics, flow, threshold, factor = 1 } = presets[fields.preset.value];
+  const rule = {
+    ...entered,
+    byFlow: undefined,
+    ...threshold,
+    filter: entered.filter ? { ...threshold?.filter, ...entered.filter } : threshold?.filter,
+    value: Number((factor * entered.value).toPrecision(12)),
+  };
+  for (const metric of metrics) {
+    const ruleName = name && metrics.length > 1 ? `${name}-${metric}` : name;
+    await createRule(ruleName, { ...rule, metric: flow ? await createFlow(metric, flow) : metric });
+  }
+}
+
+/** @param {Body} rule */
+function conditionText(rule) {
+  const lasting = rule.duration ? ` for ${duration(1_000 * rule.duration)}` : '';
+  const parts = [
+    `${rule.metric} > ${plain(rule.value)}${lasting}`,
+    rule.byFlow && 'per flow',
+    rule.aggMode && `aggregation ${rule.aggMode}`,
+    filterText(rule.filter),
+  ];
+  return listText(parts.filter(Boolean));
+}
+
+/** @param {Body} rule */
+const severityOf = (rule) => rule.notify?.length ? rule.severity ?? 'warning' : 'events only';
+
+export function showAlerts() {
+  suggest(fields.metric, 'metrics/json', Object.keys);
+  suggestLabels(fields.filter, 'label.');
+  fields.preset.addEventListener('change', applyPreset);
+  form.addEventListener('change', adapt);
+  const open = definitionSection({
+    route: 'threshold',
+    noun: 'alert',
+    list: 'rules',
+    form: 'create',
+    consequence: 'Its incidents are resolved, and it raises no more events.',
+    columns: [
+      sentenceColumn('Condition', ({ body }) => conditionText(body)),
+      wide(viewColumn('Severity', ({ body }) => severityOf(body), ({ body }) => severityBadge(severityOf(body)))),
+      wide(sentenceColumn('Notifies', ({ body }) => listText(body.notify))),
+      wide(viewColumn('', undefined, ({ name }) => link('Events', pageURL('incidents', { threshold: name })))),
+    ],
+    fill,
+    read,
+    create,
+    replace: async (name, body) => putDefinition('threshold', name, await withDestination(body)),
+  });
+  /** @param {HTMLInputElement} field */
+  const select = (field) => {
+    field.focus();
+    field.select();
+  };
+  byId('new-alert').onclick = async () => {
+    await open({ timeout: resolveAfter, filter: scopeFilter() });
+    select(fields.addsDestination.checked ? fields.url : fields.value);
+  };
   form.ariaBusy = 'true';
   change(async () => {
     const added = await viewPresets();
     if (Object.keys(added).length === 0) return;
     presets = { ...added, ...presets };
-    offer('preset', presets);
-    fields.preset.dispatchEvent(new Event('change', { bubbles: true }));
-    byId('state').prepend(byId('new'));
-    fields.value.focus();
-    fields.value.select();
+    await open({ timeout: resolveAfter });
+    select(fields.value);
   }, () => {
     form.ariaBusy = 'false';
   });
-
-  return (names) => {
-    if (names.join('\n') === offered) return;
-    offered = names.join('\n');
-    offer(
-      'destination',
-      Object.fromEntries([...names.map((name) => [name, { title: name }]), ['', { title: 'New destination' }]]),
-    );
-    // Somebody who is typing a URL still wants a new destination.
-    if (fields.url.value) fields.destination.value = '';
-    adapt();
-  };
 }

@@ -8,7 +8,7 @@ import { element, notice, verdict } from './elements.js';
 
 /** @param {string} text */
 const code = (text) => element('code', {}, text);
-const setupLink = () => element('a', { href: pageURL('setup') }, 'Setup');
+const healthLink = () => element('a', { href: pageURL('health') }, 'Health');
 
 /** @param {{rejected?: {datagrams: number}[]}} analyzer */
 const rejectedCount = ({ rejected = [] }) => rejected.reduce((sum, row) => sum + row.datagrams, 0);
@@ -35,7 +35,7 @@ export function collectorNotice(analyzer, earlier) {
       withAddressText(
         `${counted(rejected, 'datagram')} so far, such as from ${source}${agent ? ` (agent ${agent})` : ''}. `,
       ),
-      setupLink(),
+      healthLink(),
       ' says what to change.',
     );
   }
@@ -51,7 +51,7 @@ export function collectorNotice(analyzer, earlier) {
   if (received === 0) {
     return notice(
       'No datagrams received yet.',
-      setupLink(),
+      healthLink(),
       ' has the address to send sFlow to, and the commands for your switches. ',
       'To try Weir with simulated traffic, run ',
       code('weir serve --demo'),
@@ -97,7 +97,7 @@ export function collectorNotice(analyzer, earlier) {
     'The collector is dropping datagrams.',
     `${percent(100 * dropped / (dropped + received - earlier.sFlowDatagramsReceived))} `,
     'were lost recently, so flow rates are too low. See ',
-    element('a', { href: pageURL('health') }, 'Health'),
+    healthLink(),
     '.',
   );
 }

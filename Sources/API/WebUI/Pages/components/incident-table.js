@@ -1,18 +1,20 @@
 // @ts-check
 // The incidents that the server has recorded, with the buttons Acknowledge, Mute and Close.
 
-import { count, duration } from '../format.js';
+import { write } from '../address.js';
+import { counted, duration } from '../format.js';
 import { segment } from '../server.js';
 import { get, send, unlessMissing } from '../data/api.js';
 import { eventsInRange, setBandScope } from '../data/incidents.js';
 import { isOfJob } from '../data/jobs.js';
-import { serverTime } from '../data/time-range.js';
-import { incidentURL, isPort } from '../data/urls.js';
+import { withTense } from '../data/past-tense.js';
+import { around, serverTime } from '../data/time-range.js';
+import { incidentURL, isPort, parameter } from '../data/urls.js';
 import { change, confirmed } from './actions.js';
-import { exported, locationColumn, numberColumn, table, timeColumn, viewColumn, wide } from './columns.js';
-import { badge, button, element, muted, sentence } from './elements.js';
+import { exported, table, timeColumn, viewColumn, wide } from './columns.js';
+import { badge, button, element, link, muted, render, sentence } from './elements.js';
 import { locationText } from './mentions.js';
-import { isLostWorker, severityBadge } from './problem-table.js';
+import { isLostWorker, problemURL, severityBadge } from './problem-table.js';
 import { refresh } from './refresh.js';
 
 /** @typedef {import('../data/incidents.js').Incident} Incident */
@@ -34,10 +36,11 @@ const post = ({ id }, action) => send(`incidents/${segment(id)}/${action}/json`,
 
 /**
  * Mutes the kinds of the incident's causes at their ports or switches.
- * @param {Incident} incident
- * @param {() => void} reload
+ * @param {string} id
  */
-async function mute(incident, reload) {
+async function mute(id) {
+  /** Lists omit the symptoms. @type {Incident} */
+  const incident = await get(`incidents/${segment(id)}/json`);
   const { kind, summary, symptoms } = incident,
     causes = [incident, ...symptoms.filter((symptom) => !symptom.secondary)];
   // A large group lists only some of its ports.
@@ -85,10 +88,7 @@ async function mute(incident, reload) {
   };
   // Mutes expire by the wall clock, also during a replay.
   const end = Number(length.value) > 0 ? Date.now() + Number(length.value) : undefined;
-  await change(
-    () => send(`mute/${segment(name)}/json`, { method: 'PUT', body: { ...scope, kinds, end, comment: comment.value } }),
-    reload,
-  );
+  await send(`mute/${segment(name)}/json`, { method: 'PUT', body: { ...scope, kinds, end, comment: comment.value } });
 }
 
 /** @param {Incident} incident @param {() => void} reload */
@@ -116,7 +116,7 @@ export const incidentButtons = (incident, reload) =>
     { class: 'buttons', 'data-needs': 'write' },
     !incident.acknowledged && button('Acknowledge', () => change(() => post(incident, 'acknowledge'), reload)),
     // Muting a lost worker would also mute total outages, which have the same kind.
-    !incident.muted && !isLostWorker(incident) && button('Mute', () => mute(incident, reload)),
+    !incident.muted && !isLostWorker(incident) && button('Mute', () => change(() => mute(incident.id), reload)),
     button('Close', () => close(incident, reload)),
   );
 
@@ -135,44 +135,78 @@ export const lengthOf = ({ start, end = serverTime() }) => Math.max(0, end - sta
 export const lengthText = (length) => length < 1_000 ? 'a moment' : duration(length);
 
 /** The same at every zoom level. @param {Incident} incident */
-export const outcomeText = (incident) =>
+const outcomeText = (incident) =>
   incident.state === 'resolved' ? `ended after ${lengthText(lengthOf(incident))}` : stateText(incident);
 
-/** @type {import('./columns.js').Column<Incident>[]} */
-const summaryColumns = [
-  viewColumn('Severity', (incident) => incident.severity, (incident) => severityBadge(incident.severity)),
-  viewColumn(
-    'Incident',
-    (incident) => incident.summary,
-    (incident) => element('a', { href: incidentURL(incident.id) }, sentence(incident.summary)),
-  ),
-];
+/** @typedef {Incident & {url?: string}} Entry with `url`, a configuration change or a threshold event */
+
+const severities = ['critical', 'warning', 'info'];
+
+/** Open incidents first, by severity; then the latest. @param {Entry} a @param {Entry} b */
+function byUrgency(a, b) {
+  const phase = (/** @type {Entry} */ entry) => ['recovering', 'resolved'].indexOf(stateText(entry));
+  const rank = (/** @type {Entry} */ entry) => entry.state === 'resolved' ? 0 : severities.indexOf(entry.severity);
+  return phase(a) - phase(b) || rank(a) - rank(b) || b.start - a.start;
+}
+
+/** @param {Entry} entry */
+const outcomeView = (entry) =>
+  !entry.url && [
+    badge(outcomeText(entry), stateText(entry) === 'failing' ? 'bad' : ''),
+    notes(entry) !== '' && element('div', { class: 'muted' }, sentence(notes(entry))),
+  ];
+
+/** @param {Entry} entry */
+function locationView(entry) {
+  const times = entry.end ? around(entry.start, entry.end) : undefined;
+  return locationText(entry.location) && link(locationText(entry.location), problemURL(entry, times));
+}
 
 /**
- * A short table without buttons, the most severe first.
+ * The list of every page. Informational incidents are shown on request.
  * @param {HTMLElement} place
- * @param {() => Node} [empty]
- * @returns {import('./columns.js').Table<Incident>}
+ * @param {object} [options]
+ * @param {() => Node} [options.empty]
+ * @param {number} [options.limit]
+ * @param {() => void} [options.reload] adds the buttons, for which the page needs an element `refusal`
+ * @returns {import('./columns.js').Table<Entry>}
  */
-export function incidentList(place, empty) {
-  const list = table(place, {
-    label: 'Incidents',
-    empty,
-    limit: 5,
-    key: (incident) => incident.id,
-    columns: [
-      ...summaryColumns,
-      wide(timeColumn('Start', (incident) => incident.start)),
-      exported(timeColumn('End', (incident) => incident.end)),
-      viewColumn(
-        'State',
-        outcomeText,
-        (incident) => badge(outcomeText(incident), incident.state === 'failing' ? 'bad' : ''),
-      ),
-    ],
-  });
-  const rank = (/** @type {Incident} */ incident) => ['critical', 'warning', 'info'].indexOf(incident.severity);
-  return { show: (rows) => list.show(rows.toSorted((a, b) => rank(a) - rank(b))) };
+export function incidentList(
+  place,
+  { empty = () => muted('No warnings or critical incidents.'), limit = 5, reload } = {},
+) {
+  place.classList.add('incident-list', 'cards');
+  /** @type {import('./columns.js').Column<Entry>[]} */
+  const columns = [
+    viewColumn('Severity', (entry) => entry.severity, (entry) => severityBadge(entry.severity)),
+    viewColumn(
+      'Incident',
+      (entry) => entry.summary,
+      (entry) => element('a', { href: entry.url ?? incidentURL(entry.id) }, sentence(entry.summary)),
+    ),
+    wide(viewColumn('Location', (entry) => locationText(entry.location), locationView)),
+    exported({ title: 'Kind', text: (entry) => entry.kind }),
+    wide(timeColumn('Start', (entry) => entry.start)),
+    exported(timeColumn('End', (entry) => entry.end)),
+    viewColumn('State', (entry) => entry.url ? '' : outcomeText(entry), outcomeView),
+  ];
+  if (reload) columns.push(viewColumn('', undefined, (entry) => incidentButtons(entry, reload)));
+  const list = table(place, { label: 'Incidents', empty, limit, columns, key: (entry) => entry.id });
+  const toggle = place.appendChild(element('div', { class: 'info-toggle' }));
+
+  /** @param {Entry[]} entries */
+  function show(entries) {
+    const showsInfo = Boolean(parameter('info'));
+    const infoCount = entries.filter((entry) => entry.severity === 'info').length;
+    list.show(entries.filter((entry) => showsInfo || entry.severity !== 'info').sort(byUrgency));
+    const flip = () => {
+      write({ info: !showsInfo }, { info: 'false' });
+      show(entries);
+    };
+    const label = `${showsInfo ? 'Hide' : 'Show'} ${counted(infoCount, 'informational incident')}`;
+    render(toggle, infoCount > 0 && button(label, flip, { class: 'link' }));
+  }
+  return { show };
 }
 
 /**
@@ -192,48 +226,17 @@ export function showIncidentsInRange(section, scope) {
 }
 
 /**
- * The page needs an element `refusal`.
- * @param {HTMLElement} place @param {() => void} reload @param {() => Node} [empty]
- * @returns {import('./columns.js').Table<Incident>}
- */
-export function incidentTable(place, reload, empty) {
-  place.classList.add('cards');
-  /** @type {import('./columns.js').Table<Incident>} */
-  const incidents = table(place, {
-    label: 'Incidents',
-    empty,
-    limit: 10,
-    key: (incident) => incident.id,
-    columns: [
-      ...summaryColumns,
-      viewColumn('State', (incident) => incident.state, incidentState),
-      exported({ title: 'Kind', text: (incident) => incident.kind }),
-      exported(locationColumn('Location', (incident) => incident.location)),
-      wide(numberColumn('Symptoms', (incident) => incident.count, count)),
-      wide(timeColumn('Start', (incident) => incident.start)),
-      wide(numberColumn('Duration', lengthOf, lengthText, 'ms')),
-      viewColumn('', undefined, (incident) => incidentButtons(incident, reload)),
-    ],
-  });
-  // An old incident that is still open must not disappear below the resolved ones.
-  return {
-    show: (rows) =>
-      incidents.show(rows.toSorted((a, b) => Number(a.state === 'resolved') - Number(b.state === 'resolved'))),
-  };
-}
-
-/**
  * Fills a section with a switch's incidents of the last week, and hides it while there are none.
  * @param {HTMLElement} section @param {string} agent @returns {() => void} loads them again
  */
 export function showIncidentsAt(section, agent) {
-  const incidents = incidentTable(section.appendChild(element('div')), () => reload());
+  const incidents = incidentList(section.appendChild(element('div')), { limit: 10, reload: () => reload() });
   const reload = refresh(section, async (signal) => {
     // During a rolling upgrade, the leader may not have this route yet.
     /** @type {Incident[]} */
     const relevant = (await unlessMissing(get('incidents/json', { from: '-7d', agent }, signal)))?.incidents ?? [];
     section.hidden = relevant.length === 0;
-    incidents.show(relevant);
+    incidents.show(relevant.map(withTense));
   }, { interval: 10_000, isTimed: false });
   return reload;
 }

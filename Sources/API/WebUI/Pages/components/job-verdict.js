@@ -74,7 +74,7 @@ function networkView(job, problems) {
   if (!job.current) {
     return [
       'Paths are checked only for the present. The ',
-      element('a', { href: pageURL('timeline') }, 'timeline'),
+      element('a', { href: pageURL('incidents') }, 'incidents'),
       ' has the network’s incidents of that time.',
     ];
   }

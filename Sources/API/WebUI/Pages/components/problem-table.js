@@ -1,8 +1,8 @@
 // @ts-check
-// Fabric problems. Each leads to its link, port or switch, and its start time to that page at that moment.
+// Fabric problems. Each leads to its port or switch, and its start time to that page at that moment.
 
 import { around, range } from '../data/time-range.js';
-import { jobURL, linkURL, pageURL, portURL } from '../data/urls.js';
+import { jobURL, pageURL, portURL } from '../data/urls.js';
 import { currentProblems } from '../data/fabric.js';
 import { withIncidentSeverity } from '../data/incidents.js';
 import { isOfJob } from '../data/jobs.js';
@@ -15,8 +15,6 @@ import { refresh } from './refresh.js';
 
 /** @type {Record<string, string>} */
 const levels = { critical: 'bad', warning: 'warn' };
-/** The evidence for these is at both ends of a link. */
-const cableKinds = ['link_down', 'link_flapping', 'silent_loss', 'optical_power', 'errors', 'pfc_pause'];
 const itemsMax = 8;
 
 /** `PFC pause` for `pfc_pause`. @param {string} kind */
@@ -36,9 +34,9 @@ export function problemURL({ kind, severity, location }, times) {
   if (isAboutWeir) return pageURL('health', {}, times);
   if (isOfJob({ kind })) return jobURL(location.node ?? '', times);
   if (kind === 'ddos_attack') return pageURL('protection');
-  if (!agent && kind === 'threshold') return pageURL('events');
+  if (!agent && kind === 'threshold') return pageURL('incidents', { events: true }, times);
   if (!agent || kind === 'miscabling') return pageURL('topology', {}, times);
-  return (cableKinds.includes(kind) ? linkURL : portURL)(agent, ifindex, times);
+  return portURL(agent, ifindex, times);
 }
 
 /** Where PFC pauses start. @param {Problem} problem */

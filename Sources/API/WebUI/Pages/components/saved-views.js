@@ -1,18 +1,52 @@
 // @ts-check
-// A dialog with the named views that all users share. A view is a page with its query string.
+// The dialog with the saved queries, which all users share. A view is a page with its query string. A flow definition
+// is evaluated for every sample, so that thresholds, scripts and Prometheus can use it.
 
+import { natural } from '../format.js';
 import { segment } from '../server.js';
-import { get, send } from '../data/api.js';
+import { get, namedRows, send } from '../data/api.js';
 import { pageURL } from '../data/urls.js';
 import { change, confirmed } from './actions.js';
 import { nameColumn, table, viewColumn, wide } from './columns.js';
 import { button, element, muted, notice, render } from './elements.js';
 import { currentPage } from './navigation.js';
 
-/** @typedef {{name: string, page: string, query: string, user?: string}} View */
+/** @typedef {{kind: keyof typeof kinds, name: string, url: string, details: string}} Saved */
 
-/** @param {string} name */
-const path = (name) => `view/${segment(name)}/json`;
+const kinds = {
+  view: { noun: 'view', consequence: 'This affects all users.' },
+  flow: { noun: 'flow definition', consequence: 'This affects the thresholds, scripts and dashboards that use it.' },
+};
+
+/** @param {Saved['kind']} kind @param {string} name */
+const path = (kind, name) => `${kind}/${segment(name)}/json`;
+
+/** Pages and Prometheus scrapes create these, and remove them again. @param {Saved} saved */
+const isAutomatic = ({ kind, name }) => kind === 'flow' && /^(web-|prometheus_\d+$)/.test(name);
+
+/** @param {{name: string, page: string, query: string, user?: string}} view @returns {Saved} */
+const savedView = ({ name, page, query, user }) => ({
+  kind: 'view',
+  name,
+  url: `${pageURL(page, {}, {})}?${query}`,
+  details: user ? `${page}, saved by ${user}` : page,
+});
+
+/** @param {Record<string, string>} flow @returns {Saved} */
+const savedFlow = ({ name, keys, value, filter }) => ({
+  kind: 'flow',
+  name,
+  url: pageURL('flows', { name }),
+  details: [keys, value, filter].filter(Boolean).join(' · '),
+});
+
+/** @type {(() => unknown) | undefined} */
+let currentDefinition;
+
+/** Lets this page's query be saved as a flow definition. @param {() => unknown} definition */
+export function offerDefinition(definition) {
+  currentDefinition = definition;
+}
 
 export async function showViews() {
   const place = element('div'), note = muted(), refusal = element('p', { class: 'refusal', role: 'alert' });
@@ -23,41 +57,47 @@ export async function showViews() {
     autocomplete: 'off',
     autofocus: true,
   });
-  /** @returns {Promise<View[]>} */
+  const asDefinition = element('input', { type: 'checkbox', name: 'definition' });
   async function load() {
-    const { views, durable } = await get('views/json');
-    list.show(views);
-    render(note, !durable && 'Without --data-dir, views are lost at a restart.');
-    return views;
+    const [{ views, durable }, flows] = await Promise.all([get('views/json'), get('flow/json')]);
+    /** @type {Saved[]} */
+    const all = [...views.map(savedView), ...namedRows(flows).map(savedFlow)];
+    list.show(all.sort((a, b) => Number(isAutomatic(a)) - Number(isAutomatic(b)) || natural.compare(a.name, b.name)));
+    render(note, !durable && 'Without --data-dir, saved queries are lost at a restart.');
+    return all;
   }
   /** @param {() => Promise<unknown>} request */
   const apply = (request) => change(() => request().then(load), () => {}, refusal);
-  /** @param {string} name */
-  const remove = async (name) =>
-    await confirmed('Delete', `Delete the view '${name}'?`, 'It is deleted for all users.') &&
-    send(path(name), { method: 'DELETE' });
+  /** @param {string} action @param {Saved['kind']} kind @param {string} name */
+  const confirm = (action, kind, name) =>
+    confirmed(action, `${action} the ${kinds[kind].noun} '${name}'?`, kinds[kind].consequence);
+  /** @param {Saved['kind']} kind @param {string} name */
+  const remove = async (kind, name) =>
+    await confirm('Delete', kind, name) && send(path(kind, name), { method: 'DELETE' });
   /** @param {string} name */
   async function save(name) {
-    if (
-      (await load()).some((view) => view.name === name) &&
-      !await confirmed('Replace', `Replace the view '${name}'?`, 'It changes for all users.')
-    ) return;
-    await send(path(name), { method: 'PUT', body: { page: currentPage, query: location.search.slice(1) } });
+    const kind = asDefinition.checked ? 'flow' : 'view';
+    const exists = (await load()).some((saved) => saved.kind === kind && saved.name === name);
+    if (exists && !await confirm('Replace', kind, name)) return;
+    const body = kind === 'flow' ? await currentDefinition?.() : { page: currentPage, query: location.search.slice(1) };
+    await send(path(kind, name), { method: 'PUT', body });
     field.value = '';
   }
-  /** @type {import('./columns.js').Table<View>} */
+  /** @type {import('./columns.js').Table<Saved>} */
   const list = table(place, {
-    label: 'Views',
-    key: (view) => view.name,
-    empty: () => notice('No views are saved.', 'A view is a page with its query and time range.'),
+    label: 'Saved queries',
+    key: (saved) => path(saved.kind, saved.name),
+    limit: 15,
+    empty: () => notice('Nothing is saved.', 'Save a page with its query and time range to share it with all users.'),
     columns: [
-      nameColumn('Name', (view) => view.name, (view) => `${pageURL(view.page, {}, {})}?${view.query}`),
-      wide(nameColumn('Saved by', (view) => view.user ?? '')),
+      nameColumn('Name', (saved) => saved.name, (saved) => saved.url),
+      { title: 'Type', text: (saved) => kinds[saved.kind].noun },
+      wide(nameColumn('Query', (saved) => saved.details)),
       viewColumn(
         '',
         undefined,
-        ({ name }) =>
-          button('Delete', () => apply(() => remove(name)), {
+        ({ kind, name }) =>
+          button('Delete', () => apply(() => remove(kind, name)), {
             class: 'small',
             'data-needs': 'write',
             'aria-label': `Delete ${name}`,
@@ -76,6 +116,13 @@ export async function showViews() {
     },
     element('label', { class: 'grow' }, 'Save this page as', field),
     element('button', { class: 'main' }, 'Save'),
+    currentDefinition &&
+      element(
+        'label',
+        { class: 'check full' },
+        asDefinition,
+        'As a flow definition, for thresholds, scripts and Prometheus',
+      ),
   );
   /** @type {HTMLDialogElement} */
   const dialog = element(
@@ -83,10 +130,10 @@ export async function showViews() {
     {
       class: 'panel',
       id: 'view-dialog',
-      'aria-label': 'Shared views',
+      'aria-label': 'Saved queries',
       onclose: () => dialog.remove(),
     },
-    element('h2', {}, 'Shared views', button('Close', () => dialog.close(), { class: 'small end' })),
+    element('h2', {}, 'Saved queries', button('Close', () => dialog.close(), { class: 'small end' })),
     place,
     element('div', { 'data-needs': 'write' }, form, note),
     refusal,

@@ -4,6 +4,7 @@
 import { Poll } from '../server.js';
 import { get, unlessMissing, withQuery } from './api.js';
 import { lookUp } from './names.js';
+import { withTense } from './past-tense.js';
 import { range, setServerTime } from './time-range.js';
 
 /** @typedef {import('./fabric.js').Problem} Problem */
@@ -30,8 +31,9 @@ export const eventsPath = (scope) =>
  */
 export async function eventsInRange(scope, signal) {
   const events = await unlessMissing(get(eventsPath(scope), {}, signal));
-  if (events?.time) setServerTime(events.time);
-  return events ?? { incidents: [], changes: [], count: 0, complete: false };
+  if (!events) return { incidents: [], changes: [], count: 0, complete: false };
+  if (events.time) setServerTime(events.time);
+  return { ...events, incidents: events.incidents.map(withTense) };
 }
 
 /** `Changed threshold busy`. @param {Change} change */
@@ -77,7 +79,7 @@ export function onBands(listener) {
         colour: '--accent',
         label: changeText(change),
       })),
-      ...Object.entries({ info: '--other', warning: '--caution', critical: '--alarm' }).flatMap(([severity, colour]) =>
+      ...Object.entries({ warning: '--caution', critical: '--alarm' }).flatMap(([severity, colour]) =>
         incidents.filter((incident) => incident.severity === severity).map(({ start, end = Infinity, summary }) => ({
           from: start,
           to: end,

@@ -27,18 +27,14 @@ export const switchURL = (agent, times) => pageURL('switch', { agent }, times);
 export const portURL = (agent, ifindex, times) =>
   isPort(ifindex) ? pageURL('port', { agent, ifindex }, times) : switchURL(agent, times);
 
-/** The page of the link at a port. @param {string} agent @param {string | undefined} ifindex @param {Range} [times] */
-export const linkURL = (agent, ifindex, times) =>
-  isPort(ifindex) ? pageURL('link', { agent, ifindex }, times) : switchURL(agent, times);
+/** A link is shown on the pages of its ports. */
+export const linkURL = portURL;
 
 /** @param {string} id @param {Range} [times] */
 export const jobURL = (id, times) => pageURL('job', { id }, times);
 
 /** That page chooses its own range. @param {string} id */
 export const incidentURL = (id) => pageURL('incident', { id }, {});
-
-/** The last day, unless the user has chosen a range. */
-export const timelineURL = () => pageURL('timeline', {}, { from: '-1d', ...range.query });
 
 /** @param {string} address */
 export const hostURL = (address) => pageURL('host', { address: addressText(address) });

@@ -1,5 +1,5 @@
 // @ts-check
-// Turns what a chart shows into presets of the alert form. The URL of the Alerts page carries it there.
+// Turns what a chart shows into presets of the alert form. The URL of the Settings page carries it there.
 
 import { unitOf as metricUnit } from '../format.js';
 import { isIP } from './addresses.js';
@@ -44,7 +44,7 @@ export function alertURL({ flows, metrics, agents, ifindex, where, isAggregate }
   );
   const above = Number((headroom * (peak ?? 0)).toPrecision(2)) || 1;
   if (metrics) {
-    return pageURL('alerts', {
+    return pageURL('settings', {
       metrics: metrics.join(','),
       agents,
       ifindex,
@@ -53,7 +53,7 @@ export function alertURL({ flows, metrics, agents, ifindex, where, isAggregate }
     });
   }
   return flows &&
-    pageURL('alerts', {
+    pageURL('settings', {
       ...flows,
       count: undefined,
       dropped: flows.dropped || undefined,

@@ -3,23 +3,21 @@
 
 import { onReturn, read, write } from '../address.js';
 import { complete } from '../completion.js';
-import { natural } from '../format.js';
 import { showCurl } from '../frame.js';
 import { segment } from '../server.js';
 import { addressText, isIP } from '../data/addresses.js';
-import { get, namedRows, send } from '../data/api.js';
+import { get } from '../data/api.js';
 import { explorerState, narrowed, shortKeys, splitKeys } from '../data/flow-language.js';
 import { definitionOf, flowsPath, isWholeHostKey, topFlows } from '../data/flows.js';
 import { hostOf } from '../data/hosts.js';
 import { loadNames } from '../data/names.js';
 import { pageURL } from '../data/urls.js';
-import { change, confirmed, deleteColumn } from '../components/actions.js';
-import { nameColumn, table, wide } from '../components/columns.js';
 import { button, byId, element, formById, notice, render } from '../components/elements.js';
 import { FlowPanel } from '../components/flow-panel.js';
 import { locationLinks } from '../components/mentions.js';
 import { refresh } from '../components/refresh.js';
 import { drawSankey } from '../components/sankey.js';
+import { offerDefinition } from '../components/saved-views.js';
 
 /** With a `name` and no `keys`, the page shows that definition. Without a `mode`, the query decides. */
 const defaults = { keys: '', unit: 'bits', filter: '', agents: 'ALL', mode: '', dropped: '', name: '', view: 'chart' };
@@ -194,56 +192,7 @@ const reload = refresh(byId('results'), async (signal) => {
 });
 addEventListener('resize', showSankey);
 
-// Definitions
-
-/** Pages and Prometheus scrapes create these, and remove them again. @param {string} name */
-const isAutomatic = (name) => /^(web-|prometheus_\d+$)/.test(name);
-
-const definitions = table(byId('definitions'), {
-  label: 'Definitions',
-  key: (row) => row.name,
-  limit: 20,
-  columns: [
-    nameColumn('Name', (row) => row.name, (row) => pageURL('flows', { name: row.name })),
-    nameColumn('Keys', (row) => row.keys ?? ''),
-    wide(nameColumn('Value', (row) => row.value)),
-    wide(nameColumn('Filter', (row) => row.filter ?? '')),
-    deleteColumn(
-      'flow definition',
-      'Thresholds, scripts and dashboards that use it stop working.',
-      definitionPath,
-      () => reloadDefinitions(),
-    ),
-  ],
-  empty: () =>
-    element('p', { class: 'muted' }, 'None. This page needs no definition; thresholds, scripts and Prometheus do.'),
-});
-
-const reloadDefinitions = refresh(byId('saved'), async (signal) => {
-  const rows = namedRows(await get('flow/json', {}, signal));
-  definitions.show(
-    rows.sort((a, b) => Number(isAutomatic(a.name)) - Number(isAutomatic(b.name)) || natural.compare(a.name, b.name)),
-  );
-}, { interval: 10_000, isTimed: false });
-
-const [saveForm, saveFields] = formById('save');
-saveForm.addEventListener('submit', (event) => {
-  event.preventDefault();
-  const name = saveFields.name.value, path = definitionPath(name);
-  change(async () => {
-    const exists = name in await get('flow/json');
-    if (
-      exists &&
-      !await confirmed(
-        'Replace',
-        `Replace the flow definition '${name}'?`,
-        'Thresholds, scripts and dashboards that use it get other results.',
-      )
-    ) return;
-    await send(path, { method: 'PUT', body: definitionOf(currentQuery()) });
-    saveForm.reset();
-  }, reloadDefinitions);
-});
+offerDefinition(() => definitionOf(currentQuery()));
 
 /** @type {Record<string, string> | null} */
 let descriptions = null;

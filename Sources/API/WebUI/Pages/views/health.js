@@ -1,16 +1,17 @@
 // @ts-check
-// The health of the collector itself.
+// The health of the collector itself, and its setup.
 
 import { count, dateTime, nothing, percent, scaled } from '../format.js';
 import { showCurl } from '../frame.js';
 import { lossPercent } from '../data/agents.js';
 import { get, send, unlessMissing } from '../data/api.js';
 import { topFlows } from '../data/flows.js';
-import { collectorWatcher, undecodable } from '../components/collector-notice.js';
+import { undecodable } from '../components/collector-notice.js';
 import { table, timeColumn } from '../components/columns.js';
 import { byId, element, figure, notice, render } from '../components/elements.js';
 import { caveats, RangeChart } from '../components/range-chart.js';
 import { refresh } from '../components/refresh.js';
+import '../components/setup-panels.js';
 
 /** @type {{datagrams?: number | null, samples?: number | null}} */
 let rates = {};
@@ -51,8 +52,6 @@ function shardFigure(cluster) {
   return shards(`${count(all - missing)}/${count(all)}`, cluster.frozen ? 'frozen' : '', missing > 0 ? 'bad' : '');
 }
 
-const collectorNotice = collectorWatcher();
-
 refresh(byId('collector'), async (signal) => {
   /** @type {string | null} */
   let shards = null;
@@ -66,7 +65,6 @@ refresh(byId('collector'), async (signal) => {
     unlessMissing(get('cluster/json', {}, signal)),
   ]);
   updateRates(analyzer, shards);
-  render(byId('stage'), collectorNotice(analyzer));
   const loss = lossPercent(totals);
   render(
     byId('figures'),
@@ -134,4 +132,7 @@ refresh(byId('history'), async (signal) => {
   );
 }, { interval: 10_000, isTimed: false });
 
-showCurl([['Counters', 'analyzer/json'], ['Agents', 'agents/json'], ['History', 'history/json']]);
+showCurl([['Diagnosis', 'setup/json'], ['Counters', 'analyzer/json'], ['Agents', 'agents/json'], [
+  'History',
+  'history/json',
+]]);

@@ -19,7 +19,6 @@ import { badge, byId, element, notice, render, setTitle } from '../components/el
 import { FlowPanel } from '../components/flow-panel.js';
 import { showIncidentsInRange } from '../components/incident-table.js';
 import { hostLink } from '../components/mentions.js';
-import { showProblemsAt } from '../components/problem-table.js';
 import { refresh } from '../components/refresh.js';
 
 /**
@@ -112,14 +111,6 @@ function showLocation(dependents) {
         'A quiet host may appear in a longer range.',
       ),
   });
-  const reloadProblems = showProblemsAt(
-    byId('problems'),
-    (location) =>
-      observations.some((row) =>
-        row.location.agent === location.agent && (location.ifindex ?? row.location.ifindex) === row.location.ifindex
-      ),
-    () => observations.flatMap((row) => row.location.agent ?? []),
-  );
   const reloadIncidents = showIncidentsInRange(
     byId('incidents'),
     () =>
@@ -136,7 +127,7 @@ function showLocation(dependents) {
     const port = observations.length === 0 && isIP(address) ? await lastPortTowards(address, signal) : undefined;
     if (port) observations = [{ location: port, attached: false }];
     locations.show(observations);
-    if (ports() !== before) { for (const reload of [reloadProblems, reloadIncidents, ...dependents]) reload(); }
+    if (ports() !== before) { for (const reload of [reloadIncidents, ...dependents]) reload(); }
     const known = namesOf(address) || observations.find((row) => row.name)?.name, { agent } = hostOf(address);
     const others = addresses.map(addressText).filter((other) => other !== addressText(address));
     render(

@@ -12,8 +12,9 @@ import { flowsThrough, topFlows } from '../data/flows.js';
 import { hostText } from '../data/hosts.js';
 import { setBandScope } from '../data/incidents.js';
 import { isOfJob } from '../data/jobs.js';
+import { withTense } from '../data/past-tense.js';
 import { around } from '../data/time-range.js';
-import { incidentURL, isPort, pageURL, parameter, timelineURL } from '../data/urls.js';
+import { incidentURL, isPort, pageURL, parameter } from '../data/urls.js';
 import { copyButton } from '../components/clipboard.js';
 import { exported, nameColumn, table, timeColumn, viewColumn, wide } from '../components/columns.js';
 import { badge, byId, element, figure, link, notice, render, sentence, setTitle } from '../components/elements.js';
@@ -110,7 +111,7 @@ const notifications = table(byId('notifications'), {
     notice(
       'No notification is recorded.',
       incident.muted ? 'This incident is muted. ' : '',
-      element('a', { href: pageURL('alerts') }, 'Alerts'),
+      element('a', { href: pageURL('settings') }, 'Settings'),
       ' has the destinations and mutes.',
     ),
 });
@@ -202,14 +203,14 @@ const reload = refresh(byId('incident'), async (signal) => {
       notice(
         'This incident is unknown.',
         'Old incidents are removed, and without --data-dir all are lost at a restart. See the ',
-        element('a', { href: timelineURL() }, 'timeline'),
+        element('a', { href: pageURL('incidents', {}, {}) }, 'list of incidents'),
         '.',
       ),
     );
   }
   const traffic = isFirst && await trafficOf(found, signal);
   render(byId('related'), await relatedView(found, signal));
-  incident = found;
+  incident = { ...withTense(found), symptoms: found.symptoms.map(withTense) };
   setTitle(incident.summary);
   render(byId('title'), sentence(incident.summary));
   render(byId('actions'), incidentButtons(incident, () => reload()));

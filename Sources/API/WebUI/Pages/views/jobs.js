@@ -38,7 +38,7 @@ function emptyState() {
         'li',
         {},
         'Enable packet sampling on the leaves, because host agents cannot sample RDMA. See ',
-        element('a', { href: pageURL('setup') }, 'Setup'),
+        element('a', { href: pageURL('health') }, 'Health'),
         '.',
       ),
       element(

@@ -1,23 +1,23 @@
 // @ts-check
 // The first page: what is wrong, who sends the traffic, and which links carry it.
 
-import { count, counted, scaled } from '../format.js';
-import { isPartial, showCurl } from '../frame.js';
+import { scaled } from '../format.js';
+import { showCurl } from '../frame.js';
 import { get } from '../data/api.js';
 import { currentProblems, keyOf } from '../data/fabric.js';
 import { flowsPath, topFlows } from '../data/flows.js';
 import { portMeans } from '../data/history.js';
-import { eventsInRange, incompleteness, withIncidentSeverity } from '../data/incidents.js';
+import { eventsInRange, incompleteness } from '../data/incidents.js';
 import { loadHostNames } from '../data/names.js';
 import { neighborsOf } from '../data/neighbors.js';
 import { range } from '../data/time-range.js';
-import { pageURL, timelineURL } from '../data/urls.js';
+import { pageURL } from '../data/urls.js';
 import { collectorWatcher } from '../components/collector-notice.js';
 import { locationColumn, table, utilizationColumn, wide } from '../components/columns.js';
-import { byId, element, notice, render, verdict } from '../components/elements.js';
+import { currentVerdict } from '../components/current-verdict.js';
+import { byId, element, notice, render } from '../components/elements.js';
 import { FlowPanel } from '../components/flow-panel.js';
 import { incidentList } from '../components/incident-table.js';
-import { problemTable } from '../components/problem-table.js';
 import { refresh } from '../components/refresh.js';
 
 /** @typedef {import('../data/fabric.js').End} End */
@@ -47,59 +47,25 @@ refresh(byId('traffic'), async (signal) => {
   await talkers.show(result);
   firstChart.resolve();
   showCurl([
-    ['Problems', 'fabric/problems/json'],
+    ['Incidents', 'incidents/json'],
     ['Top talkers', flowsPath({ ...talkersQuery, mode: result.mode })],
     ['Busiest ports (in)', busiestPath('in')],
     ['Busiest ports (out)', busiestPath('out')],
   ]);
 }, { interval: 5_000 });
 
-// Problems
+// Incidents
 
-/** @type {Awaited<ReturnType<typeof currentProblems>>} */
-let report;
-const problems = problemTable(byId('problems'), {
-  label: 'Problems',
-  empty() {
-    const { complete, coverage: { ports, links: linkCount } } = report;
-    if (!complete || isPartial()) {
-      return verdict(
-        'warn',
-        'The check is partial.',
-        'Some shards are missing or warming up, so their switches were not checked.',
-      );
-    }
-    if (ports === 0) return notice('Nothing to check.', 'No agent reports port counters.');
-    return verdict(
-      'good',
-      'No problems found.',
-      `Checked ${counted(ports, 'port')} and ${counted(linkCount, 'known link')}.`,
-    );
-  },
-});
-addEventListener('partialchange', () => report && problems.show(report.problems));
+const incidents = incidentList(byId('incidents'), { empty: () => element('span') });
 
-refresh(byId('current'), async (signal) => {
-  report = await currentProblems(signal);
-  report.problems = await withIncidentSeverity(report.problems, signal);
-  problems.show(report.problems);
-  render(
-    byId('problem-count'),
-    report.count > 0 && count(report.count),
-    report.count > 0 && !report.complete && ', partial',
-  );
-  // In a fixed range, what happened then comes first.
-  byId('findings').classList.toggle('past-first', !range.isLive);
-}, { isTimed: false });
-
-const incidents = incidentList(byId('incidents'), () => element('p', { class: 'muted' }, 'None were recorded.'));
-
-refresh(byId('earlier'), async (signal) => {
-  const events = await eventsInRange({}, signal);
+const reloadIncidents = refresh(byId('findings'), async (signal) => {
+  const [report, events] = await Promise.all([currentProblems(signal), eventsInRange({}, signal)]);
   incidents.show(events.incidents);
-  render(byId('timeline'), element('a', { href: timelineURL() }, 'timeline'));
+  render(byId('verdict'), currentVerdict(report, events.incidents));
+  render(byId('all-incidents'), 'in this time range · ', element('a', { href: pageURL('incidents') }, 'all incidents'));
   render(byId('incident-caveats'), incompleteness(events) || null);
-});
+}, { isTimed: false });
+addEventListener('partialchange', reloadIncidents);
 
 const collectorNotice = collectorWatcher();
 refresh(

@@ -1,12 +1,12 @@
 // @ts-check
-// One port: the flows under its utilization in each direction, its neighbor, and its errors and discards.
+// One port and its link: the diagnosis, the flows in each direction, both ends, errors, optics and discards.
 
 import { name } from '../dom.js';
 import { isNumber, nothing, percent, scaled } from '../format.js';
 import { showCurl } from '../frame.js';
 import { segment } from '../server.js';
 import { isIP } from '../data/addresses.js';
-import { get } from '../data/api.js';
+import { get, withQuery } from '../data/api.js';
 import { isSilent, keyOf } from '../data/fabric.js';
 import { firstWithSamples, flowsPath } from '../data/flows.js';
 import { historyPath, portHistory } from '../data/history.js';
@@ -14,14 +14,12 @@ import { linkAt, statusInRange } from '../data/link.js';
 import { loadNames } from '../data/names.js';
 import { neighborsOf } from '../data/neighbors.js';
 import { range } from '../data/time-range.js';
-import { isPort, linkURL, pageURL, parameter, switchURL } from '../data/urls.js';
+import { isPort, pageURL, parameter, switchURL } from '../data/urls.js';
 import { dropReasonTable } from '../components/drop-tables.js';
 import { byId, element, figure, notice, render, setTitle } from '../components/elements.js';
 import { FlowPanel } from '../components/flow-panel.js';
-import { showIncidentsInRange } from '../components/incident-table.js';
+import { showLink } from '../components/link-details.js';
 import { locationLinks, locationText, nodeText, portText, statusBadge } from '../components/mentions.js';
-import { showProblemsAt } from '../components/problem-table.js';
-import { RangeChart } from '../components/range-chart.js';
 import { refresh } from '../components/refresh.js';
 
 /** @typedef {import('../data/fabric.js').Location} Location */
@@ -95,7 +93,7 @@ function showDirection(direction) {
       showCurl([['Input flows', flowsPath(flows.query)], [
         'Counters',
         historyPath(`metric/${agent}/${metrics.join(',')}`),
-      ]]);
+      ], ['Link', withQuery('fabric/link/json', port)]]);
     }
   });
 }
@@ -137,12 +135,7 @@ function showStatus() {
     render(
       byId('alias'),
       alias && name(alias),
-      ` ifIndex ${ifindex} · `,
-      element(
-        'a',
-        { href: linkURL(agent, ifindex) },
-        end?.lag ? 'LAG members, errors and optics' : 'Link, errors and optics',
-      ),
+      ` ifIndex ${ifindex}`,
     );
     render(
       byId('figures'),
@@ -157,35 +150,6 @@ function showStatus() {
 }
 
 function showDiscards() {
-  const lines = Object.entries({
-    ifindiscards: 'input discards',
-    ifoutdiscards: 'output discards',
-    ifinerrors: 'input errors',
-    ifouterrors: 'output errors',
-  });
-  const chart = new RangeChart(byId('errors-chart'), 'Errors and discards', (value) => scaled(value, '/s'));
-  render(
-    byId('errors-legend'),
-    lines.map(([, label], index) => element('span', {}, element('span', { class: `swatch c${index}` }), label)),
-  );
-  refresh(byId('errors'), async (signal) => {
-    const counters = await portHistory(agent, lines.map(([metric]) => `${ifindex}.${metric}`), {}, signal);
-    byId('errors').hidden = !counters;
-    if (!counters) return;
-    chart.show(
-      counters,
-      lines.flatMap(([metric, label], index) =>
-        counters.series.filter((series) => series.metricName.endsWith(metric))
-          .map((series) => ({ label, kind: 'line', colour: `--c${index}`, values: series.points }))
-      ),
-      {
-        metrics: lines.map(([metric]) => metric),
-        agents: agent,
-        ifindex,
-        flows: { keys: [], agents: agent, filter: `inputifindex=${ifindex}|outputifindex=${ifindex}` },
-      },
-    );
-  });
   const reasons = dropReasonTable(byId('reasons'));
   refresh(byId('discards'), async (signal) => {
     // The server finds the output port of egress drops, which agents seldom name.
@@ -202,12 +166,7 @@ if (isIP(agent) && isPort(ifindex)) {
   showDirection('in');
   showDirection('out');
   showStatus();
-  showProblemsAt(
-    byId('problems'),
-    (location) => location.agent === agent && (location.ifindex ?? ifindex) === ifindex,
-    () => [agent],
-  );
-  showIncidentsInRange(byId('incidents'), () => port);
+  showLink();
   showDiscards();
 } else {
   render(

@@ -29,7 +29,6 @@ import { FlowPanel } from '../components/flow-panel.js';
 import { heatMap } from '../components/heat-map.js';
 import { showIncidentsAt } from '../components/incident-table.js';
 import { statusBadge } from '../components/mentions.js';
-import { showProblemsAt } from '../components/problem-table.js';
 import { refresh } from '../components/refresh.js';
 
 /** A data source, with its metrics by name and its sampling statistics. @typedef {Record<string, any>} Source */
@@ -291,7 +290,6 @@ const reload = refresh(byId('export'), async (signal) => {
   isStarted = true;
   setBandScope({ agent: address });
   showTraffic(address);
-  showProblemsAt(byId('problems'), (location) => location.agent === address, () => [address]);
   showSources(address, () => lastSeen > silentAfter);
   showCurl([['Agent', `agents/json?agent=${address}`], ['Sampling', `datasources/${address}/json`], [
     'All metrics',

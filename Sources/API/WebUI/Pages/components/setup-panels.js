@@ -1,17 +1,16 @@
 // @ts-check
-// Where to send sFlow, why none arrives, and how far the numbers can be trusted.
+// The panels of Health that say where to send sFlow, why none arrives, and how far the numbers can be trusted.
 
 import { count, counted, percent } from '../format.js';
-import { showCurl } from '../frame.js';
 import { addressText } from '../data/addresses.js';
 import { get } from '../data/api.js';
 import { switchCommands } from '../data/switch-commands.js';
 import { pageURL } from '../data/urls.js';
-import { copyButton } from '../components/clipboard.js';
-import { nameColumn, numberColumn, sentenceColumn, table } from '../components/columns.js';
-import { button, byId, element, figure, formById, render, sentence, verdict } from '../components/elements.js';
-import { problemTable } from '../components/problem-table.js';
-import { refresh } from '../components/refresh.js';
+import { copyButton } from './clipboard.js';
+import { nameColumn, numberColumn, sentenceColumn, table } from './columns.js';
+import { button, byId, element, formById, render, sentence, verdict } from './elements.js';
+import { problemTable } from './problem-table.js';
+import { refresh } from './refresh.js';
 
 /**
  * @typedef {{transitPorts: number, linkedPorts: number, unknownPorts: number, linkedShare?: number | null}} Coverage
@@ -138,7 +137,7 @@ function coverageVerdict({ links, configured, discovered }) {
 }
 
 /**
- * @type {import('../components/columns.js').Table<{source: string, agent?: string, reason: string, datagrams: number}>}
+ * @type {import('./columns.js').Table<{source: string, agent?: string, reason: string, datagrams: number}>}
  */
 const rejections = table(byId('rejected'), {
   label: 'Rejected datagrams',
@@ -153,6 +152,9 @@ const rejections = table(byId('rejected'), {
 });
 const mismatches = problemTable(byId('mismatches'), { label: 'Sampling mismatches' });
 
+/** Advice is written for a terminal, with commands in backticks. @param {string} text */
+const withCode = (text) => text.split('`').map((part, index) => index % 2 ? element('code', {}, part) : sentence(part));
+
 refresh(byId('setup'), async (signal) => {
   const setup = await get('setup/json', {}, signal),
     { datagrams, agents = {}, sampling = {}, findings, rejected } = setup;
@@ -160,19 +162,16 @@ refresh(byId('setup'), async (signal) => {
   render(
     byId('diagnosis'),
     findings.map((/** @type {Record<string, string>} */ { severity, summary, advice }) =>
-      verdict(severity === 'fault' ? 'bad' : 'warn', summary, sentence(advice ?? ''))
+      verdict(severity === 'fault' ? 'bad' : 'warn', summary.replaceAll('`', ''), withCode(advice ?? ''))
     ),
     findings.length === 0 &&
       (setup.agents ? verdict('good', 'No faults found.') : verdict('', 'The diagnosis is not available yet.')),
   );
   render(
-    byId('figures'),
-    figure('Datagrams', count(datagrams.received)),
-    figure('Rejected', count(datagrams.rejected), datagrams.rejected > 0 ? 'bad' : ''),
-    figure('Kernel drops', count(datagrams.droppedByKernel), datagrams.droppedByKernel > 0 ? 'bad' : ''),
-    figure('Agents', count(agents.count)),
-    figure('With flow samples', count(agents.withFlowSamples)),
-    figure('With counters', count(agents.withCounters)),
+    byId('received'),
+    `${counted(datagrams.received, 'datagram')} received, ${count(datagrams.rejected)} rejected`,
+    agents.count > 0 &&
+      `; ${counted(agents.withFlowSamples, 'agent')} with flow samples, ${count(agents.withCounters)} with counters`,
   );
   byId('rejected').hidden = rejected.length === 0;
   rejections.show(rejected);
@@ -181,4 +180,3 @@ refresh(byId('setup'), async (signal) => {
   mismatches.show(sampling.problems ?? []);
   render(byId('coverage'), coverageVerdict(setup.topology ?? {}));
 }, { interval: 5_000, isTimed: false });
-showCurl([['Setup', 'setup/json']]);

@@ -1,23 +1,21 @@
 // @ts-check
-// One link: both ends and their LAG members, with status over time, errors, PFC and optical power.
+// The link of the port page: both ends and their LAG members, with status over time, errors, PFC and optical power.
 
 import { name } from '../dom.js';
 import { counted, dateTime, isNumber, nothing, percent, scaled } from '../format.js';
-import { showCurl } from '../frame.js';
-import { isIP } from '../data/addresses.js';
-import { withQuery } from '../data/api.js';
 import { keyOf, statusOf } from '../data/fabric.js';
 import { portHistory } from '../data/history.js';
 import { eventsInRange, setBandScope } from '../data/incidents.js';
 import { linkAt, statusInRange } from '../data/link.js';
-import { isPort, pageURL, parameter } from '../data/urls.js';
-import { locationColumn, numberColumn, table, utilizationColumn, viewColumn, wide } from '../components/columns.js';
-import { badge, byId, element, muted, notice, render, sentence, setTitle, verdict } from '../components/elements.js';
-import { incidentList } from '../components/incident-table.js';
-import { locationLinks, locationText, nodeText, statusBadge } from '../components/mentions.js';
-import { RangeChart } from '../components/range-chart.js';
-import { refresh } from '../components/refresh.js';
-import { spanBars } from '../components/spans.js';
+import { parameter } from '../data/urls.js';
+import { locationColumn, numberColumn, table, utilizationColumn, viewColumn, wide } from './columns.js';
+import { badge, byId, element, muted, render, verdict } from './elements.js';
+import { incidentList } from './incident-table.js';
+import { diagnosis, isDark } from './link-diagnosis.js';
+import { locationLinks, locationText, nodeText, statusBadge } from './mentions.js';
+import { RangeChart } from './range-chart.js';
+import { refresh } from './refresh.js';
+import { spanBars } from './spans.js';
 
 /** @typedef {import('../data/link.js').LinkDetails} LinkDetails */
 /** @typedef {import('../data/link.js').Port} Port */
@@ -29,7 +27,15 @@ import { spanBars } from '../components/spans.js';
  */
 
 const agent = parameter('agent'), ifindex = parameter('ifindex');
-const counters = ['ifinerrors', 'ifouterrors', 'ifindiscards', 'ifoutdiscards'];
+/** The labels of the chart's lines, by the ending of their metrics. */
+const nearLines = {
+  ifindiscards: 'input discards',
+  ifoutdiscards: 'output discards',
+  ifinerrors: 'input errors',
+  ifouterrors: 'output errors',
+};
+const farLines = { discards: 'discards', errors: 'errors' };
+const counters = Object.keys(nearLines);
 
 /** @param {(number | null | undefined)[]} values */
 const sum = (values) => values.some(isNumber) ? values.map((value) => value ?? 0).reduce((a, b) => a + b) : null;
@@ -37,7 +43,7 @@ const sum = (values) => values.some(isNumber) ? values.map((value) => value ?? 0
 const rateColumn = (title, ...metrics) =>
   numberColumn(title, (/** @type {Port} */ port) => sum(metrics.map((metric) => port.metrics?.[metric])));
 
-/** @type {import('../components/columns.js').Table<Port>} */
+/** @type {import('./columns.js').Table<Port>} */
 const portTable = table(byId('ports'), {
   label: 'Ports',
   key: keyOf,
@@ -65,21 +71,23 @@ const portTable = table(byId('ports'), {
 /** @param {number | undefined} value */
 const dBm = (value) => value === undefined ? nothing : `${value.toFixed(1).replace('-', '−')} dBm`;
 /** @param {Power | undefined} power */
-const powerText = (power) => power?.microwatts === 0 ? 'no light' : dBm(power?.dBm);
+const powerText = (power) => isDark(power) ? 'no light' : dBm(power?.dBm);
 /** @param {string} title @param {'rx' | 'tx'} side */
 const powerColumn = (title, side) => ({
   ...numberColumn(title, (/** @type {LaneRow} */ row) => row[side]?.dBm, dBm, 'dBm'),
   /** @param {HTMLElement} cell @param {LaneRow} row */
-  paint: (cell, row) =>
-    render(cell, row.isLow[side] ? badge(`${powerText(row[side])}, low`, 'bad') : powerText(row[side])),
+  paint(cell, row) {
+    const text = powerText(row[side]);
+    const label = isDark(row[side]) ? text : `${text}, low`;
+    render(cell, row.isLow[side] ? badge(label, 'bad') : text);
+  },
 });
 
-/** @type {import('../components/columns.js').Table<LaneRow>} */
+/** @type {import('./columns.js').Table<LaneRow>} */
 const laneTable = table(byId('lanes'), {
   label: 'Optical lanes',
   key: (row) => `${keyOf(row.port)} ${row.lane}`,
   limit: 16,
-  empty: () => notice('No optical data.', 'The cable is copper, or the agents do not export optical counters.'),
   columns: [
     locationColumn('Port', (row) => row.port),
     numberColumn('Lane', (row) => row.lane),
@@ -121,7 +129,7 @@ function statusBars(row) {
   );
 }
 
-/** @type {import('../components/columns.js').Table<Recorded>} */
+/** @type {import('./columns.js').Table<Recorded>} */
 const statusTable = table(byId('status-table'), {
   label: 'Status over time',
   key: (row) => keyOf(row.port),
@@ -131,7 +139,7 @@ const statusTable = table(byId('status-table'), {
     viewColumn('In the time range', undefined, statusBars),
   ],
 });
-const chart = new RangeChart(byId('chart'), 'Errors and discards', (value) => scaled(value, '/s'));
+const chart = new RangeChart(byId('errors-chart'), 'Errors and discards', (value) => scaled(value, '/s'));
 const incidentTable = incidentList(byId('incidents').appendChild(element('div')));
 
 /** @param {LinkDetails} link @param {AbortSignal} signal @returns {Promise<Recorded[]>} */
@@ -153,12 +161,12 @@ async function showRecorded({ ends }, signal) {
   statusTable.show(rows);
   const [{ timeline }] = rows, members = ends[0].ports.map((port) => port.ifindex).join(',');
   const lines = ends.flatMap((end) =>
-    ['errors', 'discards'].map((counter) => {
+    Object.entries(end === ends[0] ? nearLines : farLines).map(([counter, label]) => {
       const series = rows.filter((row) => end.ports.includes(row.port)).flatMap((row) => row.series).filter((one) =>
         one.metricName.endsWith(counter)
       );
       return {
-        label: `${counter} at ${nodeText(end)}`,
+        label: end === ends[0] ? label : `${label} at ${nodeText(end)}`,
         kind: 'line',
         values: timeline.times.map((_, index) => sum(series.map((one) => one.points[index]))),
       };
@@ -171,7 +179,7 @@ async function showRecorded({ ends }, signal) {
     flows: { keys: [], agents: agent, filter: `inputifindex=${members}|outputifindex=${members}` },
   });
   render(
-    byId('legend'),
+    byId('errors-legend'),
     lines.map(({ label }, index) => element('span', {}, element('span', { class: `swatch c${index}` }), name(label))),
   );
   return rows;
@@ -179,23 +187,16 @@ async function showRecorded({ ends }, signal) {
 
 /** @param {LinkDetails} link @param {import('../data/incidents.js').Events} events @param {Recorded[]} recorded */
 function conclusion({ ends, problems }, { incidents, complete }, recorded) {
-  const [worst, ...others] = problems.filter((problem) => problem.severity !== 'info'),
-    silent = ends.find((end) => end.silent),
-    status = statusOf({ name: '', ends });
-  if (worst) {
-    return verdict(
-      worst.severity === 'critical' ? 'bad' : 'warn',
-      worst.summary,
-      others.map((problem) => element('div', {}, sentence(problem.summary))),
-    );
-  }
+  const fault = diagnosis({ ends, problems }, incidents);
+  if (fault) return fault;
+  const silent = ends.find((end) => end.silent), status = statusOf({ name: '', ends });
   if (silent) return verdict('warn', `The state of this link is unknown, because ${nodeText(silent)} is silent.`);
   if (status !== 'up') return verdict(status === 'down' ? 'bad' : '', `The status of this link is ${status}.`);
   const down = ends.flatMap((end) => end.ports).find((port) => port.status === 'down');
   if (down) return verdict('warn', `The LAG is up, but its member ${locationText(down)} is down.`);
   const ports = ends.flatMap((end) => end.ports), standby = ports.find((port) => port.distributing === false);
   if (standby) return verdict('', `The LAG is up, but its member ${locationText(standby)} is not distributing.`);
-  const incidentCount = incidents.filter((incident) => incident.location?.agent).length,
+  const incidentCount = incidents.filter(({ location, severity }) => location?.agent && severity !== 'info').length,
     wasDown = recorded.some((row) => recordedStatus(row).includes('down'));
   const hadErrors = recorded.some((row) =>
     row.series.some((series) => series.metricName.endsWith('errors') && Number(series.max) > 0)
@@ -204,7 +205,7 @@ function conclusion({ ends, problems }, { incidents, complete }, recorded) {
     ports.some((port) => !isNumber(port.metrics?.ifinerrors)) && 'errors, which are not reported',
     !complete && 'stored incidents',
     (recorded.length === 0 || recorded.some((row) => recordedStatus(row).includes('unknown')) ||
-      incidents.length > incidentCount) && 'time without counters',
+      incidents.some((incident) => !incident.location?.agent)) && 'time without counters',
   ].filter(Boolean);
   const limits = ends.map((end) =>
     Math.min(...(end.received ?? []).map((window) => window.detectablePercent ?? Infinity))
@@ -241,42 +242,44 @@ const lanesOf = ({ problems }, port) =>
         evidence?.lane === lane.lane
       )
     );
-    return { ...lane, port, isLow: { rx, tx } };
+    // The server does not check the lanes of a port that is down.
+    const isDown = port.status === 'down';
+    return { ...lane, port, isLow: { rx: rx || isDown && isDark(lane.rx), tx: tx || isDown && isDark(lane.tx) } };
   });
 
 /** Faulty lanes come first, then the dimmest. @param {LaneRow} row */
 const laneRank = ({ isLow, rx }) => isLow.rx || isLow.tx ? -1 : rx?.microwatts ?? 0;
 
-refresh(byId('link'), async (signal) => {
-  const link = isIP(agent) && isPort(ifindex) ? await linkAt(agent, ifindex, signal) : null;
-  byId('details').hidden = !link;
-  if (!link) {
-    return render(
-      byId('verdict'),
-      notice(
-        'This link is unknown.',
-        'Choose one on the ',
-        element('a', { href: pageURL('topology') }, 'Topology'),
-        ' page.',
-      ),
-    );
-  }
+/** @param {AbortSignal} signal */
+async function update(signal) {
+  const known = await linkAt(agent, ifindex, signal);
+  /** A port that is no longer reported still has its history. @type {LinkDetails} */
+  const link = known ?? { ends: [{ agent, ifindex, ports: [{ agent, ifindex }] }], problems: [] };
+  byId('ends').hidden = !known;
   const [near, far] = link.ends,
     scope = { agent, ifindex: [...new Set([near, ...near.ports].flatMap((port) => port.ifindex ?? []))] };
   setBandScope(scope);
-  setTitle(link.ends.map(locationText).join(' – '));
-  render(byId('title'), locationLinks(near), far && [' – ', locationLinks(far)]);
-  render(byId('subtitle'), near.lag && `LAG with ${counted(near.ports.length, 'member')}`);
+  const members = near.lag && `LAG with ${counted(near.ports.length, 'member')}`;
+  render(
+    byId('link-name'),
+    locationLinks(near),
+    far && [' – ', locationLinks(far)],
+    members && ` · ${members}`,
+    ' · latest poll',
+  );
+  render(byId('errors-note'), near.lag && 'of all members');
   // The last values of a silent switch are not current.
   const ports = link.ends.flatMap((end) =>
     end.ports.map((port) => end.silent ? { ...port, status: 'unknown', metrics: {}, lanes: [] } : port)
   );
   portTable.show(ports);
+  byId('optics').hidden = !ports.some((port) => port.lanes?.length);
   laneTable.show(ports.flatMap((port) => lanesOf(link, port)).sort((a, b) => laneRank(a) - laneRank(b)));
   const [events, recorded] = await Promise.all([eventsInRange(scope, signal), showRecorded(link, signal)]),
     { incidents } = events;
   byId('incidents').hidden = incidents.length === 0;
   incidentTable.show(incidents);
   render(byId('verdict'), conclusion(link, events, recorded));
-}, { interval: 5_000, isTimed: false });
-showCurl([['Link', withQuery('fabric/link/json', { agent, ifindex })]]);
+}
+
+export const showLink = () => refresh(byId('link'), update, { interval: 5_000, isTimed: false });

@@ -1,0 +1,102 @@
+// @ts-check
+// What gives names to parts of the network: label rules and address groups.
+
+import { counted } from '../format.js';
+import { filterText, listText, parseList, parsePair } from '../data/form-text.js';
+import { pageURL } from '../data/urls.js';
+import { numberColumn, sentenceColumn, viewColumn, wide } from './columns.js';
+import { addDefinition, definitionSection } from './definition-editor.js';
+import { badge, byId, formById, link } from './elements.js';
+
+/** @typedef {import('./definition-editor.js').Body} Body */
+
+const lists = ['switches', 'ports', 'prefixes'];
+
+/** @param {Body} rule */
+const conditionText = (rule) =>
+  [
+    ...lists.map((name) => rule[name] && `${name} ${listText(rule[name])}`),
+    ...['name', 'description'].map((name) => rule[name] && `${name} ~ ${rule[name]}`),
+  ].filter(Boolean).join('; ');
+
+/** @param {Body} rule @returns {[text: string, level: string]} */
+function matchesOf({ state }) {
+  if (!state) return ['unknown', ''];
+  const nouns = Object.entries({ switches: 'switch', ports: 'port', prefixes: 'prefix' });
+  const parts = nouns.flatMap(([plural, noun]) => state[plural] > 0 ? counted(state[plural], noun, plural) : []);
+  return parts.length > 0 ? [listText(parts), 'good'] : ['nothing', 'warn'];
+}
+
+export function showLabelRules() {
+  const [, fields] = formById('label-form');
+  const open = definitionSection({
+    route: 'label',
+    noun: 'label rule',
+    list: 'labels',
+    form: 'label-form',
+    consequence: 'Alerts, mutes and destinations that select its labels no longer match.',
+    columns: [
+      sentenceColumn('Labels', ({ body }) => filterText(body.labels)),
+      wide(sentenceColumn('Applies to', ({ body }) => conditionText(body))),
+      viewColumn('Matches', ({ body }) => matchesOf(body)[0], ({ body }) => badge(...matchesOf(body))),
+    ],
+    fill(body) {
+      for (const name of lists) fields[name].value = listText(body[name]);
+      fields.labels.value = filterText(body.labels);
+      fields.pattern.value = body.name ?? '';
+      fields.description.value = body.description ?? '';
+    },
+    read: () => ({
+      ...Object.fromEntries(lists.map((name) => [name, parseList(fields[name].value)])),
+      labels: Object.fromEntries(parseList(fields.labels.value)?.map(parsePair) ?? []),
+      name: fields.pattern.value || undefined,
+      description: fields.description.value || undefined,
+    }),
+    create(name, body) {
+      const words = Object.entries(body.labels).flat().filter((word) => !String(word).includes('$'));
+      return addDefinition('label', name, words.slice(0, 2).join('-') || 'rule', body);
+    },
+  });
+  byId('new-label').onclick = () => open({});
+}
+
+/** @param {string} group */
+const trafficURL = (group) =>
+  pageURL('flows', {
+    keys: ['source', 'destination'].map((end) => `group:[or:ip${end}:ip6${end}]:${group}`).join(','),
+  });
+
+/** @param {string} text a name may have several lines */
+function parseNetworks(text) {
+  const lines = text.split('\n').filter((line) => line.trim()).map(parsePair);
+  const networks = [...Map.groupBy(lines, ([name]) => name)];
+  return Object.fromEntries(
+    networks.map(([name, own]) => [name, own.flatMap(([, list]) => list.split(/[,\s]+/)).filter(Boolean)]),
+  );
+}
+
+export function showAddressGroups() {
+  const [, fields] = formById('group-form');
+  const open = definitionSection({
+    route: 'group',
+    noun: 'address group',
+    list: 'networks',
+    form: 'group-form',
+    consequence: 'Flow keys and filters that use it no longer match.',
+    // A group may have millions of prefixes.
+    interval: 3_600_000,
+    columns: [
+      sentenceColumn('Networks', ({ body }) => listText(Object.keys(body))),
+      wide(numberColumn('Prefixes', ({ body }) => Object.values(body).flat().length)),
+      viewColumn('', undefined, ({ name }) => link('Traffic', trafficURL(name))),
+    ],
+    fill(body) {
+      fields.networks.value = Object.entries(body).map(([name, prefixes]) => `${name} = ${listText(prefixes)}`).join(
+        '\n',
+      );
+    },
+    read: () => parseNetworks(fields.networks.value),
+    create: (name, body) => addDefinition('group', name, 'networks', body),
+  });
+  byId('new-group').onclick = () => open({});
+}

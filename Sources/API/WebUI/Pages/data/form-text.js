@@ -1,0 +1,47 @@
+// @ts-check
+// Lists and filters as users type them into one field.
+
+/** @typedef {Record<string, string[]>} Filter */
+
+/** @param {string} text separated by commas @returns {string[] | undefined} undefined if it is empty */
+export function parseList(text) {
+  const items = text.split(',').map((item) => item.trim()).filter(Boolean);
+  return items.length > 0 ? items : undefined;
+}
+
+/** @param {string[]} [items] */
+export const listText = (items = []) => items.join(', ');
+
+/** @param {string} text `name=value` */
+export function parsePair(text) {
+  const [, name, value] = text.match(/^([^=]+)=(.*)$/s) ?? [];
+  if (!name) throw new Error(`Expected NAME=VALUE, found '${text}'.`);
+  return [name.trim(), value.trim()];
+}
+
+/**
+ * @param {string} text such as `site=ams1, site=fra1`
+ * @param {string} [prefix] of all names; the user may omit it
+ * @returns {Filter | undefined}
+ */
+export function parseFilter(text, prefix = '') {
+  const pairs = parseList(text)?.map(parsePair);
+  if (!pairs) return undefined;
+  const groups = Map.groupBy(pairs, ([name]) => name.startsWith(prefix) ? name : prefix + name);
+  return Object.fromEntries([...groups].map(([name, group]) => [name, group.map(([, value]) => value)]));
+}
+
+/** @param {Record<string, string | string[]>} [filter] @param {string} [prefix] */
+export const filterText = (filter = {}, prefix = '') =>
+  listText(
+    Object.entries(filter).flatMap(([name, values]) =>
+      [values].flat().map((value) => `${name.slice(prefix.length)}=${value}`)
+    ),
+  );
+
+/** The labels that the page's URL selects. @returns {Filter} */
+export function scopeFilter() {
+  const query = new URLSearchParams(location.search);
+  const names = [...query.keys()].filter((name) => name.startsWith('label.'));
+  return Object.fromEntries(names.map((name) => [name, query.getAll(name)]));
+}
