@@ -18,8 +18,8 @@ import Testing
 
     /// The files that a file loads or links to, relative to the folder.
     private static func references(in name: String) throws -> [String] {
-        try text(of: name).matches(of: /(?:src|href)="([^"]*)"|(?:from |import\()'(\.[^']*)'/)
-            .map { String($0.output.1 ?? $0.output.2 ?? "") }.filter { $0 != "../api-docs" }
+        try text(of: name).matches(of: /(?:src|href)="([^"]*)"|(?:from |import[ (])'(\.[^']*)'/)
+            .map { String($0.output.1 ?? $0.output.2 ?? "") }.filter { $0 != "../api-docs" && !$0.hasPrefix("#") }
             .map { reference in
                 var resolved = "html/\(name)".split(separator: "/").dropLast()
                 for part in reference.split(separator: "/") where part != "." {

@@ -258,7 +258,11 @@ def test_silent_switch_and_readers(browser, directory):
         )
         console.open("settings.html")
         console.wait_text("#access", "require the role write")
-        check("and no form", not re.search("New |Maintenance", console.text("main")), console.text("main"))
+        check(
+            "and no form",
+            not re.search("New |Maintenance|Edit|Delete|Test", console.text("main")),
+            console.text("main"),
+        )
 
 
 def test_why_is_nothing_arriving(browser):

@@ -51,9 +51,10 @@ def test_destination_retains_its_secrets(console, server):
 
 
 def test_editing_changes_only_what_was_edited(console, server):
-    threshold(server, "a", "b", filter={"ifalias": ["x, y=z"]}, severity="info", duration=0.5)
+    threshold(server, "a", "b", filter={"ifalias": ["<b>Acme</b>, Inc", "x, y=z"]}, severity="info", duration=0.5)
     before = server.json("/threshold/fast/json")
     console.open("settings.html")
+    console.wait_text("#rules", "<b>Acme</b>")
     edit(console, "#rules", value=7)
     equal("the threshold", server.json("/threshold/fast/json"), before | {"value": 7})
     edit(console, "#rules", filter="")

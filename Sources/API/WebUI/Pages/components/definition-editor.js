@@ -33,6 +33,9 @@ let warnings = [];
 /** @param {string} route @param {string} name */
 const pathOf = (route, name) => `${route}/${segment(name)}/json`;
 
+/** Reloads a section. @param {string} route */
+export const noteChange = (route) => dispatchEvent(new Event(`${route}change`));
+
 /** @param {string} route @param {string} name @param {Body} body @param {string} [query] */
 export const putDefinition = (route, name, body, query = '') =>
   send(pathOf(route, name) + query, {
@@ -42,7 +45,7 @@ export const putDefinition = (route, name, body, query = '') =>
       const quoted = [...(headers.get('warning') ?? '').matchAll(/"((?:[^"\\]|\\.)*)"/g)];
       warnings.push(...quoted.map(([, text]) => text.replace(/\\(.)/g, '$1')));
     },
-  });
+  }).then(() => noteChange(route));
 
 /**
  * Never replaces a definition.
@@ -128,7 +131,7 @@ function editor(kind) {
     warnings = [];
     submit.disabled = true;
     const save = () => initial ? saveChanges(initial) : kind.create(fields.name.value.trim(), kind.read());
-    const isSaved = await change(save, () => dispatchEvent(new Event('definitionchange')), refusal);
+    const isSaved = await change(save, () => {}, refusal);
     submit.disabled = false;
     if (!isSaved) return;
     dialog.close();
@@ -181,6 +184,6 @@ export function definitionSection(kind) {
   const reload = refresh(byId(`${kind.list}-section`), async (signal) => {
     list.show(Object.entries(await get(`${kind.route}/json`, {}, signal)).map(([name, body]) => ({ name, body })));
   }, { interval: kind.interval ?? 5_000, isTimed: false });
-  addEventListener('definitionchange', reload);
+  addEventListener(`${kind.route}change`, reload);
   return edit;
 }

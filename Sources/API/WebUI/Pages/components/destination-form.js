@@ -6,7 +6,15 @@ import { segment } from '../server.js';
 import { send } from '../data/api.js';
 import { filterText, listText, parseFilter, parseList } from '../data/form-text.js';
 import { numberColumn, sentenceColumn, viewColumn, wide } from './columns.js';
-import { addDefinition, definitionSection, offer, putDefinition, suggestLabels, toggle } from './definition-editor.js';
+import {
+  addDefinition,
+  definitionSection,
+  noteChange,
+  offer,
+  putDefinition,
+  suggestLabels,
+  toggle,
+} from './definition-editor.js';
 import { badge, button, byId, element, formById, render } from './elements.js';
 
 /** @typedef {import('./definition-editor.js').Body} Body */
@@ -101,7 +109,7 @@ async function test(name) {
       element('span', { class: 'bad-text' }, `The test of ${name} failed: ${/** @type {Error} */ (error).message}`),
     );
   }
-  dispatchEvent(new Event('definitionchange'));
+  noteChange('notification');
 }
 
 /** @param {Body} destination */

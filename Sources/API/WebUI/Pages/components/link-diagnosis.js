@@ -54,7 +54,7 @@ function outageFinding(down) {
 }
 
 /** @param {import('../data/fabric.js').Problem} problem @returns {Finding} */
-function problemFinding({ kind, location, evidence, summary }) {
+function problemFinding({ id, kind, location, evidence, summary }) {
   const port = locationText(location);
   const cabling = 'Clean and reseat the connectors, then replace the cable or a transceiver.';
   const light = isDark({ microwatts: Number(evidence?.microwatts) }) ? 'No light' : 'Weak light';
@@ -62,7 +62,10 @@ function problemFinding({ kind, location, evidence, summary }) {
   const findings = {
     link_down: [`The link at ${port} is down.`, 'Check the cable, and the power and configuration of the other end.'],
     link_flapping: [`The link at ${port} is unstable.`, cabling],
-    optical_power: [`${light} on lane ${evidence?.lane} of ${port}.`, cabling],
+    optical_power: [
+      `${light} on lane ${evidence?.lane} of ${port}.`,
+      id.endsWith(':out') ? 'Its transmitter is failing: replace the transceiver.' : cabling,
+    ],
     errors: [`Frames are lost to errors at ${port}.`, `Compare the MTU and FEC settings at both ends. ${cabling}`],
     silent_loss: [
       `Packets to ${port} are lost, and no error counter shows it.`,
@@ -84,7 +87,8 @@ export function diagnosis({ ends, problems }, incidents) {
   const faults = problems.filter((problem) => problem.severity !== 'info'), [worst] = faults;
   const disabled = ports.filter((port) => port.status === 'disabled');
   // A shutdown also darkens the other end.
-  const outage = disabled.length > 0 ? undefined : outageFinding(ports.filter((port) => port.status === 'down'));
+  const down = ports.filter((port) => port.status === 'down');
+  const outage = down.length > disabled.length ? outageFinding(down) : undefined;
   const finding = outage ?? (worst && problemFinding(worst));
   if (!finding) return null;
   const [headline, advice] = finding;

@@ -74,6 +74,10 @@ export function showMutes() {
       comment: fields.comment.value.trim() || undefined,
     }),
     create(name, body) {
+      const hasScope = ['filter', ...lists].some((member) => body[member]);
+      if (!hasScope) {
+        throw new Error('Enter labels, switches, ports or kinds. For all switches, enter * as the switch.');
+      }
       if (body.end <= Date.now()) throw new Error('The end is in the past.');
       return addDefinition('mute', name, 'maintenance', body);
     },

@@ -2,7 +2,7 @@
 // What gives names to parts of the network: label rules and address groups.
 
 import { counted } from '../format.js';
-import { filterText, listText, parseList, parsePair } from '../data/form-text.js';
+import { filterText, listText, parseList, parsePair, parsePairs } from '../data/form-text.js';
 import { pageURL } from '../data/urls.js';
 import { numberColumn, sentenceColumn, viewColumn, wide } from './columns.js';
 import { addDefinition, definitionSection } from './definition-editor.js';
@@ -22,6 +22,7 @@ const conditionText = (rule) =>
 /** @param {Body} rule @returns {[text: string, level: string]} */
 function matchesOf({ state }) {
   if (!state) return ['unknown', ''];
+  if (state.error) return [state.error, 'bad'];
   const nouns = Object.entries({ switches: 'switch', ports: 'port', prefixes: 'prefix' });
   const parts = nouns.flatMap(([plural, noun]) => state[plural] > 0 ? counted(state[plural], noun, plural) : []);
   return parts.length > 0 ? [listText(parts), 'good'] : ['nothing', 'warn'];
@@ -48,7 +49,7 @@ export function showLabelRules() {
     },
     read: () => ({
       ...Object.fromEntries(lists.map((name) => [name, parseList(fields[name].value)])),
-      labels: Object.fromEntries(parseList(fields.labels.value)?.map(parsePair) ?? []),
+      labels: Object.fromEntries(parsePairs(fields.labels.value)),
       name: fields.pattern.value || undefined,
       description: fields.description.value || undefined,
     }),

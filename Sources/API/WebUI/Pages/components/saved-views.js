@@ -121,7 +121,7 @@ export async function showViews() {
         'label',
         { class: 'check full' },
         asDefinition,
-        'As a flow definition, for thresholds, scripts and Prometheus',
+        'As a flow definition for thresholds, scripts and Prometheus: keys, unit and filter, at all agents',
       ),
   );
   /** @type {HTMLDialogElement} */

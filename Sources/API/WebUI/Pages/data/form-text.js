@@ -19,14 +19,18 @@ export function parsePair(text) {
   return [name.trim(), value.trim()];
 }
 
+/** Only the next `name=` ends a value, which may contain commas and spaces. @param {string} text */
+export const parsePairs = (text) =>
+  text.replace(/,\s*$/, '').trim().split(/[,&\s]+(?=[\w.:-]+\s*=)/).filter(Boolean).map(parsePair);
+
 /**
  * @param {string} text such as `site=ams1, site=fra1`
  * @param {string} [prefix] of all names; the user may omit it
  * @returns {Filter | undefined}
  */
 export function parseFilter(text, prefix = '') {
-  const pairs = parseList(text)?.map(parsePair);
-  if (!pairs) return undefined;
+  const pairs = parsePairs(text);
+  if (pairs.length === 0) return undefined;
   const groups = Map.groupBy(pairs, ([name]) => name.startsWith(prefix) ? name : prefix + name);
   return Object.fromEntries([...groups].map(([name, group]) => [name, group.map(([, value]) => value)]));
 }

@@ -27,13 +27,25 @@ export const eventsPath = (scope) =>
  * During a rolling upgrade, the leader may not have this route yet.
  * @param {Scope} scope
  * @param {AbortSignal} signal
+ * @param {string} [search] of the summaries; incidents that match are included even if the list is cut
  * @returns {Promise<Events>}
  */
-export async function eventsInRange(scope, signal) {
+export async function eventsInRange(scope, signal, search = '') {
   const events = await unlessMissing(get(eventsPath(scope), {}, signal));
   if (!events) return { incidents: [], changes: [], count: 0, complete: false };
   if (events.time) setServerTime(events.time);
-  return { ...events, incidents: events.incidents.map(withTense) };
+  /** @type {Incident[]} */
+  const found = events.incidents;
+  if (events.count > found.length) {
+    // The server cuts by severity, so resolved critical incidents would displace open warnings.
+    const selections = [range.isLive && { from: '-1s' }, search && { ...range.parameters, search }];
+    for (const selection of selections.filter(Boolean)) {
+      const parameters = { ...scope, ...selection, brief: true, maxIncidents: incidentsMax };
+      found.push(...(await get('incidents/json', parameters, signal)).incidents);
+    }
+  }
+  const unique = new Map(found.map((incident) => [incident.id, withTense(incident)]));
+  return { ...events, incidents: [...unique.values()] };
 }
 
 /** `Changed threshold busy`. @param {Change} change */
@@ -97,7 +109,7 @@ export function onBands(listener) {
 export const incompleteness = ({ complete, count, incidents }) =>
   [
     !complete && 'Stored incidents could not be read, so some may be missing.',
-    count > incidents.length && `These are the ${incidents.length} most severe of ${count} incidents.`,
+    count > incidents.length && `These are the ${incidents.length} most urgent of ${count} incidents.`,
   ].filter(Boolean).join(' ');
 
 /**

@@ -4,6 +4,7 @@
 import { write } from '../address.js';
 import { count, counted, plain, scaled } from '../format.js';
 import { showCurl } from '../frame.js';
+import { Poll } from '../server.js';
 import { get } from '../data/api.js';
 import { currentProblems } from '../data/fabric.js';
 import { explorerState } from '../data/flow-language.js';
@@ -123,11 +124,16 @@ function headline(incidents) {
   return [`${count(open.length)} open`, element('small', {}, `${count(faults.length - open.length)} resolved`)];
 }
 
+let suppressed = 0;
+// The response has all firing alerts, so it is requested seldom.
+new Poll(60_000, async (/** @type {AbortSignal} */ signal) => {
+  ({ suppressed } = await get('alerts/json', {}, signal));
+});
+
 const reload = refresh(byId('list'), async (signal) => {
-  const [recorded, report, { suppressed }, destinations] = await Promise.all([
-    eventsInRange({}, signal),
+  const [recorded, report, destinations] = await Promise.all([
+    eventsInRange({}, signal, parameter('find').split(/[\s,]/)[0].slice(0, 60)),
     currentProblems(signal),
-    get('alerts/json', {}, signal),
     get('notification/json', {}, signal),
   ]);
   all = [
